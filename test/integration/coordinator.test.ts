@@ -461,6 +461,7 @@ function aChild(name: string, refused: Promise<void> = new Promise(() => undefin
       return exit;
     },
     copyStderr: () => undefined,
+    onErrorLine: () => undefined,
     lastLines: () => ['error [EngineClassMismatch] the coordinator refused this trainer'],
     errorSummary: () => '',
     stop: async () => undefined,

@@ -42,6 +42,7 @@ function aProcess(name: string): { readonly child: Child; exit(): void } {
       return exit;
     },
     copyStderr: () => undefined,
+    onErrorLine: () => undefined,
     lastLines: () => [],
     errorSummary: () => '',
     stop: async () => undefined,

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import os from 'node:os';
 import type { TestContext } from 'node:test';
 import { it } from 'node:test';
 import { status } from '@grpc/grpc-js';
-import { unsharedFeaturesText } from '@thaw/common/results/event-text.ts';
+import { brokerFallbackText, unsharedFeaturesText } from '@thaw/common/results/event-text.ts';
 import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import type { JobView } from '@thaw/coordinator/adapters/jobs-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
@@ -42,7 +43,8 @@ async function aRun(context: TestContext, view: Partial<JobView> = {}, jobs: Par
   context.after(() => server.close());
   const cwd = await temporaryFolder(context);
   await writeFiles(cwd, { token: 'sesame\n', 'copy/list.csv': '' });
-  const env: NodeJS.ProcessEnv = { THAW_WITHOUT_TENSORFLOW: '1', THAW_TOKEN: ' sesame\n' };
+  await writeFile(`${cwd}/nats-server`, '#!/bin/sh\necho v2.99.0\n', { mode: 0o755 });
+  const env: NodeJS.ProcessEnv = { PATH: cwd, THAW_WITHOUT_TENSORFLOW: '1', THAW_TOKEN: ' sesame\n' };
   const world = { ...capturedWorld({ cwd, cacheDirectory: `${cwd}/cache` }), env };
   const join = (...args: string[]) => joinCommand(world).parseAsync(args, { from: 'user' });
   return { world, join, address: `127.0.0.1:${server.port}`, pauses: withoutPauses(context) };
@@ -174,4 +176,26 @@ it('ends its trainer once the coordinator has been away for more than half a min
   assert.equal(world.stdoutText().split('\n').at(-2), `${name} is no longer training digits: no status was received`);
   // It is first missed at 110 seconds.
   assert.deepEqual([seconds, started.map(({ child }) => child.signal)], [150, ['SIGTERM']]);
+});
+
+it('joins with a warning if nats-server cannot be installed', async (context) => {
+  const { world, join, address } = await aRun(context);
+  // The cache folder cannot be created below a file.
+  Object.assign(world.env, { PATH: '', THAW_CACHE: `${world.cwd}/token/cache` });
+  const started = scriptedPrograms(context, ({ child }) => child.end(0));
+  await join(address);
+  assert.deepEqual([started.length, world.status()], [1, 0]);
+  assert.match(world.stderrText(), /^warning: cannot install nats-server: .*broker/);
+});
+
+it('shows the fallback to the broker once, even if its trainer is restarted', async (context) => {
+  const { world, join, address } = await aRun(context);
+  const stderr = `other\n${JSON.stringify({ peer: 'trainer-0', reason: 'timed out', msg: brokerFallbackText })}\n`;
+  const statuses = [3, 0];
+  scriptedPrograms(context, ({ child }) => child.end(statuses.shift() ?? 0, { stderr }));
+  await join(address);
+  assert.deepEqual(statuses, []);
+  assert.deepEqual(world.stderrText().match(/^warning: cannot reach.*/gm), [
+    `warning: ${brokerFallbackText} (trainer-0: timed out)`,
+  ]);
 });

@@ -10,8 +10,8 @@ import { readCertificates } from '@thaw/common/certificates/read-certificates.ts
 import { loaderEnvironment } from '@thaw/common/data/loader-layout.ts';
 import { hostOf, isLoopback } from '@thaw/common/environment/address.ts';
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { unsharedFeaturesText } from '@thaw/common/results/event-text.ts';
+import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { brokerFallbackText, unsharedFeaturesText } from '@thaw/common/results/event-text.ts';
 import { newEvents } from '@thaw/common/results/job-event.ts';
 import { isTerminalPhase } from '@thaw/common/results/phase.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
@@ -75,6 +75,7 @@ async function join(world: World, address: string, options: JoinOptions): Promis
     if (isTerminalPhase(state)) throw new ThawError('NotRunning', `${job} at ${address} has already ended: ${state}`);
     const hasGpu = availableGpu(world.env) !== null;
     await ensureComponents([hasGpu ? 'tensorflowGpu' : 'tensorflow'], world.env);
+    await installNatsServer(world);
     const name = `${os.hostname()}-${process.pid}`;
     writeText(world.stdout, `${name} is joining ${job} at ${address}; press Ctrl-C to leave\n`);
     const start = (): Child => startTrainer(world, { address, name, token, folder, options, hasGpu });
@@ -83,6 +84,14 @@ async function join(world: World, address: string, options: JoinOptions): Promis
     stopping.release();
     jobs.close();
   }
+}
+
+/** A failure is only a warning, because a trainer without its own nats-server can still train. */
+async function installNatsServer({ env, stderr }: World): Promise<void> {
+  await ensureComponents(['natsServer'], env).catch((thrown: unknown) => {
+    const consequence = "gradients will arrive through the job's broker, which is slower";
+    writeText(stderr, `warning: cannot install nats-server: ${toThawError(thrown).message}; ${consequence}\n`);
+  });
 }
 
 function requireSecureConnection(address: string, isAllowed: boolean): void {
@@ -170,7 +179,12 @@ interface Supervision {
 /** Supervises the trainer. Resolves with the exit status of the command. */
 async function superviseTrainer(world: World, { jobs, job, name, start, stopping }: Supervision): Promise<number> {
   const watcher = watchRun(jobs, name, () => void writeText(world.stdout, `${name} ${unsharedFeaturesText}\n`));
-  const started = (): Started => ({ child: start(), ready: Promise.resolve() });
+  const reportFallback = fallbackReporter(world);
+  const started = (): Started => {
+    const child = start();
+    child.onErrorLine(reportFallback);
+    return { child, ready: Promise.resolve() };
+  };
   const supervised = superviseProcess({
     first: started(),
     restart: async () => started(),
@@ -200,6 +214,26 @@ async function superviseTrainer(world: World, { jobs, job, name, start, stopping
   }
   writeText(world.stdout, `${child.name} is no longer training ${job}: ${watcher.last}\n`);
   return 0;
+}
+
+/** Returns a handler for the trainer's log lines that shows the first fallback to the broker. */
+function fallbackReporter({ stderr }: World): (line: string) => void {
+  let isReported = false;
+  return (line) => {
+    if (isReported || !line.includes(brokerFallbackText)) return;
+    isReported = true;
+    writeText(stderr, `warning: ${brokerFallbackText}${fallbackDetails(line)}\n`);
+  };
+}
+
+function fallbackDetails(line: string): string {
+  try {
+    const { peer, reason } = JSON.parse(line) as { readonly peer: string; readonly reason: string };
+    return ` (${peer}: ${reason})`;
+  } catch {
+    // Native libraries write to the same stream, and may have interrupted the line.
+    return '';
+  }
 }
 
 interface RunWatcher {

@@ -30,6 +30,8 @@ export interface Child {
   readonly pid: number;
   /** Calls the handler with each line of the process' stdout, in order. */
   onLine(handler: (line: string) => void): void;
+  /** Calls the handler with each line of the process' stderr, in order. */
+  onErrorLine(handler: (line: string) => void): void;
   /** Writes one line to the process' stdin. */
   writeLine(line: string): void;
   readonly exited: Promise<Exit>;
@@ -67,12 +69,13 @@ export function startChild(options: ChildOptions): Child {
   });
   // The pipe breaks when the child exits, and the exit status reports the cause.
   process.stdin.on('error', () => undefined);
-  const { lines, copyStderr } = captureStderr(process);
+  const { lines, copyStderr, onErrorLine } = captureStderr(process);
   const output = createInterface({ input: process.stdout });
   return {
     name: options.name,
     pid: process.pid ?? 0,
     onLine: (handler) => void output.on('line', handler),
+    onErrorLine,
     writeLine: (line) => void process.stdin.write(`${line}\n`),
     exited,
     get exit() {
@@ -97,7 +100,7 @@ export function startChild(options: ChildOptions): Child {
 function captureStderr(process: ChildProcessByStdio<Writable, Readable, Readable>) {
   const lines: string[] = [];
   let copy: Writable | undefined;
-  createInterface({ input: process.stderr }).on('line', (line) => {
+  const reader = createInterface({ input: process.stderr }).on('line', (line) => {
     lines.push(line);
     if (lines.length > lastLinesMax) lines.shift();
     copy?.write(`${line}\n`);
@@ -105,6 +108,7 @@ function captureStderr(process: ChildProcessByStdio<Writable, Readable, Readable
   process.once('close', () => copy?.end());
   return {
     lines,
+    onErrorLine: (handler: (line: string) => void): void => void reader.on('line', handler),
     copyStderr(file: string): void {
       copy = createWriteStream(file, { flags: 'a' }).on('error', () => undefined);
       for (const line of lines) copy.write(`${line}\n`);

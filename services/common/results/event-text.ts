@@ -263,3 +263,7 @@ function oneLine(text: string, tone: Tone = 'plain'): EventText {
 function prose(text: string, tone: Tone): EventText {
   return { text, tone, isProse: true };
 }
+
+/** The message that a trainer logs, with `peer` and `reason`, when it falls back to the broker. `thaw join` shows it. */
+export const brokerFallbackText =
+  "cannot reach another trainer directly; sending its gradients through the job's broker";
