@@ -66,9 +66,9 @@ test('a stage summary has the trainable layers and the gradient traffic', async 
   assert.deepEqual([head.learningRate, block.learningRate, head.brokerBytesPerStep], [0.02, 0.002, 0]);
   // Three trainers send seven gradients, of half the size where they are rounded to 16 bits.
   const [three] = (await planned({ replicas: 3 })).stages;
-  assert.equal(three?.brokerBytesPerStep, 7 * head.gradientBytes);
+  assert.equal(three?.brokerBytesPerStep, 4 * head.gradientBytes);
   const [rounded] = (await planned({ replicas: 3 }, { gradientPrecision: 'int16' })).stages;
-  assert.equal(rounded?.brokerBytesPerStep, 3.5 * head.gradientBytes);
+  assert.equal(rounded?.brokerBytesPerStep, 2 * head.gradientBytes);
   const [large] = (await planned({ replicas: 1 }, { microBatch: 100 })).stages;
   assert.deepEqual([large?.globalBatch, large?.stepsPerEpoch], [48, 1]);
 });

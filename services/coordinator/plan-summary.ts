@@ -14,6 +14,7 @@ import { rankedCount, withBlocksBySize, withEveryBlock } from '@thaw/common/mode
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
 import { elementsOf, parametersOf } from '@thaw/common/model/weights/parameters.ts';
+import { defaultTopology, networkBytes, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
 import { type ClipCost, clipCosts } from '@thaw/plan/clip-costs.ts';
 import { type GpuBatches, gpuBatches, type TargetGpu } from '@thaw/plan/gpu-batches.ts';
 import { type GpuFeeding, gpuFeeding } from '@thaw/plan/gpu-feeding.ts';
@@ -63,6 +64,8 @@ export interface PlanSummary {
     readonly onExceed: 'stop' | 'rollback';
   };
   readonly trainers: number;
+  /** The network that traffic and exchange times assume. */
+  readonly topology: Topology;
   /** Maximum duration of the job on typical CPUs. Null for GPUs and other engines, whose throughput is unknown. */
   readonly seconds: number | null;
   /** Cost per trainer of the current and larger clip sizes. Absent without clips or if the throughput is unknown. */
@@ -112,7 +115,9 @@ export interface StageSummary {
   readonly stepsMax: number;
   /** Bytes of one gradient in float32, called S elsewhere. */
   readonly gradientBytes: number;
-  /** Bytes that all N trainers together exchange through the broker in a step, (3N - 2) S, on separate machines. */
+  /** Bytes of one gradient on the network, in train.gradientPrecision. */
+  readonly wireBytes: number;
+  /** Bytes that all H nodes together send in a step: 2 (H - 1) gradients. The name is a released JSON key. */
   readonly brokerBytesPerStep: number;
   /** Layers whose outputs are computed once per sample and view. */
   readonly boundary: readonly string[];
@@ -132,12 +137,17 @@ export interface StageSummary {
 const floatBytes = 4;
 
 /** Summarizes the plan. `pace` is the measured speed relative to a typical CPU, and `gpu` the job's GPU, if known. */
-export function planSummary(prepared: PreparedJob, pace?: number, gpu?: TargetGpu): PlanSummary {
+export function planSummary(
+  prepared: PreparedJob,
+  pace?: number,
+  gpu?: TargetGpu,
+  topology = defaultTopology,
+): PlanSummary {
   const { job, plan, origin, graph } = prepared;
   const seconds = maxJobSeconds(plan);
   const clips = clipCosts(prepared, pace);
   const next = nextBlocks(prepared);
-  const stages = prepared.stages.map((stage) => stageSummary(prepared, stage));
+  const stages = prepared.stages.map((stage) => stageSummary(prepared, stage, topology));
   return {
     name: plan.name,
     jobDigest: plan.jobDigest,
@@ -156,6 +166,7 @@ export function planSummary(prepared: PreparedJob, pace?: number, gpu?: TargetGp
     ...testViews(prepared, stages.at(-1), pace),
     ...previousTask(prepared),
     trainers: job.trainers.replicas,
+    topology,
     seconds: seconds && seconds / (pace ?? 1),
     ...(clips.length > 0 && { clips }),
     ...(next && { nextBlocks: next }),
@@ -167,7 +178,7 @@ export function planSummary(prepared: PreparedJob, pace?: number, gpu?: TargetGp
     }),
     warnings: plan.warnings ?? [],
     stages,
-    ways: trainingMethods(prepared, pace),
+    ways: trainingMethods(prepared, pace, topology),
   };
 }
 
@@ -186,11 +197,12 @@ function previousTask({ job, plan }: PreparedJob): Pick<PlanSummary, 'oldTask'> 
   return { oldTask: { source, samples, classes: plan.retention.classes, maxDrop, onExceed } };
 }
 
-function stageSummary(prepared: PreparedJob, planned: PreparedStage): StageSummary {
+function stageSummary(prepared: PreparedJob, planned: PreparedStage, topology: Topology): StageSummary {
   const { job, graph } = prepared;
   const { stage, plan, trainable, layers, partition, statistics } = planned;
   const trainableParameters = trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   const gradientBytes = trainableParameters * floatBytes;
+  const wireBytes = trainableParameters * sentBytes(job);
   const trainers = job.trainers.replicas;
   const ranked = rankedSummary(prepared, stage);
   const views = viewsUsed(prepared, plan);
@@ -211,7 +223,8 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage): StageSumma
     epochsMax: epochsOf(plan),
     stepsMax: plan.steps,
     gradientBytes,
-    brokerBytesPerStep: trainers === 1 ? 0 : (3 * trainers - 2) * (gradientBytes / floatBytes) * sentBytes(job),
+    wireBytes,
+    brokerBytesPerStep: networkBytes(trainers, wireBytes, topology),
     boundary: partition.boundary,
     boundaryBytesPerSample: sampleBytesAt(graph, partition),
     viewsMet: views,

@@ -27,7 +27,7 @@ test('the last blocks, adapters and all layers are compared where a job trains m
   assert.ok((blocks?.brokerBytesPerStep ?? 0) < (all?.brokerBytesPerStep ?? 0));
   assert.ok((blocks?.epochSeconds ?? 0) < (all?.epochSeconds ?? 0));
   // Between two trainers four gradients' worth of floats go through the broker.
-  assert.equal(all?.brokerBytesPerStep, 4 * 4 * (all?.trainableParameters ?? 0));
+  assert.equal(all?.brokerBytesPerStep, 2 * 4 * (all?.trainableParameters ?? 0));
   const [slower] = await waysOf({ trainers: { replicas: 1 } }, 0.5);
   const [usual] = await waysOf({ trainers: { replicas: 1 } });
   assert.equal(slower?.brokerBytesPerStep, 0);

@@ -11,7 +11,7 @@ import { partitionFor } from '@thaw/common/model/stages/partition.ts';
 import { rankableBlocks } from '@thaw/common/model/stages/ranked.ts';
 import { allAdapters, selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
-import { exchangeSeconds, sentGradients } from '@thaw/common/schedule/scale-estimate.ts';
+import { defaultTopology, networkBytes, stepSeconds, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { estimateForwardSeconds, estimateShardSeconds, hasTypicalSpeed } from './time-estimates.ts';
 import { cachedSamples, stageBytes, viewsUsed } from './trainer-needs.ts';
@@ -19,7 +19,7 @@ import { cachedSamples, stageBytes, viewsUsed } from './trainer-needs.ts';
 export interface TrainingMethod {
   readonly name: string;
   readonly trainableParameters: number;
-  /** Total network traffic of all trainers per step. */
+  /** Total traffic between nodes per step. The name is a released JSON key. */
   readonly brokerBytesPerStep: number;
   /** Memory of one trainer when there are trainers.min of them. */
   readonly memoryBytes: number;
@@ -34,7 +34,11 @@ const lastBlocks = 2;
  * Alternatives for the last stage that trains backbone layers; empty if there is no such stage. `measuredPace`: the
  * machine's speed relative to a typical one.
  */
-export function trainingMethods(prepared: PreparedJob, measuredPace?: number): TrainingMethod[] {
+export function trainingMethods(
+  prepared: PreparedJob,
+  measuredPace?: number,
+  topology = defaultTopology,
+): TrainingMethod[] {
   const planned = prepared.stages.findLast(({ layers }) => layers.some((path) => path.startsWith('backbone/')));
   if (!planned) return [];
   const pace = measuredPace ?? (hasTypicalSpeed(prepared.job) ? 1 : null);
@@ -55,7 +59,7 @@ export function trainingMethods(prepared: PreparedJob, measuredPace?: number): T
   return methods.flatMap(([name, graph, pattern]) =>
     graph
       ? (nullIfUnsupported(() =>
-          estimateMethod({ ...prepared, graph }, { planned, name, select: [...headPatterns, pattern], pace }),
+          estimateMethod({ ...prepared, graph }, { planned, name, select: [...headPatterns, pattern], pace, topology }),
         ) ?? [])
       : [],
   );
@@ -79,6 +83,7 @@ interface MethodOptions {
   readonly select: readonly string[];
   /** The machine's speed relative to a typical one; null if it is unknown. */
   readonly pace: number | null;
+  readonly topology: Topology;
 }
 
 /** Bytes per gradient element on the network. */
@@ -86,7 +91,10 @@ export function sentBytes({ train }: Pick<ResolvedJob, 'train'>): number {
   return train.gradientPrecision === 'int16' ? 2 : 4;
 }
 
-function estimateMethod(prepared: PreparedJob, { planned, name, select, pace }: MethodOptions): TrainingMethod {
+function estimateMethod(
+  prepared: PreparedJob,
+  { planned, name, select, pace, topology }: MethodOptions,
+): TrainingMethod {
   const { graph, job } = prepared;
   const stage: ResolvedStage = { ...planned.stage, select, batchNorm: 'frozen' };
   const { tensors } = selectTrainable(graph, select);
@@ -96,24 +104,27 @@ function estimateMethod(prepared: PreparedJob, { planned, name, select, pace }: 
   return {
     name,
     trainableParameters,
-    brokerBytesPerStep: trainers === 1 ? 0 : sentGradients(trainers) * sentBytes(job) * trainableParameters,
+    brokerBytesPerStep: networkBytes(trainers, sentBytes(job) * trainableParameters, topology),
     memoryBytes: stageBytes(prepared, { ...planned, stage, partition }).memoryBytes,
-    epochSeconds: pace && epochSeconds(prepared, { planned, partition, tensors, pace }),
+    epochSeconds: pace && epochSeconds(prepared, { planned, partition, tensors, pace, topology }),
   };
 }
 
-interface Timed extends Pick<MethodOptions, 'planned'> {
+interface Timed extends Pick<MethodOptions, 'planned' | 'topology'> {
   readonly pace: number;
   readonly partition: Partition;
   readonly tensors: readonly { readonly name: string; readonly shape: readonly number[] }[];
 }
 
-function epochSeconds(prepared: PreparedJob, { planned: { plan, stage }, partition, tensors, pace }: Timed): number {
+function epochSeconds(
+  prepared: PreparedJob,
+  { planned: { plan, stage }, partition, tensors, pace, topology }: Timed,
+): number {
   const { job } = prepared;
   const { replicas } = job.trainers;
-  const shard = estimateShardSeconds(prepared, { stage, partition, trainable: tensors }) / pace;
-  const gradientBytes = 4 * tensors.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
-  const step = Math.ceil(job.data.shards / replicas) * shard + exchangeSeconds(replicas, gradientBytes);
+  const shardSeconds = estimateShardSeconds(prepared, { stage, partition, trainable: tensors }) / pace;
+  const wireBytes = sentBytes(job) * tensors.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
+  const step = stepSeconds({ shards: job.data.shards, wireBytes, shardSeconds }, replicas, topology);
   const pass = estimateForwardSeconds(prepared, partition.prefix) / pace;
   const firstPass = (cachedSamples(prepared, viewsUsed(prepared, plan)) * pass) / replicas;
   return plan.stepsPerEpoch * step + firstPass / epochsOf(plan);

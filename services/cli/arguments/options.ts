@@ -13,6 +13,13 @@ export function positiveInteger(text: string): number {
   throw new InvalidArgumentError(`found "${text}"; expected a positive integer`);
 }
 
+/** Parses a link speed, such as 10Gbit, 2.5Gbit/s or 100Mbps, into bits per second. */
+export function linkSpeed(text: string): number {
+  const [, amount, prefix = ''] = /^(\d{1,6}(?:\.\d{1,3})?) ?([MGmg])(?:bit(?:\/s)?|bps)$/.exec(text) ?? [];
+  if (Number(amount) > 0) return Math.round(Number(amount) * (prefix.toUpperCase() === 'G' ? 1e9 : 1e6));
+  throw new InvalidArgumentError(`found "${text}"; expected bits per second, such as 100Mbit or 10Gbit`);
+}
+
 /** Parses a score from 0 to 1. */
 export function scoreNumber(text: string): number {
   if (/^(0?\.\d{1,9}|0|1(\.0*)?)$/.test(text)) return Number(text);

@@ -9,7 +9,9 @@ import { parse, stringify } from 'yaml';
 import { writeImages } from '../../../test/support/fixtures/tiny-images.ts';
 import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
+import { linkSpeed } from '../arguments/options.ts';
 import type { ScaleSummary } from '../inference/scale-text.ts';
+import type { StageStepTimes } from '../inference/step-times.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { planCommand, printedPlan } from './plan.ts';
 
@@ -176,4 +178,33 @@ it('advises CPU cores and shards, only for a GPU job', async () => {
     const changed = { ...summary, gpuFeeding: { ...feeding, ...cores }, gpuBatches: { ...batches, ...shards } };
     golden(`GPU advice for ${name}`, printedPlan(changed, 'image').match(/^(cores|shards) .*(\n {8}.*)*/gm) ?? []);
   }
+});
+
+it('estimates step times for a link speed, a gradient precision and a number of trainers per node', async () => {
+  const schedule = { stages: stages.slice(0, 1) };
+  const gradientsPerLink = async (gradientPrecision: string | undefined, ...flags: string[]) => {
+    const text = await plan(
+      { train: { schedule, gradientPrecision } },
+      '--json',
+      '--link-speed',
+      '0.001Mbit',
+      ...flags,
+    );
+    const found = JSON.parse(text) as PlanSummary & { readonly stepTimes: readonly StageStepTimes[] };
+    const gradientSeconds = (found.stages[0]?.gradientBytes ?? 0) / 125;
+    return found.stepTimes[0]?.estimates.map((one) => Number((one.exchangeSeconds / gradientSeconds).toFixed(2)));
+  };
+  assert.deepEqual(await gradientsPerLink(undefined), [0, 1, 1.5, 1.75]);
+  assert.deepEqual(await gradientsPerLink('int16'), [0, 0.5, 0.75, 0.88]);
+  assert.deepEqual(await gradientsPerLink(undefined, '--trainers-per-node', '4'), [0, 0, 0, 1]);
+  for (const gpus of [0, 1]) {
+    const text = await plan({ train: { schedule }, trainers: { gpus } }, '--link-speed', '1Mbit');
+    golden(`step times with ${gpus} GPUs`, text.slice(text.indexOf('step time at')).trimEnd());
+  }
+});
+
+it('takes a link speed in bits per second, never in bytes or without a unit', () => {
+  assert.deepEqual(['10Gbit', '2.5 Gbit/s', '100Mbps', '1gbit'].map(linkSpeed), [1e10, 2.5e9, 1e8, 1e9]);
+  for (const text of ['10', '10GB', '10GBps', '0Gbit', '-1Gbit', ''])
+    assert.throws(() => linkSpeed(text), /10Gbit$/, text);
 });

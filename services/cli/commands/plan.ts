@@ -3,7 +3,7 @@
 import { classSummary } from '@thaw/common/data/class-counts.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
-import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
+import { defaultTopology, type MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
 import { nounOf } from '@thaw/common/tasks.ts';
 import { bytesText, durationText, plural, secondsText, shortText } from '@thaw/common/text/number-text.ts';
 import { type PlanSummary, planSummary, type StageSummary } from '@thaw/coordinator/plan-summary.ts';
@@ -12,24 +12,34 @@ import { gpuReserveBytes } from '@thaw/plan/gpu-batches.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { relativeSpeedOf } from '@thaw/plan/time-estimates.ts';
 import { measureJob } from '@thaw/trainer/inference/inference-process.ts';
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import type { Gpu } from '../../setup/gpus.mjs';
-import { addFieldOptions, type FieldOptions, fieldOverrides, positiveInteger } from '../arguments/options.ts';
+import {
+  addFieldOptions,
+  type FieldOptions,
+  fieldOverrides,
+  linkSpeed,
+  positiveInteger,
+} from '../arguments/options.ts';
 import { batchLines, feedingLines } from '../inference/gpu-advice-lines.ts';
 import { scaleLines, scaleSummary } from '../inference/scale-text.ts';
+import { stepTimeLines, stepTimes } from '../inference/step-times.ts';
 import { strategyLines } from '../inference/strategy-lines.ts';
 import { ensureEngine } from '../processes/ensure-components.ts';
 import { availableGpu } from '../processes/trainer-gpus.ts';
 import { planSweep } from '../sweep/plan-sweep.ts';
 import { isForSweep } from '../sweep/sweep-command.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
-import { groupedText } from '../view/number-text.ts';
+import { groupedText, linkSpeedText } from '../view/number-text.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { prepareFile, requireLocalData } from './prepare-file.ts';
 
 interface PlanOptions extends FieldOptions {
   readonly trainers?: number;
+  /** Bits per second. */
+  readonly linkSpeed: number;
+  readonly trainersPerNode: number;
   readonly folds?: number;
   readonly measure: boolean;
   readonly json: boolean;
@@ -40,6 +50,12 @@ export function planCommand(world: World): Command {
     .description("estimate a job's time, memory and GPU memory by stage")
     .argument('<job>', 'job file (YAML)')
     .option('--trainers <n>', 'plan for this many trainers', positiveInteger)
+    .addOption(
+      new Option('--link-speed <speed>', "each node's network bandwidth, such as 10Gbit")
+        .argParser(linkSpeed)
+        .default(defaultTopology.linkBitsPerSecond, linkSpeedText(defaultTopology.linkBitsPerSecond)),
+    )
+    .option('--trainers-per-node <n>', 'trainers (GPUs) on each node', positiveInteger, defaultTopology.trainersPerNode)
     .option('--folds <n>', 'plan a cross-validation with this many folds', positiveInteger)
     .option('--measure', 'time a few samples and estimate the speedup from more trainers', false)
     .option('--json', 'print JSON', false)
@@ -64,10 +80,13 @@ export function planCommand(world: World): Command {
       const times = options.measure ? await measured(world, prepared) : null;
       const gpu = prepared.job.trainers.gpus > 0 ? availableGpu(world.env) : null;
       const target = gpu?.memoryBytes ? { name: gpu.name, memoryBytes: gpu.memoryBytes } : undefined;
-      const plan = planSummary(prepared, times ? relativeSpeedOf(prepared, times) : undefined, target);
+      const topology = { linkBitsPerSecond: options.linkSpeed, trainersPerNode: options.trainersPerNode };
+      const plan = planSummary(prepared, times ? relativeSpeedOf(prepared, times) : undefined, target, topology);
+      const steps = stepTimes(plan, (times ?? prepared.plan.usualTimes)?.stages);
       const scale = times && scaleSummary(plan, times, prepared.plan.trainersMax);
-      const json = { ...plan, ...(scale && { scale }) };
-      const text = `${printedPlan(plan, nounOf(prepared.job.task), gpu)}${scale ? `${scaleLines(scale).join('\n')}\n` : ''}`;
+      const json = { ...plan, stepTimes: steps, ...(scale && { scale }) };
+      const scaling = [...stepTimeLines(steps, topology), ...(scale ? scaleLines(scale) : [])];
+      const text = `${printedPlan(plan, nounOf(prepared.job.task), gpu)}${scaling.join('\n')}\n`;
       writeText(world.stdout, options.json ? `${JSON.stringify(json, null, 2)}\n` : text);
     });
   return addFieldOptions(command);
@@ -112,7 +131,7 @@ export function printedPlan(plan: PlanSummary, noun: string, gpu: Gpu | null = n
     ...(plan.seconds !== null && plan.clips ? [`        ${decodingCost}`] : []),
     ...warnings.map((warning) => `warning: ${warning}`),
     ...plan.stages.flatMap((stage, index) => ['', ...printedStage(stage, { index, trainers, noun })]),
-    ...strategyLines(plan.ways, trainers),
+    ...strategyLines(plan.ways, trainers, plan.topology),
   ];
   return `${lines.join('\n')}\n`;
 }

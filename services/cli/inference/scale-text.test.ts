@@ -8,7 +8,7 @@ const golden = goldenFile(import.meta.url);
 const stage = {
   name: 'head',
   stepsPerEpoch: 10,
-  gradientBytes: 125e6,
+  wireBytes: 125e6,
   storedBefore: false,
   cacheBytes: 1,
   viewsMet: 2,
@@ -42,10 +42,10 @@ test('the first pass reads every view of each training sample, and is shared by 
     stages.slice(1).map(({ estimates }) => estimates[0]?.firstPassSeconds),
     [0, 0],
   );
-  // The gradient takes 3n - 2 seconds between n trainers: 16 s alone, 8 + 4 for two, 4 + 10 for four.
+  // The gradient takes 2 (n - 1) / n seconds between n trainers: 16 s alone, 8 + 1 for two, 4 + 1.5 for four.
   assert.deepEqual(
     stages.map(({ bestTrainers }) => bestTrainers),
-    [2, 4, 1],
+    [4, 4, 1],
   );
 });
 
@@ -53,7 +53,7 @@ test('the table has a column per number of trainers and names the bottleneck', (
   const lines = scaleLines(scaleSummary(plan as never, measured, 4));
   golden('scaling estimates', lines.slice(1, 6));
   assert.match(lines.join('\n'), /first pass of head .*decoding: 100 %/);
-  assert.match(lines.join('\n'), /epoch of head .* 2 trainers$/m);
+  assert.match(lines.join('\n'), /epoch of head .* 4 trainers$/m);
   assert.match(lines.at(-1) ?? '', /epoch of whole .* 1 trainer$/);
 });
 
@@ -76,6 +76,6 @@ test('of long videos the first pass reads windows, and its share of reading is r
 
 test('times of hours get wider columns, so that they stay apart', () => {
   const slow = { ...measured, stages: [{ frozenSeconds: 0.1, shardSeconds: 400 }] };
-  // Ten steps take 1600 s each, 800 + 4 s with two trainers, and 400 + 10 s with four.
-  assert.equal(scaleLines(scaleSummary(plan as never, slow, 4))[5], 'epoch, head          4:26:40 2:14:00 1:08:20');
+  // Ten steps take 1600 s each, 800 + 1 s with two trainers, and 400 + 1.5 s with four.
+  assert.equal(scaleLines(scaleSummary(plan as never, slow, 4))[5], 'epoch, head          4:26:40 2:13:30 1:06:55');
 });

@@ -4,7 +4,6 @@
 import {
   bestTrainers,
   estimateStage,
-  linkBytes,
   type MeasuredPass,
   type MeasuredTimes,
   passSeconds,
@@ -52,7 +51,7 @@ export function scaleSummary(
       const measured = stages[index] ?? { frozenSeconds: 0, shardSeconds: 0 };
       const size = { ...stage, shards: plan.data.shards, passes: passesOf(plan, stage) };
       const estimates = trainersToCompare(Math.max(plan.data.shards, trainersMax)).map((trainers) =>
-        estimateStage(size, { readSeconds, computingShare, stage: measured }, trainers),
+        estimateStage(size, { readSeconds, computingShare, stage: measured }, trainers, plan.topology),
       );
       return { name: stage.name, ...measured, estimates, bestTrainers: bestTrainers(estimates) };
     }),
@@ -82,23 +81,27 @@ export function scaleLines({ readSeconds, computingShare, peakBytes, stages }: S
       cells: estimates.map(({ epochSeconds }) => timeText(epochSeconds)),
     })),
   ];
-  const width = Math.max(7, widest(rows.flatMap(({ cells }) => cells)) + 1);
-  const shown = Math.floor((80 - nameCells) / width);
-  const table = rows.map(({ head, cells }) => {
-    const kept = cells.length > shown ? [...cells.slice(0, shown - 1), cells.at(-1) as string] : cells;
-    return `${elideEnd(head, nameCells).padEnd(nameCells)}${kept.map((cell) => cell.padStart(width)).join('')}`;
-  });
   return [
     '',
     `loading a sample takes ${millisecondsText(readSeconds)}; peak compute memory is ${bytesText(peakBytes)}`,
-    `estimates assume machines like this one, connected at ${bytesText(linkBytes)}/s`,
-    ...table,
+    'estimates assume trainers as fast as this one, and the network above',
+    ...scaleTable(rows),
     ...passes.map(
       (stage) =>
         `the first pass of ${stage.name} is limited by ${bottleneckText({ readSeconds, computingShare, stage })}`,
     ),
     ...stages.map(({ name, bestTrainers: best }) => `an epoch of ${name} is fastest with ${plural(best, 'trainer')}`),
   ];
+}
+
+/** Formats rows with one cell per number of trainers. A table wider than 80 columns keeps its first and last cells. */
+export function scaleTable(rows: readonly { readonly head: string; readonly cells: readonly string[] }[]): string[] {
+  const width = Math.max(7, widest(rows.flatMap(({ cells }) => cells)) + 1);
+  const shown = Math.floor((80 - nameCells) / width);
+  return rows.map(({ head, cells }) => {
+    const kept = cells.length > shown ? [...cells.slice(0, shown - 1), cells.at(-1) as string] : cells;
+    return `${elideEnd(head, nameCells).padEnd(nameCells)}${kept.map((cell) => cell.padStart(width)).join('')}`;
+  });
 }
 
 function bottleneckText(measured: MeasuredPass): string {

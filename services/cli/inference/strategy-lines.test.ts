@@ -10,7 +10,7 @@ test('compares strategies within 80 columns and names the assumed bandwidth', ()
   const ways = [way('the last 2 blocks', 451), way('all layers', 1689)];
   for (const [trainers, head] of [
     [1, /epoch time$/],
-    [2, /epoch time at 1 Gbit\/s$/],
+    [2, /epoch at 1 Gbit\/s$/],
   ] as const) {
     const lines = strategyLines(ways, trainers);
     assert.match(lines[1] ?? '', head);

@@ -1,22 +1,27 @@
 // Formats the part of `thaw plan` that compares fine-tuning strategies (last blocks, adapters, all layers) and
 // recommends one.
 
-import { linkBytes } from '@thaw/common/schedule/scale-estimate.ts';
+import { defaultTopology } from '@thaw/common/schedule/scale-estimate.ts';
 import { bytesText, durationText, plural, secondsText } from '@thaw/common/text/number-text.ts';
 import { recommendedMethod, type TrainingMethod } from '@thaw/plan/training-methods.ts';
+import { linkSpeedText } from '../view/number-text.ts';
 
 /** Returns lines of at most 80 columns, or none if there is only one strategy. */
-export function strategyLines(strategies: readonly TrainingMethod[], trainers: number): string[] {
+export function strategyLines(
+  strategies: readonly TrainingMethod[],
+  trainers: number,
+  topology = defaultTopology,
+): string[] {
   if (strategies.length < 2) return [];
   const best = recommendedMethod(strategies);
+  const isOneNode = trainers <= topology.trainersPerNode;
   const rows = strategies.map(({ name, brokerBytesPerStep, memoryBytes, epochSeconds }) => [
     name,
-    trainers === 1 ? 'none' : bytesText(brokerBytesPerStep),
+    isOneNode ? 'none' : bytesText(brokerBytesPerStep),
     bytesText(memoryBytes),
     epochSeconds === null ? 'unknown' : `about ${timeText(epochSeconds)}`,
   ]);
-  // Trainers on one machine do not use a network link and finish sooner.
-  const epoch = trainers === 1 ? 'epoch time' : `epoch time at ${(8 * linkBytes) / 1e9} Gbit/s`;
+  const epoch = isOneNode ? 'epoch time' : `epoch at ${linkSpeedText(topology.linkBitsPerSecond)}`;
   const head = ['strategy', 'traffic per step', 'memory', epoch];
   const line = (cells: readonly string[]): string =>
     cells

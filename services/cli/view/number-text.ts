@@ -36,3 +36,8 @@ export function titledCells(metrics: { readonly loss: number }, monitored?: stri
   const main = mainMetric(metrics, monitored);
   return `loss ${lossText(metrics.loss)}${main ? `  ${main.title} ${mainCell(metrics, monitored)}` : ''}`;
 }
+
+/** Formats a link speed, such as `2.5 Gbit/s`. */
+export function linkSpeedText(bitsPerSecond: number): string {
+  return bitsPerSecond < 1e9 ? `${bitsPerSecond / 1e6} Mbit/s` : `${bitsPerSecond / 1e9} Gbit/s`;
+}

@@ -5,7 +5,7 @@ import {
   bestTrainers,
   estimateStage,
   exchangeSeconds,
-  localExchangeSeconds,
+  networkBytes,
   passSeconds,
   trainersToCompare,
 } from './scale-estimate.ts';
@@ -13,7 +13,7 @@ import {
 const times = { readSeconds: 0.02, computingShare: 1, stage: { frozenSeconds: 0.03, shardSeconds: 0.1 } };
 
 it('divides the first pass by the trainers, and a step only as long as shards can be divided', () => {
-  const stage = { shards: 8, stepsPerEpoch: 10, gradientBytes: 0, passes: 1000 };
+  const stage = { shards: 8, stepsPerEpoch: 10, wireBytes: 0, passes: 1000 };
   const estimates = [1, 2, 5].map((trainers) => estimateStage(stage, times, trainers));
   assert.deepEqual(
     estimates.map(({ firstPassSeconds }) => firstPassSeconds),
@@ -34,34 +34,43 @@ it('counts prefetching only where it takes longer than the frozen prefix', () =>
 });
 
 it('finds from where on the exchange of gradients makes more trainers slower', () => {
-  const best = (gradientBytes: number): number =>
+  const best = (wireBytes: number): number =>
     bestTrainers(
       trainersToCompare(8).map((trainers) =>
-        estimateStage({ shards: 8, stepsPerEpoch: 10, gradientBytes, passes: 0 }, times, trainers),
+        estimateStage({ shards: 8, stepsPerEpoch: 10, wireBytes, passes: 0 }, times, trainers),
       ),
     );
-  assert.deepEqual([0, 4e6, 100e6].map(best), [8, 4, 1]);
+  assert.deepEqual([0, 4e6, 100e6].map(best), [8, 8, 1]);
 });
 
 it('compares doubled numbers of trainers, and the most', () => {
   assert.deepEqual([1, 2, 6, 8].map(trainersToCompare), [[1], [1, 2], [1, 2, 4, 6], [1, 2, 4, 8]]);
 });
 
-it('takes no time for the exchange of one trainer, and less on one machine than through the broker', () => {
+it('sends fewer than two gradients over a link, whatever the number of nodes', () => {
   assertNear(
-    [1, 4].map((trainers) => exchangeSeconds(trainers, 125e6)),
-    [0, 0.002 + 10],
-    1e-9,
-  );
-  assertNear(
-    [1, 4].map((trainers) => localExchangeSeconds(trainers, 1.5e9)),
-    [0, 0.002 + 4],
+    [1, 2, 4, 16].map((trainers) => exchangeSeconds(trainers, 125e6)),
+    [0, 1.002, 1.502, 1.877],
     1e-9,
   );
 });
 
+it('reduces within a node first, and uses the link only between nodes', () => {
+  const topology = { linkBitsPerSecond: 12e9, trainersPerNode: 4 };
+  const counts = [2, 4, 5, 16];
+  assertNear(
+    counts.map((trainers) => exchangeSeconds(trainers, 1.5e9, topology)),
+    [2.002, 4.002, 4.002 + 1.002, 4.002 + 1.502],
+    1e-9,
+  );
+  assert.deepEqual(
+    counts.map((trainers) => networkBytes(trainers, 10, topology)),
+    [0, 0, 20, 60],
+  );
+});
+
 it('advises no more trainers than there are shards', () => {
-  const stage = { shards: 2, stepsPerEpoch: 10, gradientBytes: 1e6, passes: 0 };
+  const stage = { shards: 2, stepsPerEpoch: 10, wireBytes: 1e6, passes: 0 };
   const estimates = [1, 2, 4].map((trainers) => estimateStage(stage, times, trainers));
   assert.deepEqual([bestTrainers(estimates), estimates[2]?.epochSeconds], [2, estimates[1]?.epochSeconds]);
 });

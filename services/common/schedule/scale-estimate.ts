@@ -1,5 +1,5 @@
 // Estimates the speedup from more trainers, based on one trainer's timings. Feature extraction scales linearly; a
-// training step scales only until the all-reduce takes longer than the computation. Assumes one machine per trainer.
+// training step scales only until the all-reduce takes longer than the computation.
 
 export interface MeasuredTimes {
   /** Seconds that one trainer takes to read and decode a sample. */
@@ -21,8 +21,8 @@ export interface MeasuredStage {
 export interface StageSize {
   readonly shards: number;
   readonly stepsPerEpoch: number;
-  /** Bytes of one gradient. */
-  readonly gradientBytes: number;
+  /** Bytes of one gradient on the network, which depend on train.gradientPrecision. */
+  readonly wireBytes: number;
   /** Forward passes through the frozen prefix before the stage trains; 0 if an earlier stage cached the features. */
   readonly passes: number;
 }
@@ -34,30 +34,59 @@ export interface StageEstimate {
   readonly epochSeconds: number;
 }
 
-/** Assumed network bandwidth of a machine, in bytes per second. */
-export const linkBytes = 125e6;
+export interface Topology {
+  /** Bandwidth of a node's network link in each direction. */
+  readonly linkBitsPerSecond: number;
+  readonly trainersPerNode: number;
+}
+
+export const defaultTopology: Topology = { linkBitsPerSecond: 1e9, trainersPerNode: 1 };
 /** Network latency per step, independent of message size. */
 const latencySeconds = 0.002;
-
-/** Seconds for one step's all-reduce among `trainers` trainers. */
-export function exchangeSeconds(trainers: number, gradientBytes: number): number {
-  return trainers === 1 ? 0 : latencySeconds + (sentGradients(trainers) * gradientBytes) / linkBytes;
-}
-
-/** Total copy bandwidth between the trainers of one machine, in bytes per second. */
+/** Total copy bandwidth between the trainers of one node, in bytes per second. */
 const copyBytesPerSecond = 1.5e9;
 
-/** Seconds for one step's all-reduce among trainers on the same machine. */
-export function localExchangeSeconds(trainers: number, gradientBytes: number): number {
-  return trainers === 1 ? 0 : latencySeconds + (trainers * gradientBytes) / copyBytesPerSecond;
+/** Seconds for one step's all-reduce: a reduction within each node, then one between the nodes. */
+export function exchangeSeconds(trainers: number, wireBytes: number, topology = defaultTopology): number {
+  const nodes = nodesFor(trainers, topology);
+  const withinNode = withinNodeSeconds(Math.min(trainers, topology.trainersPerNode), wireBytes);
+  return withinNode + betweenNodesSeconds(nodes, wireBytes, topology.linkBitsPerSecond);
 }
 
-/**
- * Returns the broker's traffic per step, in multiples of the gradient size. Each gradient slice goes to the trainer
- * that sums it, and each sum goes to all trainers.
- */
-export function sentGradients(trainers: number): number {
-  return 3 * trainers - 2;
+/** Seconds for the part of an all-reduce among the trainers of one node. */
+export function withinNodeSeconds(trainers: number, wireBytes: number): number {
+  return trainers === 1 ? 0 : latencySeconds + (trainers * wireBytes) / copyBytesPerSecond;
+}
+
+/** Seconds for the part of an all-reduce between H nodes. Each link carries 2 (H - 1) / H gradients each way. */
+export function betweenNodesSeconds(
+  nodes: number,
+  wireBytes: number,
+  linkBitsPerSecond = defaultTopology.linkBitsPerSecond,
+): number {
+  const bytesPerLink = (2 * (nodes - 1) * wireBytes) / nodes;
+  return nodes === 1 ? 0 : latencySeconds + (8 * bytesPerLink) / linkBitsPerSecond;
+}
+
+/** Bytes that all nodes together send to each other in one step. */
+export function networkBytes(trainers: number, wireBytes: number, topology: Topology): number {
+  return 2 * (nodesFor(trainers, topology) - 1) * wireBytes;
+}
+
+function nodesFor(trainers: number, { trainersPerNode }: Topology): number {
+  return Math.ceil(trainers / trainersPerNode);
+}
+
+export interface StepSize extends Pick<StageSize, 'shards' | 'wireBytes'>, Pick<MeasuredStage, 'shardSeconds'> {}
+
+/** Seconds for one training step. At most one trainer per shard takes part. */
+export function stepSeconds(
+  { shards, wireBytes, shardSeconds }: StepSize,
+  trainers: number,
+  topology: Topology,
+): number {
+  const activeTrainers = Math.min(trainers, shards);
+  return Math.ceil(shards / activeTrainers) * shardSeconds + exchangeSeconds(activeTrainers, wireBytes, topology);
 }
 
 export interface MeasuredPass extends Pick<MeasuredTimes, 'readSeconds' | 'computingShare'> {
@@ -69,15 +98,14 @@ export function passSeconds({ readSeconds, computingShare, stage: { frozenSecond
   return Math.max(frozenSeconds, readSeconds + computingShare * frozenSeconds);
 }
 
-/** Estimates a stage with this number of trainers; at most as many as there are shards take part in a step. */
+/** Estimates a stage with this number of trainers. */
 export function estimateStage(
-  { stepsPerEpoch, shards, gradientBytes, passes }: StageSize,
+  { stepsPerEpoch, shards, wireBytes, passes }: StageSize,
   measured: MeasuredPass,
   trainers: number,
+  topology = defaultTopology,
 ): StageEstimate {
-  const { stage } = measured;
-  const activeTrainers = Math.min(trainers, shards);
-  const step = Math.ceil(shards / activeTrainers) * stage.shardSeconds + exchangeSeconds(activeTrainers, gradientBytes);
+  const step = stepSeconds({ shards, wireBytes, shardSeconds: measured.stage.shardSeconds }, trainers, topology);
   return {
     trainers,
     firstPassSeconds: (passes * passSeconds(measured)) / trainers,

@@ -44,7 +44,8 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
     const { shards, stages } = state.plan;
     const reached = Math.max(...beats.map(({ step }) => step));
     const left = (stages[train.stage]?.steps ?? 0) - (reached - train.stageFirstStep + 1);
-    const advised = adviseOnSteps(beats, limits, { shards, left, tried });
+    const nodes = state.generation?.members.map(({ node }) => node) ?? [];
+    const advised = adviseOnSteps(beats, limits, { shards, left, tried, nodes });
     // Scaling down forces feature recomputation unless the feature cache is shared.
     const isFewer = advised !== null && advised.trainers < beats.length;
     return isFewer && state.plan.artifacts.sharedFolder === undefined ? null : advised;

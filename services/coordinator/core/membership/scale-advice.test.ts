@@ -54,7 +54,7 @@ describe('steps', () => {
       gradientBytes: 4e6,
       ...changes,
     }));
-  const steps = { shards: 8, left: 1000, tried: new Map() };
+  const steps = { shards: 8, left: 1000, tried: new Map(), nodes: [] };
 
   it('are divided among more trainers while computing takes longest', () => {
     const advice = adviseOnSteps(beats(1), room, steps);
@@ -63,7 +63,7 @@ describe('steps', () => {
   });
 
   it('cost trainers of one machine less to exchange than those of several', () => {
-    const large = beats(1, { gradientBytes: 400e6 });
+    const large = beats(1, { gradientBytes: 600e6 });
     assert.equal(adviseOnSteps(large, room, steps), null);
     assert.equal(adviseOnSteps(large, { ...room, isOneMachine: true }, steps)?.trainers, 4);
   });
@@ -88,9 +88,29 @@ describe('steps', () => {
       { ownSeconds: 3, exchangeSeconds: 7 / 64, gradientBytes: 0 },
       { ownSeconds: 2.5, exchangeSeconds: 0.5, gradientBytes: 0 },
     ];
-    // The slowest has three shards. Three trainers send 7 gradients, and eight send 22.
-    const savedSeconds = 1000 * (3 + 7 / 64) - (1000 * (1 + 22 / 64) + 30);
+    // The slowest has three shards. The exchange of an empty gradient does not depend on the number of nodes.
+    const savedSeconds = 1000 * (3 + 7 / 64) - (1000 * (1 + 7 / 64) + 30);
     assert.deepEqual(adviseOnSteps(uneven, room, steps), { trainers: 8, savedSeconds, limit: 'computing' });
+  });
+
+  it("extrapolate the measured exchange by the members' nodes", () => {
+    const exchangeOfEight = (nodes: readonly string[], isOneMachine = false): string => {
+      const measured = beats(nodes.length, {
+        ownSeconds: 800 / nodes.length,
+        exchangeSeconds: 4,
+        gradientBytes: 750e6,
+      });
+      const limits = { ...room, startSeconds: 0, isOneMachine };
+      const saved = adviseOnSteps(measured, limits, { ...steps, left: 1, nodes })?.savedSeconds ?? 0;
+      return (800 / nodes.length + 4 - saved - 100).toFixed(1);
+    };
+    // A link carries 1 gradient with two nodes, 1.5 with four and 1.75 with eight.
+    assert.equal(exchangeOfEight(['a', 'b']), '7.0');
+    // The model attributes a seventh of the time to the reduction within a node, which does not grow.
+    assert.equal(exchangeOfEight(['a', 'a', 'b', 'b']), '5.7');
+    // No link has been measured, so a gradient takes 6 s at the default speed.
+    assert.equal(exchangeOfEight(['a', 'a']), '13.0');
+    assert.equal(exchangeOfEight(['a', 'a'], true), '16.0');
   });
 
   it('cost a single trainer no exchange', () => {

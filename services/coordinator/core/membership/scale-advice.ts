@@ -2,7 +2,7 @@
 // works for longer than it takes to start. It speeds up training steps only until gradient exchange dominates. The
 // recommendation never affects the trained weights.
 
-import { exchangeSeconds, localExchangeSeconds, sentGradients } from '@thaw/common/schedule/scale-estimate.ts';
+import { betweenNodesSeconds, withinNodeSeconds } from '@thaw/common/schedule/scale-estimate.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 
 export interface ScaleAdvice {
@@ -20,7 +20,7 @@ export interface ScalingLimits {
   readonly max: number;
   /** Startup time of a new trainer in seconds. */
   readonly startSeconds: number;
-  /** Whether all trainers are on one machine. */
+  /** Whether scaling starts and stops trainers on one machine. Guests may still be on others. */
   readonly isOneMachine: boolean;
 }
 
@@ -54,6 +54,8 @@ export interface Steps {
   readonly left: number;
   /** Measured seconds per step for each trainer count that the stage has run with. */
   readonly tried: ReadonlyMap<number, number>;
+  /** The node of each current member; undefined for trainers of older releases. */
+  readonly nodes: readonly (string | undefined)[];
 }
 
 /** Smallest gain that is worth a change, as a share of the time. */
@@ -66,12 +68,7 @@ export function adviseOnSteps(beats: readonly StepBeat[], limits: ScalingLimits,
   const [computeSeconds, exchange] = stepTimeParts(beats);
   const max = Math.min(limits.max, steps.shards);
   const secondsPerShard = computeSeconds / Math.ceil(steps.shards / currentTrainers);
-  const bytes = Number(beats[0]?.gradientBytes ?? 0);
-  const exchangeSecondsFor = (trainers: number): number => {
-    if (trainers === 1 || currentTrainers === 1)
-      return (isOneMachine ? localExchangeSeconds : exchangeSeconds)(trainers, bytes);
-    return (exchange * sentGradients(trainers)) / sentGradients(currentTrainers);
-  };
+  const exchangeSecondsFor = exchangeModel(beats, steps.nodes, isOneMachine);
   const remainingSeconds = (trainers: number): number => {
     const step =
       steps.tried.get(trainers) ?? Math.ceil(steps.shards / trainers) * secondsPerShard + exchangeSecondsFor(trainers);
@@ -88,6 +85,36 @@ export function adviseOnSteps(beats: readonly StepBeat[], limits: ScalingLimits,
   )
     return null;
   return { trainers, savedSeconds, limit: exchange > computeSeconds ? 'exchange' : 'computing' };
+}
+
+/**
+ * Returns the exchange time as a function of the number of trainers, calibrated to the measured time. On a cluster, the
+ * number of trainers per node is assumed to stay the same.
+ */
+function exchangeModel(
+  beats: readonly StepBeat[],
+  memberNodes: Steps['nodes'],
+  isOneMachine: boolean,
+): (trainers: number) => number {
+  const bytes = Number(beats[0]?.gradientBytes ?? 0);
+  const currentNodes = new Set(beats.map((_, i) => memberNodes[i] ?? (isOneMachine ? '' : i))).size;
+  const modeled = (trainers: number) => {
+    const nodes = isOneMachine ? Math.min(trainers, currentNodes) : Math.ceil((trainers * currentNodes) / beats.length);
+    return {
+      within: withinNodeSeconds(Math.ceil(trainers / nodes), bytes),
+      between: betweenNodesSeconds(nodes, bytes),
+    };
+  };
+  const current = modeled(beats.length);
+  const [, measured] = stepTimeParts(beats);
+  // With several nodes, time beyond the model is attributed to the links. A part that has not run keeps its default.
+  const ratio = measured / (current.within + current.between);
+  const withinFactor = current.within === 0 ? 1 : current.between === 0 ? ratio : Math.min(1, ratio);
+  const betweenFactor = current.between === 0 ? 1 : (measured - withinFactor * current.within) / current.between;
+  return (trainers) => {
+    const { within, between } = modeled(trainers);
+    return withinFactor * within + betweenFactor * between;
+  };
 }
 
 /**
