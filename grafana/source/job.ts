@@ -18,6 +18,10 @@ const secondsPerStep = quotient(
   `sum(${rate('thaw_trainer_step_seconds_sum')})`,
   `sum(${rate('thaw_trainer_step_seconds_count', ', part="compute"')})`,
 );
+const exchangeShare = quotient(
+  `sum by (trainer) (${rate('thaw_trainer_step_seconds_sum', ', part="exchange"')})`,
+  `sum by (trainer) (${rate('thaw_trainer_step_seconds_sum')})`,
+);
 const unsavedSteps = `max(${jobMetric('thaw_coordinator_step')} - ${jobMetric('thaw_coordinator_restore_point_step')})`;
 
 const waiting = `sum(${rate('thaw_trainer_sample_wait_seconds_total')})`;
@@ -254,6 +258,31 @@ export const jobDashboard = dashboardOfJob(
         ),
       },
     ).max(1),
+  )
+
+  .withRow(row('Gradient exchange'))
+  .withPanel(
+    timeSeries(
+      {
+        title: 'Share of the step in the exchange',
+        unit: 'percentunit',
+        description:
+          'The mean includes waiting for slower trainers. The minimum is closest to the transfer time alone.',
+      },
+      { mean: `avg(${exchangeShare})`, minimum: `min(${exchangeShare})` },
+    ).max(1),
+  )
+  .withPanel(
+    timeSeries(
+      {
+        title: 'Gradient bytes sent per node',
+        unit: 'Bps',
+        description:
+          "direct: to trainers on other nodes. broker: through the job's broker. " +
+          'Sustained broker traffic between nodes means that trainers cannot reach each other.',
+      },
+      { '{{node}}, {{route}}': `sum by (node, route) (${rate('thaw_trainer_network_bytes_total')})` },
+    ),
   )
 
   .withRow(row('GPUs'))

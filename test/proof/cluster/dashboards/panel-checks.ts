@@ -40,6 +40,8 @@ const expectations = {
       'job/Metrics': noStep,
       'job/Learning rate': noStep,
       'job/Gradient norm': noStep,
+      'job/Share of the step in the exchange': noStep,
+      'job/Gradient bytes sent per node': noStep,
       'internals/Feature cache totals': 'no epoch has ended',
     },
   },
