@@ -5,6 +5,7 @@ import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from '
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
 import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
+import { brokerFallbackText } from '@thaw/common/results/event-text.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import type { RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
 import { connectBlobs, connectFeatures, connectSamples, connectSession } from '@thaw/common/wire/client/connect.ts';
@@ -130,10 +131,7 @@ function startCollectives(ports: readonly MessagePort[], welcome: Welcome__Outpu
     },
     onSent: (route, bytes) => metrics.sent(options.node, route, bytes),
     onFallback(peer, reason) {
-      log.warn(
-        { peer, reason },
-        "cannot reach another trainer directly; sending its gradients through the job's broker",
-      );
+      log.warn({ peer, reason }, brokerFallbackText);
     },
     onRefused: (reason: string, count: number) => metrics.framesRefused(reason, count),
   }).then(
