@@ -26,6 +26,7 @@ import type { TextRun, TextStep } from '../../test/bench/texts.ts';
 import type { TimeToResult } from '../../test/bench/time-to-result.ts';
 import { gpuTables } from './gpu-tables.ts';
 import { type Row, tableOf } from './markdown-table.ts';
+import { networkTables } from './network-tables.ts';
 
 interface BenchmarkFile {
   readonly benchmark: string;
@@ -174,6 +175,7 @@ const tables = {
     seconds(taken),
     percent(accuracy),
   ]),
+  ...networkTables,
   allreduce: {
     header: ['trainers', '1 MB', '4 MB', '16 MB', '64 MB', 'throughput relative to Gloo'],
     rows: (results: readonly AllreduceResult[]) => {
@@ -278,11 +280,12 @@ export async function benchmarkTables(root: string): Promise<[string, string][]>
   return Promise.all(
     names.map(async (name): Promise<[string, string]> => {
       const { benchmark, machine, options, results } = await readResults(root, name);
-      const table = tables[benchmark as keyof typeof tables] as Table<never>;
+      const key = path.basename(name, '.json');
+      const table = tables[key as keyof typeof tables] as Table<never>;
       const text = benchmark === 'gpu' ? gpuTables(results) : tableOf(table.header, table.rows(results));
       const command = ['npm run bench --', benchmark, ...Object.entries(options).map(optionText)].join(' ');
       return [
-        `benchmark ${benchmark}`,
+        `benchmark ${key}`,
         `${text}\n\`${command}\`, ${machine.cores} cores (${machine.cpu.replace(/\(R\)| Processor/g, '')})\n`,
       ];
     }),

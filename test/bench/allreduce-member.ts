@@ -15,6 +15,8 @@ export interface MemberOptions {
   readonly isMemoryShared: boolean;
   /** Bit width of the summed integers. */
   readonly bits: 16 | 32;
+  /** Each member's node. Without nodes, members use only the broker. */
+  readonly nodes?: readonly string[];
 }
 
 export type Order =
@@ -32,7 +34,9 @@ export interface Answer {
 
 const ready: Answer = { milliseconds: [], digest: '' };
 
-const { natsUrl, uid, self, members, isMemoryShared, bits } = JSON.parse(process.argv[2] as string) as MemberOptions;
+const { natsUrl, uid, self, members, isMemoryShared, bits, nodes } = JSON.parse(
+  process.argv[2] as string,
+) as MemberOptions;
 const incarnationOf = (member: number): string => (member + 1).toString(16).padStart(16, '0');
 const thread = startCollectiveThread({
   natsUrl,
@@ -62,7 +66,11 @@ async function open(generation: number, elements: number): Promise<void> {
     generation: {
       number: generation,
       firstStep: 1,
-      members: Array.from({ length: members }, (_, i) => ({ incarnation: incarnationOf(i), name: `member-${i}` })),
+      members: Array.from({ length: members }, (_, i) => ({
+        incarnation: incarnationOf(i),
+        name: `member-${i}`,
+        node: nodes?.[i],
+      })),
       shardOwners: Array.from({ length: members }, (_, shard) => shard),
     },
     self,

@@ -1,6 +1,6 @@
 // All-reduce throughput from float gradients to float sums, versus PyTorch's Gloo. It uses a real nats-server and one
 // process per trainer, all on this machine, so it does not measure networking. Members use shared memory, as on one
-// machine, or the broker, as between machines. Gloo and Thaw alternate over several passes, so that background load
+// machine, or the job's broker. Gloo and Thaw alternate over several passes, so that background load
 // affects both.
 
 import { type ChildProcess, fork } from 'node:child_process';
@@ -152,7 +152,7 @@ function pidOf({ pid }: ChildProcess): number {
   return pid ?? 0;
 }
 
-function answer(child: ChildProcess): Promise<Answer> {
+export function answer(child: ChildProcess): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const exited = (code: number | null): void => reject(new Error(`a member exited with ${code}`));
     child.once('exit', exited);
@@ -163,14 +163,14 @@ function answer(child: ChildProcess): Promise<Answer> {
   });
 }
 
-async function tell(children: readonly ChildProcess[], order: Order): Promise<Answer[]> {
+export async function tell(children: readonly ChildProcess[], order: Order): Promise<Answer[]> {
   const answers = Promise.all(children.map(answer));
   for (const child of children) child.send(order);
   return answers;
 }
 
 /** Milliseconds of each round on its slowest member. */
-function slowest(answers: readonly Answer[]): number[] {
+export function slowest(answers: readonly Answer[]): number[] {
   const [first] = answers;
   return (first?.milliseconds ?? []).map((_, round) =>
     Math.max(...answers.map(({ milliseconds }) => milliseconds[round] ?? 0)),

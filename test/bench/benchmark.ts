@@ -13,6 +13,8 @@ export interface BenchmarkOptions {
   readonly workers?: number | undefined;
   readonly members?: readonly number[] | undefined;
   readonly megabytes?: readonly number[] | undefined;
+  /** Speed of the links between simulated hosts. */
+  readonly megabits?: number | undefined;
   readonly seconds?: number | undefined;
   readonly passes?: number | undefined;
   /** A commit of this repository to measure as well. */

@@ -1,5 +1,6 @@
-"""All-reduces float32 with PyTorch's Gloo over loopback, one process per member. Prints a JSON list last."""
+"""All-reduces float32 with PyTorch's Gloo on this machine, one process per member. Prints a JSON list last."""
 
+import ctypes
 import json
 import os
 import sys
@@ -26,12 +27,16 @@ def timed_rounds(vector, rounds):
 
 def member(rank, members, options, queue):
     os.environ.update(MASTER_ADDR="127.0.0.1", MASTER_PORT=str(29500 + members))
+    if hosts := options.get("hosts"):
+        if ctypes.CDLL(None).setns(os.open(f"/run/netns/{hosts[rank]['namespace']}", os.O_RDONLY), 0):
+            raise OSError("setns failed")
+        os.environ.update(MASTER_ADDR=hosts[0]["address"], GLOO_SOCKET_IFNAME="eth0")
     torch.set_num_threads(1)
     dist.init_process_group("gloo", rank=rank, world_size=members)
     for megabytes in options["megabytes"]:
         vector = torch.ones(int(megabytes * 1e6 / 4)) / 1e9
-        warm = timed_rounds(vector, WARM_ROUNDS)
-        rounds = max(3, int(options["seconds"] * 1000 / (sum(warm) / WARM_ROUNDS)) + 1)
+        warm = timed_rounds(vector, 1 if "rounds" in options else WARM_ROUNDS)
+        rounds = options.get("rounds") or max(3, int(options["seconds"] * 1000 / (sum(warm) / WARM_ROUNDS)) + 1)
         milliseconds = timed_rounds(vector, rounds)
         if rank == 0:
             queue.put({"members": members, "megabytes": megabytes, "milliseconds": milliseconds})
@@ -42,8 +47,8 @@ def main():
     options = json.loads(sys.argv[1])
     results = []
     for members in options["members"]:
-        queue = mp.get_context("spawn").SimpleQueue()
-        context = mp.spawn(member, args=(members, options, queue), nprocs=members, join=False)
+        queue = mp.get_context("fork").SimpleQueue()
+        context = mp.start_processes(member, (members, options, queue), members, join=False, start_method="fork")
         # A pipe holds 64 KiB, so read it while the members run, or they would block forever.
         results.extend(queue.get() for _ in options["megabytes"])
         while not context.join():

@@ -2,6 +2,7 @@
 
 import { fileURLToPath } from 'node:url';
 import type { Python } from '../support/python.ts';
+import type { Host } from './hosts.ts';
 
 export interface GlooRounds {
   readonly members: number;
@@ -14,6 +15,10 @@ export interface GlooOptions {
   readonly members: readonly number[];
   readonly megabytes: readonly number[];
   readonly seconds: number;
+  /** A fixed number of rounds, instead of as many as take `seconds`. */
+  readonly rounds?: number;
+  /** Each member's simulated host; loopback by default. */
+  readonly hosts?: readonly Host[];
 }
 
 export async function runGloo(python: Python, options: GlooOptions): Promise<GlooRounds[]> {

@@ -15,6 +15,7 @@ import { writeWorkload } from '../gpu/workloads.ts';
 import { pythonWith } from '../support/python.ts';
 import { eventsOf, killAll, startThaw, until } from '../support/thaw-process.ts';
 import type { BenchmarkOptions, Print } from './benchmark.ts';
+import { type Checkout, checkOut } from './checkout.ts';
 import { type GpuCase, gpuCases, shards } from './gpu-cases.ts';
 import { spreadOf } from './spread.ts';
 
@@ -46,11 +47,6 @@ interface BusyResult {
 interface KerasResult extends ReturnType<typeof countsOf> {
   readonly kind: 'keras';
   readonly peer: string;
-}
-
-interface Checkout {
-  readonly version: 'baseline' | 'current';
-  readonly root: string;
 }
 
 const execute = promisify(execFile);
@@ -96,15 +92,6 @@ async function* measureAll(folder: string, options: BenchmarkOptions): AsyncGene
     await rm(cwd, { recursive: true });
   }
   if (networks.includes('keras')) yield await measureKeras(folder);
-}
-
-/** The clone starts with this checkout's packages; its `thaw` reinstalls them if its lock file differs. */
-async function checkOut(commit: string, folder: string): Promise<Checkout> {
-  const root = path.join(folder, 'baseline');
-  await execute('git', ['clone', '--shared', '--no-checkout', repositoryRoot, root]);
-  await execute('git', ['checkout', '--detach', commit], { cwd: root });
-  await execute('cp', ['-a', path.join(repositoryRoot, 'node_modules'), root]);
-  return { version: 'baseline', root };
 }
 
 interface Training {

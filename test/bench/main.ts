@@ -1,6 +1,7 @@
 // `npm run bench -- NAME`: runs one benchmark, prints its table and writes it to bench/results/NAME.json. Options make it
 // smaller or larger; each benchmark has its own defaults for those that it takes:
 //   allreduce       --members 2,4 --megabytes 1,4,16,64 --seconds 1 --passes 3
+//                   between simulated hosts, as root: --megabits 40 (0: unlimited) --members 2,4,8,16 --megabytes 8
 //   broadcast       --members 1,4,8 --megabytes 500
 //   clips           --networks resnet18,resnet50 --passes 3 (0: epochs only) --images 200 (videos; 0: none) --epochs 3
 //   control-plane   --members 8,64,256 --seconds 15
@@ -15,6 +16,7 @@
 //   large-set       --images 1000000
 //   outage          --passes 5
 //   products        --networks mobilenetV2,resnet50,distilbert,vjepa2 --passes 5
+//   scaling         as root: --members 1,2,4,8 --megabits 40 --steps 7 --baseline COMMIT (none by default)
 //   serving         --networks resnet18,mobilenetV2 --seconds 3 --passes 3
 //   start           --networks mobilenetV2,resnet50,vjepa2,distilbert,distilgpt2 --passes 3
 //   sweep           --images 500 (per digit) --networks halving,grid,alone,Optuna (methods; halving always runs)
@@ -28,6 +30,7 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { benchAllreduce } from './allreduce.ts';
+import { benchAllreduceLinks } from './allreduce-links.ts';
 import type { BenchmarkOptions, Print } from './benchmark.ts';
 import { benchBroadcast } from './broadcast.ts';
 import { benchClips } from './clips.ts';
@@ -41,6 +44,7 @@ import { benchGpu } from './gpu.ts';
 import { benchLargeSet } from './large-set.ts';
 import { benchOutage } from './outage.ts';
 import { benchProducts } from './products.ts';
+import { benchScaling } from './scaling.ts';
 import { benchServing } from './serving.ts';
 import { benchStart } from './start.ts';
 import { benchStep } from './step.ts';
@@ -52,7 +56,10 @@ import { benchTimeToResult } from './time-to-result.ts';
 type Benchmark = (options: BenchmarkOptions, print: Print) => Promise<readonly object[]>;
 
 const benchmarks: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
-  ['allreduce', benchAllreduce],
+  [
+    'allreduce',
+    (options, print) => (options.megabits === undefined ? benchAllreduce : benchAllreduceLinks)(options, print),
+  ],
   ['broadcast', benchBroadcast],
   ['clips', benchClips],
   ['control-plane', benchControlPlane],
@@ -66,6 +73,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ['large-set', benchLargeSet],
   ['outage', benchOutage],
   ['products', benchProducts],
+  ['scaling', benchScaling],
   ['serving', benchServing],
   ['start', benchStart],
   ['step', benchStep],
@@ -78,7 +86,7 @@ const text = { type: 'string' } as const;
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    ...{ members: text, megabytes: text, seconds: text, passes: text, baseline: text, tflops: text },
+    ...{ members: text, megabits: text, megabytes: text, seconds: text, passes: text, baseline: text, tflops: text },
     ...{ images: text, sizes: text, networks: text, epochs: text, steps: text, workers: text },
   },
 });
@@ -95,9 +103,15 @@ if (!run) {
   const directory = path.join(repositoryRoot, 'bench', 'results');
   await mkdir(directory, { recursive: true });
   const machine = { cpu: os.cpus()[0]?.model ?? 'unknown', cores: os.availableParallelism(), node: process.version };
-  const file = path.join(directory, `${name}.json`);
+  const file = path.join(directory, `${name}${variantOf(options)}.json`);
   await writeFile(file, `${JSON.stringify({ benchmark: name, machine, options, results }, null, 2)}\n`);
   print(`written to ${path.relative(process.cwd(), file)}`);
+}
+
+/** Results on simulated hosts have files of their own. */
+function variantOf({ megabits }: BenchmarkOptions): string {
+  if (name !== 'allreduce' || megabits === undefined) return '';
+  return megabits === 0 ? '-topologies' : '-links';
 }
 
 function optionsGiven(): BenchmarkOptions {
@@ -108,6 +122,7 @@ function optionsGiven(): BenchmarkOptions {
     ...{ epochs: number(values.epochs), steps: number(values.steps), workers: number(values.workers) },
     ...{ members: list(values.members)?.map(Number), megabytes: list(values.megabytes)?.map(Number) },
     ...{ seconds: number(values.seconds), passes: number(values.passes) },
+    megabits: number(values.megabits),
     baseline: values.baseline,
     tflops: number(values.tflops),
   };

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { writeChaosJob } from './chaos/chaos-job.ts';
 import { always, atOnce, type Fault } from './chaos/fault.ts';
-import { killOne } from './chaos/faults/signals.ts';
+import { killOne, killServer } from './chaos/faults/signals.ts';
 import { play } from './chaos/play.ts';
 
 const interrupt: Fault = {
@@ -22,21 +22,23 @@ const interrupt: Fault = {
 };
 
 describe('the device path', { skip: await skipWithoutEngine() }, () => {
-  it('has one digest for one trainer and for four, through a kill, a join and a resume', async (context) => {
+  it('has one digest for one trainer and for four on two nodes, through kills, a join and a resume', async (context) => {
     process.env.THAW_TEST_DEVICE_PATH = '1';
     const folder = await temporaryFolder(context);
     await writeChaosJob(folder, { epochs: 12 });
     const options = { folder, ownNetwork: false, ownDisks: false };
     const planned = [
       { fault: killOne, when: { step: 2, delayMilliseconds: 0 } },
+      { fault: killServer, when: { step: 40, delayMilliseconds: 0 } },
       { fault: interrupt, when: { step: 120, delayMilliseconds: 0 } },
     ].map((one) => ({ ...one, random: seededRandom(1, 'pace') }));
     const alone = await play({ seed: 1, trainers: 1, planned: [] }, { ...options, name: 'alone' });
-    const disturbed = await play({ seed: 1, trainers: 4, planned }, { ...options, name: 'disturbed' });
+    const disturbed = await play({ seed: 1, trainers: 4, planned }, { ...options, name: 'disturbed', hasNodes: true });
     for (const { ended } of [alone, disturbed]) assert.equal(ended?.status, 0, ended?.said);
     assert.match(JSON.stringify(disturbed.events.find(({ kind }) => kind === 'trainerReady')), /device path/);
     for (const { kind, trainers, firstStep } of disturbed.events)
       if (kind === 'generationStarted') context.diagnostic(`step ${firstStep}: ${trainers}`);
+    assert.equal(disturbed.happened.length, planned.length);
     assert.deepEqual([disturbed.weightsDigest, disturbed.resumed], [alone.weightsDigest, 1]);
   });
 

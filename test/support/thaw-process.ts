@@ -47,7 +47,7 @@ export interface ThawProcess {
 
 export interface Relative {
   readonly pid: number;
-  readonly role: 'coordinator' | 'trainer' | 'nats-server' | 'other';
+  readonly role: 'coordinator' | 'trainer' | 'nats-server' | "trainer's nats-server" | 'other';
 }
 
 const mark = 'THAW_TEST_RUN';
@@ -176,5 +176,6 @@ function textIn(file: string): string {
 function roleOf(command: string): Relative['role'] {
   if (command.includes('/coordinator.cjs')) return 'coordinator';
   if (command.includes('/trainer.cjs')) return 'trainer';
-  return command.split('\0')[0]?.endsWith('nats-server') ? 'nats-server' : 'other';
+  if (!command.split('\0')[0]?.endsWith('nats-server')) return 'other';
+  return command.includes('/dev/stdin') ? "trainer's nats-server" : 'nats-server';
 }

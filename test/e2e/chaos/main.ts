@@ -2,7 +2,7 @@
 // from the run's seed. Every run must produce the weights of an undisturbed run. Prints the faults, the recovery time
 // for each kind, and the seed and folder of every failed run. `--only TEXT` selects the fault kinds whose name contains
 // TEXT. Requires root, `nft` and `tc`; unsupported faults are listed and skipped. The first SIGINT or SIGTERM stops
-// after the current run and prints the results so far.
+// after the current run and prints the results so far. Runs with odd seeds spread their trainers over two nodes.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -81,7 +81,7 @@ async function runOne(seed: number, faults: readonly Fault[], options: Omit<Play
   const schedule: Schedule = drawSchedule(seed, faults, stepsOf(job));
   const plan = schedule.planned.map(({ fault, when }) => `${fault.kind} at ${triggerText(when)}`);
   print(`seed ${seed}: ${schedule.trainers} trainers; ${plan.join('; ')}`);
-  return play(schedule, { ...options, name: `seed-${seed}` });
+  return play(schedule, { ...options, name: `seed-${seed}`, hasNodes: seed % 2 === 1 });
 }
 
 function problemOf({ ended, weightsDigest }: Played, wanted: string | null): string | null {

@@ -3,17 +3,10 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Step } from '../../support/step-log.ts';
-import { type Event, RunUnderTest } from './run-under-test.ts';
+import { type Event, type RunOptions, RunUnderTest } from './run-under-test.ts';
 import { type Planned, type Schedule, type Trigger, triggerText } from './schedule.ts';
 
-export interface PlayOptions {
-  /** The folder that contains the job file. */
-  readonly folder: string;
-  /** Name of the output folder. */
-  readonly name: string;
-  readonly ownNetwork: boolean;
-  readonly ownDisks: boolean;
-}
+export type PlayOptions = Omit<RunOptions, 'trainers'>;
 
 export interface Happened {
   readonly kind: string;

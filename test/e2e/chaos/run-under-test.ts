@@ -6,6 +6,7 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
+import { repositoryRoot } from '../../../services/setup/locations.mjs';
 import { ownCache } from '../../support/own-cache.ts';
 import { mountSmallDisk, type SmallDisk } from '../../support/small-disk.ts';
 import { type StepLog, stepLog } from '../../support/step-log.ts';
@@ -30,6 +31,8 @@ export interface RunOptions {
   readonly ownNetwork: boolean;
   /** Whether the output folder and the cache each get their own small disk. */
   readonly ownDisks: boolean;
+  /** Whether the trainers are on two nodes, and so have nats-servers of their own. */
+  readonly hasNodes?: boolean;
 }
 
 /** Several times the job's disk usage. */
@@ -72,7 +75,12 @@ export class RunUnderTest {
   async #run(...args: readonly string[]): Promise<void> {
     this.#isEnded = false;
     const through = this.#options.ownNetwork ? ownNetwork : [];
-    const env = { THAW_CACHE: this.cache, THAW_LOG_LEVEL: 'debug' };
+    const nodeNames = `--require ${JSON.stringify(path.join(repositoryRoot, 'test/e2e/chaos/node-names.cjs'))}`;
+    const env = {
+      THAW_CACHE: this.cache,
+      THAW_LOG_LEVEL: 'debug',
+      ...(this.#options.hasNodes && { NODE_OPTIONS: nodeNames }),
+    };
     this.#processes.push(await startThaw(['run', ...args, '--json'], { cwd: this.#options.folder, env, through }));
   }
 

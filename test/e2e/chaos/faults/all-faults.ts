@@ -3,7 +3,7 @@
 import type { Fault } from '../fault.ts';
 import { fullCache, fullOutput } from './full-disk.ts';
 import { lateLink } from './late-link.ts';
-import { cutLink, lossyLink, slowNetwork } from './links.ts';
+import { cutLink, cutRoute, lossyLink, slowNetwork } from './links.ts';
 import { memoryLimit } from './memory-limit.ts';
 import { scale } from './scale.ts';
 import {
@@ -11,17 +11,21 @@ import {
   killBroker,
   killCoordinator,
   killOne,
+  killServer,
   leaveAll,
   leaveOne,
+  loseNode,
   stopBroker,
   stopCoordinator,
   stopOne,
+  stopServer,
 } from './signals.ts';
 
 /** killOne is listed twice, because a killed trainer is the most common fault. */
 const allFaults: readonly Fault[] = [
   ...[killOne, killOne, killAll, leaveOne, leaveAll, stopOne, scale],
   ...[killCoordinator, stopCoordinator, killBroker, stopBroker],
+  ...[killServer, stopServer, cutRoute, loseNode],
   ...[cutLink, lossyLink, lateLink, slowNetwork, memoryLimit, fullOutput, fullCache],
 ];
 

@@ -15,11 +15,13 @@ const lost = [2, 30] as const;
 const slow = [4, 40] as const;
 /** The possible peers of a trainer's link. */
 export const ends = ['coordinator', 'broker', 'both'] as const;
-type End = (typeof ends)[number];
+type End = (typeof ends)[number] | 'one server';
 /** If a trainer reconnects during the fault, its new connection is broken within this time. */
 const watchMilliseconds = 200;
 
-export const cutLink = packetFault('a cut link', (set) => `tcp sport @${set} drop; tcp dport @${set} drop`);
+const dropAll = (set: string): string => `tcp sport @${set} drop; tcp dport @${set} drop`;
+export const cutLink = packetFault('a cut link', dropAll);
+export const cutRoute = packetFault("a cut route to a trainer's nats-server", dropAll, ['one server']);
 
 export const lossyLink = packetFault('a lossy link', (set, random) => {
   const some = `numgen random mod 100 < ${random.between(...lost)} drop`;
@@ -46,7 +48,11 @@ export const slowNetwork: Fault = {
 };
 
 /** `rules` receives the name of the nftables set that contains one trainer's source ports. */
-function packetFault(kind: string, rules: (set: string, random: SeededRandom) => string): Fault {
+function packetFault(
+  kind: string,
+  rules: (set: string, random: SeededRandom) => string,
+  peers: readonly End[] = ends,
+): Fault {
   return {
     kind,
     isPossible: canBreakNetworks,
@@ -54,7 +60,7 @@ function packetFault(kind: string, rules: (set: string, random: SeededRandom) =>
       const pids = await run.trainers();
       if (pids.length === 0) return null;
       const [victim, milliseconds] = [random.pick(pids), random.between(...brokenFor)];
-      const to = random.pick(ends);
+      const to = random.pick(peers);
       const set = `of_${victim}_${randomBytes(4).toString('hex')}`; // another fault may be active on this trainer
       const rule = rules(set, random);
       const chain = `chain output { type filter hook output priority 0; ${rule}; }`;
@@ -95,9 +101,19 @@ interface Connection {
 export async function connectionsOf(run: RunUnderTest, victim: number, to: End): Promise<Connection[]> {
   const lines = (await run.inNetwork('ss', '-Htnp', 'state', 'established')).split('\n');
   const coordinator = await run.coordinatorPort();
+  const [server] = await run.processes("trainer's nats-server");
+  const serverPort = portIn(
+    lines
+      .find((line) => line.includes(`pid=${server},`))
+      ?.trim()
+      .split(/\s+/)[2] ?? '',
+  );
   return lines.flatMap((line) => {
     const [, , from = '', peer = ''] = line.trim().split(/\s+/);
-    const isTo = to === 'both' || (portIn(peer) === coordinator) === (to === 'coordinator');
+    const isTo =
+      to === 'one server'
+        ? portIn(peer) === serverPort
+        : to === 'both' || (portIn(peer) === coordinator) === (to === 'coordinator');
     return line.includes(`pid=${victim},`) && isTo ? [{ port: portIn(from), peerPort: portIn(peer) }] : [];
   });
 }

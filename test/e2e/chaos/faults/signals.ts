@@ -1,6 +1,7 @@
 // Signals that kill, terminate or temporarily stop one trainer, all trainers, the coordinator or nats-server. If the
 // run does not survive a signal, it is resumed.
 
+import { readFile } from 'node:fs/promises';
 import type { Relative } from '../../../support/thaw-process.ts';
 import { always, atOnce, type Fault } from '../fault.ts';
 import type { RunUnderTest } from '../run-under-test.ts';
@@ -19,6 +20,25 @@ export const killCoordinator = signalOne('coordinator', 'SIGKILL', 'killed');
 export const stopCoordinator = stop('coordinator', stopped);
 export const killBroker = signalOne('nats-server', 'SIGKILL', 'killed');
 export const stopBroker = stop('nats-server', stopped);
+export const killServer = signalOne("trainer's nats-server", 'SIGKILL', 'killed');
+export const stopServer = stop("trainer's nats-server", stopped);
+
+/** Kills the trainers and servers of one of the nodes that node-names.cjs assigns. */
+export const loseNode: Fault = {
+  kind: 'a lost node',
+  isPossible: always,
+  async inject(run, random) {
+    const node = random.between(0, 1);
+    const victims: number[] = [];
+    for (const pid of [...(await run.trainers()), ...(await run.processes("trainer's nats-server"))]) {
+      const [, number] =
+        /THAW_TRAINER_NAME=[^\0]*?(\d+)\0/.exec(await readFile(`/proc/${pid}/environ`, 'latin1').catch(() => '')) ?? [];
+      if (Number(number) % 2 === node) victims.push(pid);
+    }
+    for (const pid of victims) signalIfThere(pid, 'SIGKILL');
+    return victims.length === 0 ? null : { description: `node-${node} is lost`, victims, healed: atOnce };
+  },
+};
 
 function signalOne(role: Role, signal: NodeJS.Signals, what: string): Fault {
   return {

@@ -1,0 +1,58 @@
+// Tables of the benchmarks on simulated hosts.
+
+import type { LinkResult } from '../../test/bench/allreduce-links.ts';
+import type { ScalingResult } from '../../test/bench/scaling.ts';
+
+const fixed = (value: number | undefined): string => value?.toFixed(2) ?? '';
+const hostCounts = (results: readonly { readonly hosts: number }[]): number[] => [
+  ...new Set(results.map(({ hosts }) => hosts)),
+];
+
+function caseText({ hosts, trainersPerHost, topology, bits }: LinkResult): string {
+  return [
+    hosts,
+    trainersPerHost > 1 && `${trainersPerHost} trainers each`,
+    bits === 16 && '`int16`',
+    topology === 'broker' && "through the job's broker",
+  ]
+    .filter(Boolean)
+    .join(', ');
+}
+
+export const networkTables = {
+  'allreduce-links': {
+    header: ['hosts', 'Thaw', 'Gloo', 'time relative to Gloo', 'bytes on the busiest link, relative to a ring'],
+    rows: (results: readonly LinkResult[]) =>
+      results.map((one) => {
+        const { seconds, glooSeconds = Number.NaN, bytesToRing } = one;
+        return [
+          caseText(one),
+          `${fixed(seconds)} s`,
+          `${fixed(glooSeconds)} s`,
+          fixed(seconds / glooSeconds),
+          fixed(bytesToRing),
+        ];
+      }),
+  },
+  'allreduce-topologies': {
+    header: ['hosts', "the job's broker", 'a server per trainer', 'a NATS cluster'],
+    rows: (results: readonly LinkResult[]) =>
+      hostCounts(results).map((count) => [
+        String(count),
+        ...results.filter(({ hosts }) => hosts === count).map((one) => `${one.cpuSecondsPerGigabyte.toFixed(1)} s`),
+      ]),
+  },
+  scaling: {
+    header: ['hosts', 'samples per second', 'with one broker (baseline)', 'bound'],
+    rows: (results: readonly ScalingResult[]) =>
+      hostCounts(results).map((count) => {
+        const [current, baseline] = results.filter(({ hosts }) => hosts === count);
+        return [
+          String(count),
+          fixed(current?.samplesPerSecond),
+          fixed(baseline?.samplesPerSecond),
+          fixed(current?.bound),
+        ];
+      }),
+  },
+};
