@@ -21,10 +21,11 @@ import { runTrainer } from './train/trainer.ts';
 async function main(): Promise<void> {
   v8.setFlagsFromString(programFlags.trainer); // set here for a trainer that runs from its source
   const startComms = commsThread();
-  const environment = readEnvironment((await awaitLauncher(process.env)) ?? process.exit(exitStatus.asked));
+  const env = (await awaitLauncher(process.env)) ?? process.exit(exitStatus.asked);
+  const environment = readEnvironment(env);
   const incarnation = randomBytes(8).toString('hex');
   const log = createLogger({ name: environment.name, file: environment.logFile, level: environment.logLevel });
-  const options = await commsOptions(environment, incarnation);
+  const options = await commsOptions(environment, incarnation, env);
   const removeEarlyHandler = exitOnEarlySigterm(process, environment);
   const link = await startComms(options);
   process.stdout.write(`${JSON.stringify({ ready: true, ...link.metrics })}\n`);

@@ -45,6 +45,7 @@ const thread = startCollectiveThread({
   incarnation: incarnationOf(self),
   name: `member-${self}`,
   isMemoryShared,
+  mesh: { port: 0, certificateFolder: null, isWithinNode: false, isPlaintextAllowed: true, env: { ...process.env } },
 });
 const { collective } = thread;
 /** About as many tensors as in the last blocks of a small model. */

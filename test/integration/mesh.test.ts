@@ -21,6 +21,7 @@ const file = natsServerFile();
 const skip = file ? false : 'nats-server is missing: run ./thaw once, which sets it up';
 if (skip && process.env.CI) throw new Error(skip);
 
+const secure = { env: process.env, isPlaintextAllowed: false };
 const uid = '01JTESTMESH';
 const layout = tensorLayout([{ name: 'kernel', shape: [600_000] }]);
 const gradientBytes = 4 * layout.length;
@@ -73,6 +74,7 @@ async function aJob(
           port: self === blocked ? Number(new URL(broker.url).port) : 0,
           certificateFolder: folder,
           isWithinNode: self === blocked,
+          ...secure,
         },
         onWaiting: () => {},
         onRefused: () => {},
@@ -162,6 +164,7 @@ test("a trainer's server requires the job's certificate and its password, and ca
     host: '127.0.0.1',
     port: 0,
     certificates: own.folder,
+    ...secure,
   });
   context.after(stop);
   const connect = (pass: string, certificates = own.certificates) =>
@@ -185,4 +188,10 @@ test("a trainer's server requires the job's certificate and its password, and ca
   const connection = await connect(password);
   connection.publish(`thaw.${uid}.events`, []);
   await assert.rejects(connection.flush(), /Permissions Violation/);
+});
+
+test('a server without certificates listens beyond loopback only with consent', async () => {
+  await assert.rejects(startLocalServer({ ...secure, uid, host: '0.0.0.0', port: 0, certificates: null }), {
+    code: 'AccessDenied',
+  });
 });

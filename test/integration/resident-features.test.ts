@@ -13,7 +13,8 @@ const unreadable = 0;
 
 /** A sample's one feature is its index. The device has room for four rows. */
 function aCache() {
-  const device = new Device(tensorflowBackend().library, 'CPU', 4 * 4 * 16 * 1024);
+  const memory = { freeBytes: 2 ** 18, totalBytes: 2 ** 18 };
+  const device = new Device(tensorflowBackend().library, 'CPU', () => memory);
   const read = new Set<number>();
   const rows: FeatureSource['rows'] = (refs, length) => {
     for (const { index } of refs) read.add(index);
@@ -43,7 +44,7 @@ function aCache() {
     tensor?.dispose();
     return [...read];
   };
-  return { device, cache, fromHost };
+  return { device, memory, cache, fromHost };
 }
 
 it('keeps rows on the device while they fit', { skip }, () => {
@@ -69,4 +70,11 @@ it('gives up its rows when the device is full, and then keeps half as many', { s
   assert.deepEqual(fromHost(1, 2, 3, 4), [3, 4]);
   mock.method(device.library, 'TFE_Execute', full);
   assert.throws(() => fromHost(1, 2), { code: 'GpuOutOfMemory' });
+});
+
+it('adds no rows once little memory is free', { skip }, () => {
+  const { memory, fromHost } = aCache();
+  fromHost(1, 2);
+  memory.freeBytes = memory.totalBytes / 5;
+  assert.deepEqual([fromHost(1, 2, 3), fromHost(1, 2, 3)], [[3], [3]]);
 });

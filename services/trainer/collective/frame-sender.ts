@@ -112,7 +112,9 @@ export function frameSender(transport: Transport, identity: FrameIdentity, neigh
   };
   return {
     send(sending) {
-      if (sending.to === 'everyone' && peers.some(directLink)) for (const to of peers) enqueue({ ...sending, to });
+      // If most members need the broker, it gets one copy for all of them.
+      if (sending.to === 'everyone' && 2 * peers.filter(directLink).length >= peers.length)
+        for (const to of peers) enqueue({ ...sending, to });
       else enqueue(sending);
     },
     flush,

@@ -37,7 +37,7 @@ export interface CollectiveHostOptions extends MeshObserver {
    * Whether members on this machine read each other's chunks in memory; false: all go through the broker. Default true.
    */
   readonly isMemoryShared?: boolean;
-  /** Settings of the direct links between members on different nodes. The default is a free port without TLS. */
+  /** Settings of the direct links between members on different nodes. The default works only on loopback. */
   readonly mesh?: MeshSettings;
   /** How long to keep reconnecting after losing the connection, in milliseconds; default 3000. */
   readonly reconnectMilliseconds?: number;
@@ -46,7 +46,13 @@ export interface CollectiveHostOptions extends MeshObserver {
 /** How long closing waits for an unreachable broker. */
 const leaveMilliseconds = 1000;
 
-const plainMesh: MeshSettings = { port: 0, certificateFolder: null, isWithinNode: false };
+const loopbackMesh: MeshSettings = {
+  port: 0,
+  certificateFolder: null,
+  isWithinNode: false,
+  isPlaintextAllowed: false,
+  env: {},
+};
 
 export interface CollectiveHost {
   /** Unsubscribes and disconnects from the broker; idempotent. */
@@ -115,7 +121,7 @@ export async function startCollectiveHost(
     runToken: identity64(options.runToken, 'run token'),
     incarnation: identity64(options.incarnation, 'incarnation'),
   };
-  const { certificates = null, mesh: settings = plainMesh } = options;
+  const { certificates = null, mesh: settings = loopbackMesh } = options;
   const mesh = openMesh(client, { ...options, ...settings, certificates, onDrain });
   const localMemory = options.isMemoryShared === false ? null : machineMemory();
   const waiting = new Map<MessagePort, string>();

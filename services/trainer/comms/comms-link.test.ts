@@ -17,7 +17,7 @@ test('a crashed comms thread rejects pending waits, and closing returns immediat
     logFile: path.join(cacheDirectory, 'log.jsonl'),
     logLevel: undefined,
     node: 'node-1',
-    mesh: { port: 0, certificateFolder: null, isWithinNode: false },
+    mesh: { port: 0, certificateFolder: null, isWithinNode: false, isPlaintextAllowed: false, env: {} },
     cacheDirectory,
     certificates: null,
     token: null,

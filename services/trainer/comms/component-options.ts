@@ -45,7 +45,8 @@ export function collectiveOptions(
 ): Omit<CollectiveHostOptions, 'onWaiting' | 'onRefused'> {
   const { host } = parseServerAddress(welcome.natsUrl);
   return {
-    mesh: { ...options.mesh, ...(isWildcardHost(host) && { brokerWildcard: host }) },
+    // A guest that reaches the broker on loopback may be at the other end of a tunnel.
+    mesh: { ...options.mesh, ...(isWildcardHost(host) && !options.isGuest && { brokerWildcard: host }) },
     natsUrl: reachedAt(welcome.natsUrl, hostOf(options.coordinator)),
     certificates: options.certificates,
     reconnectMilliseconds: brokerMilliseconds(options),

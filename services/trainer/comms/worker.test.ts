@@ -57,7 +57,7 @@ async function welcomed(context: TestContext) {
       logFile: path.join(folder, 'log.jsonl'),
       logLevel: undefined,
       node: 'node-1',
-      mesh: { port: 0, certificateFolder: null, isWithinNode: false },
+      mesh: { port: 0, certificateFolder: null, isWithinNode: false, isPlaintextAllowed: false, env: {} },
       cacheDirectory: folder,
     },
     ...{ listen: '127.0.0.1:0', metricsListen: '127.0.0.1:0' },

@@ -4,6 +4,8 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { createInterface } from 'node:readline';
+import { addressOf } from '@thaw/common/environment/address.ts';
+import { requireSafeListening } from '@thaw/common/environment/listening.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { trainerServerConfig } from '@thaw/common/network/broker-config.ts';
 import { natsServerPath } from '../../setup/locations.mjs';
@@ -17,6 +19,9 @@ export interface LocalServerOptions {
   readonly sparePorts?: number;
   /** Folder with the trainer's certificates; null: connections are not encrypted. */
   readonly certificates: string | null;
+  readonly isPlaintextAllowed: boolean;
+  /** The environment in which nats-server is found and started. */
+  readonly env: NodeJS.ProcessEnv;
 }
 
 export interface LocalServer {
@@ -42,14 +47,20 @@ const startMilliseconds = 10_000;
 /** A trainer reads from one socket, which two threads keep full. More threads cost more CPU time per byte. */
 const threads = 2;
 
-/** Throws SetupMissing, or BrokerLost with the server's last log line. */
+/** Throws AccessDenied, SetupMissing, or BrokerLost with the server's last log line. */
 export async function startLocalServer(options: LocalServerOptions): Promise<LocalServer> {
-  const file = natsServerPath(process.env);
+  const { host, certificates, isPlaintextAllowed } = options;
+  requireSafeListening({
+    listen: addressOf(host, options.port),
+    hasCertificates: certificates !== null,
+    isPlaintextAllowed,
+  });
+  const file = natsServerPath(options.env);
   if (!file) throw new ThawError('SetupMissing', 'nats-server was not found; run `thaw doctor`');
   const password = randomBytes(24).toString('base64url');
   // The process is detached, so that Ctrl-C does not stop it while the trainer finishes its step.
   const child = spawn('/bin/sh', ['-c', wrapperScript, 'sh', file], {
-    env: { GOMAXPROCS: String(threads), ...process.env },
+    env: { GOMAXPROCS: String(threads), ...options.env },
     stdio: ['pipe', 'ignore', 'pipe'],
     detached: true,
   });

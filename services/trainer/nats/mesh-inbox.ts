@@ -23,13 +23,8 @@ export function meshInbox(options: LocalServerOptions, dial: Dial): MeshInbox {
   const subscriptions = new Map<number, { readonly subject: string; onMessage(payload: Uint8Array): void }>();
   let nextId = 1;
   let running: Running | null = null;
-  /** Serializes starts and stops, because they may use the same port. */
-  let last: Promise<unknown> = Promise.resolve();
-  const inTurn = <T>(work: () => Promise<T>): Promise<T> => {
-    const result = last.then(work);
-    last = result.catch(() => undefined);
-    return result;
-  };
+  /** The check or start in progress, which all requests share. */
+  let pending: Promise<Endpoint> | null = null;
   const stop = async (): Promise<void> => {
     const stopping = running;
     running = null;
@@ -55,16 +50,21 @@ export function meshInbox(options: LocalServerOptions, dial: Dial): MeshInbox {
       throw thrown;
     }
   };
+  const ensureRunning = async (): Promise<Endpoint> => {
+    // A peer may notice a failure first, so the server has to answer a ping.
+    await running?.connection.flush().catch(stop);
+    running ??= await start();
+    const { server, connection } = running;
+    await connection.flush();
+    return { host: options.host, port: server.port, password: server.password };
+  };
   return {
-    endpoint: () =>
-      inTurn(async () => {
-        // A peer may notice a failure first, so the server has to answer a ping.
-        await running?.connection.flush().catch(stop);
-        running ??= await start();
-        const { server, connection } = running;
-        await connection.flush();
-        return { host: options.host, port: server.port, password: server.password };
-      }),
+    endpoint() {
+      pending ??= ensureRunning().finally(() => {
+        pending = null;
+      });
+      return pending;
+    },
     subscribe(subject, onMessage) {
       const id = nextId++;
       subscriptions.set(id, { subject, onMessage });
@@ -73,6 +73,6 @@ export function meshInbox(options: LocalServerOptions, dial: Dial): MeshInbox {
         if (subscriptions.delete(id)) running?.connection.send(`UNSUB ${id}\r\n`);
       };
     },
-    close: () => inTurn(stop),
+    close: () => pending?.then(stop, stop) ?? stop(),
   };
 }

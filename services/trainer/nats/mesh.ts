@@ -9,14 +9,16 @@ import { addressOf, isLoopback, isWildcardHost } from '@thaw/common/environment/
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { userName } from '@thaw/common/network/broker-config.ts';
 import { parseServerAddress } from '@thaw/common/wire/client/server-address.ts';
+import { directorySubject } from '@thaw/common/wire/frames/subjects.ts';
 import type { Member } from '../collective/collective.ts';
 import type { Link, Transport } from '../collective/links.ts';
 import { type Connection, connectOnce } from './connection.ts';
+import type { LocalServerOptions } from './local-server.ts';
 import { type Dial, meshInbox } from './mesh-inbox.ts';
 import type { NatsClient } from './nats-client.ts';
 import { type Endpoint, type PeerDirectory, peerDirectory } from './peer-directory.ts';
 
-export interface MeshSettings {
+export interface MeshSettings extends Pick<LocalServerOptions, 'env' | 'isPlaintextAllowed'> {
   /** The port of this trainer's nats-server; 0 takes a free one. */
   readonly port: number;
   /** Folder with the files of `certificates`. */
@@ -67,8 +69,12 @@ interface Routing {
   unreachable(peer: Member, reason: string): void;
 }
 
-/** How long frames wait for a peer's address, and then for the connection, before they go through the broker. */
-const attemptMilliseconds = 3000;
+/** How long frames wait for a link before they go through the broker. */
+const waitMilliseconds = 4000;
+/** Timeout for a peer's reply, and then for the connection. The network may be full of gradients. */
+const attemptMilliseconds = 15_000;
+/** A new link must carry a message of several packets, because a path with a wrong MTU passes only small ones. */
+const probe = new Uint8Array(20_000);
 /** How long closing waits for queued frames to reach their servers. */
 const closeMilliseconds = 2000;
 const trainersPerMachineMax = 16;
@@ -76,13 +82,13 @@ const stableMilliseconds = 10_000;
 const retryMilliseconds = { first: 500, max: 60_000 };
 
 export function openMesh(broker: NatsClient, options: MeshOptions): Mesh {
-  const { uid, incarnation, port, brokerWildcard, onDrain } = options;
+  const { uid, incarnation, brokerWildcard, onDrain } = options;
   const dial = dialer(options);
   // The address through which this trainer reaches the broker is the one most likely to be reachable by its peers.
   const host = isLoopback(broker.localHost) && brokerWildcard ? brokerWildcard : broker.localHost;
   // A pod has its ports to itself, and its NetworkPolicy admits only one.
   const sparePorts = options.isWithinNode ? 0 : trainersPerMachineMax - 1;
-  const inbox = meshInbox({ uid, host, port, sparePorts, certificates: options.certificateFolder }, dial);
+  const inbox = meshInbox({ ...options, host, sparePorts, certificates: options.certificateFolder }, dial);
   const directory = peerDirectory(broker, {
     uid,
     incarnation,
@@ -152,14 +158,14 @@ export function openMesh(broker: NatsClient, options: MeshOptions): Mesh {
 const bytesOf = (parts: readonly Uint8Array[]): number => parts.reduce((sum, { length }) => sum + length, 0);
 
 function dialer({ natsUrl, uid, name, certificates, onDrain }: MeshOptions): Dial {
-  return ({ host, port, password }, events) => {
+  return async ({ host, port, password }, events) => {
     const address = {
       host: isWildcardHost(host) ? parseServerAddress(natsUrl).host : host,
       port,
       isSecured: certificates !== null,
       credentials: { user: userName(uid, 'trainer'), pass: password },
     };
-    return connectOnce(address, {
+    const connection = await connectOnce(address, {
       ...events,
       name,
       certificates,
@@ -167,16 +173,25 @@ function dialer({ natsUrl, uid, name, certificates, onDrain }: MeshOptions): Dia
       connectMilliseconds: attemptMilliseconds,
       onDrain,
     });
+    connection.publish(directorySubject(uid, 'probe'), [probe]);
+    await connection.flush();
+    return connection;
   };
 }
 
 /** Keeps a route's link open until the route ends. */
 async function maintain(route: Route, routing: Routing): Promise<void> {
   const { signal } = route.ended;
+  const fallBack = (): void => {
+    route.link = null;
+    routing.changed();
+  };
   for (let failures = 0; !signal.aborted; ) {
+    const waited = setTimeout(() => route.link === 'connecting' && fallBack(), waitMilliseconds).unref();
     const listing = await routing.directory.lookUp(route.peer.incarnation);
     if (signal.aborted) return;
     const problem = !listing || 'problem' in listing ? listing?.problem : await useLink(route, listing, routing);
+    clearTimeout(waited);
     if (signal.aborted) return;
     if (problem === null) {
       failures = 0;
@@ -184,8 +199,7 @@ async function maintain(route: Route, routing: Routing): Promise<void> {
     }
     // A trainer that does not reply has probably exited. One failed attempt may be a server that is being replaced.
     if (problem !== undefined && failures > 0) routing.unreachable(route.peer, problem);
-    route.link = null;
-    routing.changed();
+    fallBack();
     const pause = Math.min(retryMilliseconds.max, retryMilliseconds.first * 2 ** failures++);
     await delay(pause, undefined, { signal }).catch(() => undefined);
   }
@@ -217,6 +231,6 @@ async function useLink(route: Route, endpoint: Endpoint, { dial, changed, sent }
   route.link = 'connecting';
   // Closing sends what is still queued: a peer may need it to finish the last step.
   await connection.close();
-  // A link that keeps failing soon after it connects, such as one that drops large packets, must leave time for the broker.
+  // A link that keeps failing soon after it connects must leave time for the broker.
   return performance.now() - connectedAt > stableMilliseconds ? null : problemOf(lost.signal.reason);
 }

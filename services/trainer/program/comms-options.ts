@@ -6,8 +6,13 @@ import type { StartComms } from '../comms/comms-link.ts';
 import type { Environment } from './environment.ts';
 
 /** Throws if the configured certificates are missing, and AccessDenied if the listen address needs certificates. */
-export async function commsOptions(environment: Environment, incarnation: string): Promise<Parameters<StartComms>[0]> {
+export async function commsOptions(
+  environment: Environment,
+  incarnation: string,
+  env: NodeJS.ProcessEnv = {},
+): Promise<Parameters<StartComms>[0]> {
   const certificates = await readCertificates(environment.certificates, 'trainer');
   requireSafeListening({ ...environment, hasCertificates: certificates !== null });
-  return { ...environment, launched: environment.launched || environment.isReplaced, certificates, incarnation };
+  const mesh = { ...environment.mesh, isPlaintextAllowed: environment.isPlaintextAllowed, env: { ...env } };
+  return { ...environment, mesh, launched: environment.launched || environment.isReplaced, certificates, incarnation };
 }

@@ -47,7 +47,7 @@ export interface Environment {
   readonly isGuest: boolean;
   /** The name of this node. Trainers on one node share its network link. */
   readonly node: string;
-  readonly mesh: MeshSettings;
+  readonly mesh: Omit<MeshSettings, 'env' | 'isPlaintextAllowed'>;
   /** The job's data folder on this machine; null uses the coordinator's path. */
   readonly dataFolder: string | null;
   /** Network settings for external servers. */

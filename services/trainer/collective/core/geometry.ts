@@ -89,7 +89,7 @@ function nodesOf(members: number, { nodes = [] }: GeometryOptions): number[][] {
   return [...new Set(nodes)].map((node) => everyone.filter((member) => nodes[member] === node));
 }
 
-/** Who sums each slice. Nodes own equal shares however many members they have, so their links carry equal loads. */
+/** The owners of each slice. Nodes own equal shares however many members they have, which balances their links. */
 function ownersOf(
   length: number,
   nodes: Geometry['nodes'],

@@ -1,3 +1,6 @@
+// Replies to NACK frames. A frame is sent again only after its receiver has learned that it was lost (see nackKinds),
+// so a slow link causes no duplicates.
+
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Frame, phases } from '@thaw/common/wire/frames/frame.ts';
 import { decodeNack, type Missing, nackKinds } from '@thaw/common/wire/frames/nack.ts';

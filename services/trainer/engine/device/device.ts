@@ -38,16 +38,17 @@ export interface FunctionDefinition {
 
 export class Device {
   readonly library: Library;
-  readonly memoryBytes: number;
+  /** Free memory excludes all that TensorFlow's allocator has ever taken, and so the peak of earlier steps. */
+  readonly memory: () => { readonly freeBytes: number; readonly totalBytes: number };
   /** Caches that give up their memory when the device is full. Each returns whether it freed any. */
   readonly evictions = new Set<() => boolean>();
   readonly #context: Pointer;
   readonly #name: string;
   #functions = 0;
 
-  constructor(library: Library, type: 'CPU' | 'GPU', memoryBytes: number) {
+  constructor(library: Library, type: 'CPU' | 'GPU', memory: Device['memory']) {
     this.library = library;
-    this.memoryBytes = memoryBytes;
+    this.memory = memory;
     this.#name = `/job:localhost/replica:0/task:0/device:${type}:0`;
     this.#context = this.#checked((status) => library.TFE_NewContext(library.TFE_NewContextOptions(), status));
   }

@@ -58,13 +58,14 @@ export async function describeGpu(
   ].join(', ');
 }
 
-/** Total memory of the GPU that TensorFlow computes on. */
-export function gpuTotalBytes(load: LoadFunctions): number {
-  const cuda = load('libcuda.so.1');
-  const [device, bytes] = [new Int32Array(1), new BigUint64Array(1)];
-  cuda('int cuDeviceGet(_Out_ int *device, int ordinal)')(device, 0);
-  cuda('int cuDeviceTotalMem_v2(void *bytes, int device)')(bytes, device[0]);
-  return Number(bytes[0]);
+/** Returns a function that reads the memory of the GPU that TensorFlow computes on. */
+export function gpuMemoryReader(load: LoadFunctions): () => { freeBytes: number; totalBytes: number } {
+  const query = load('libcudart.so.12')('int cudaMemGetInfo(void *free, void *total)');
+  return () => {
+    const [free, total] = [new BigUint64Array(1), new BigUint64Array(1)];
+    query(free, total);
+    return { freeBytes: Number(free[0]), totalBytes: Number(total[0]) };
+  };
 }
 
 function versionOf(property: (...args: unknown[]) => unknown): string {

@@ -13,7 +13,7 @@ import { runtimeVersions } from '../runtime-versions.ts';
 import { TensorflowBackend } from './backend.ts';
 import { cpuFeatures } from './cpu-features.ts';
 import { isCudaBuild, loadCudaLibraries } from './cuda-libraries.ts';
-import { describeGpu, gpuTotalBytes } from './describe-gpu.ts';
+import { describeGpu, gpuMemoryReader } from './describe-gpu.ts';
 import { hasGpu } from './graph.ts';
 import { registerKernels } from './kernels.ts';
 import { type Library, loadLibrary, loadWithKoffi, requireSuccess } from './library.ts';
@@ -55,12 +55,12 @@ export async function loadTensorflow({ threads, gpus, products }: EngineOptions)
 
 let device: Device | undefined;
 /** The memory that the CPU reports when tests run the device path on it (THAW_TEST_DEVICE_PATH=1). */
-const simulatedBytes = 2 ** 30;
+const simulatedMemory = { freeBytes: 2 ** 30, totalBytes: 2 ** 30 };
 
 function openDevice(library: Library, isOnGpu: boolean): Device {
   device ??= isOnGpu
-    ? new Device(library, 'GPU', gpuTotalBytes(loadWithKoffi))
-    : new Device(library, 'CPU', simulatedBytes);
+    ? new Device(library, 'GPU', gpuMemoryReader(loadWithKoffi))
+    : new Device(library, 'CPU', () => simulatedMemory);
   return device;
 }
 

@@ -1,6 +1,7 @@
 // Moves vectors between the host and the padded layout on a device, chunk by chunk.
 
 import { type Device, type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
+import { deviceKernel } from '../../engine/device/device-kernel.ts';
 import { type HostVectors, type PaddedLayout, pad, rowElements, unpad } from '../../engine/device/padded-layout.ts';
 import { constantOf } from '../../engine/tensorflow/tensor-memory.ts';
 
@@ -24,6 +25,8 @@ export function deviceMatrix(device: Device, layout: PaddedLayout): DeviceMatrix
   const entries = layout.chunks.map(({ firstRow, rows }) =>
     device.upload(constantOf(layout.entryOfRow.subarray(firstRow, firstRow + rows), 'int64')),
   );
+  // TensorFlow keeps a download in host memory for as long as its tensor, so chunks are read through temporary views.
+  const viewing = deviceKernel(device, 'view', (_ops, chunk) => [chunk]);
   return {
     device,
     layout,
@@ -36,10 +39,12 @@ export function deviceMatrix(device: Device, layout: PaddedLayout): DeviceMatrix
       ),
     download(chunks, vectors) {
       for (const [index, chunk] of layout.chunks.entries()) {
-        device.read(chunks[index] as DeviceTensor, (padded) => unpad(layout, chunk, vectors, padded));
+        const [view] = viewing.run(chunks[index] as DeviceTensor);
+        device.read(view, (padded) => unpad(layout, chunk, vectors, padded));
+        view.dispose();
       }
     },
-    dispose: () => disposeAll(entries),
+    dispose: () => disposeAll([viewing, ...entries]),
   };
 }
 

@@ -10,6 +10,11 @@ import type { BatchSource } from '../stage/batch-source.ts';
 
 /** The share of the device's memory that features may take. */
 const memoryShare = 0.25;
+/**
+ * No rows are added once less than this share is free. Without room for its workspace, cuDNN silently switches to an
+ * algorithm that rounds differently.
+ */
+const freeShareMin = 0.25;
 /** A row counts as at least this much, which limits the host memory of the tensor handles. */
 const rowBytesMin = 16 * 1024;
 
@@ -21,7 +26,7 @@ export function residentFeatures(
 ): BatchSource & { dispose(): void } {
   const floats = shape[0] * shape[1];
   const resident = new Map<string, DeviceTensor>();
-  let rowsMax = Math.floor((device.memoryBytes * memoryShare) / Math.max(rowBytesMin, 4 * floats));
+  let rowsMax = Math.floor((device.memory().totalBytes * memoryShare) / Math.max(rowBytesMin, 4 * floats));
   let zeros: DeviceTensor | undefined;
   const joining = deviceKernel(device, 'batch', (ops, ...rows) => [ops.concat(rows)]);
   const evict = (): boolean => {
@@ -50,6 +55,10 @@ export function residentFeatures(
     ...source,
     batch(refs, rows) {
       const missing = refs.filter((ref) => !resident.has(refKey(ref)));
+      if (missing.length > 0 && resident.size < rowsMax) {
+        const { freeBytes, totalBytes } = device.memory();
+        if (freeBytes < freeShareMin * totalBytes) rowsMax = resident.size;
+      }
       // Every upload waits for the device, so one batch is faster than many rows.
       if (resident.size >= rowsMax && missing.length > refs.length / 2) return source.rows(refs, rows);
       const readable = source.rows(missing, missing.length).present;
