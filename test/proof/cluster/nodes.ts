@@ -11,7 +11,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import type { V1Pod } from '@kubernetes/client-node';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { defaultClaim, labels, trainerSelector } from '@thaw/common/cluster/names.ts';
+import { defaultClaim, labels, ports, trainerSelector } from '@thaw/common/cluster/names.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { stringify } from 'yaml';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
@@ -29,15 +29,42 @@ import { smallJob } from '../../cluster/small-job.ts';
 import { brokenRules } from '../../cluster/status-rules.ts';
 
 const waitSeconds = 900;
+/** Bytes that a trainer must have sent before its routes are compared: those of several steps. */
+const observedBytesMin = 500_000;
 const hostname = 'kubernetes.io/hostname';
+
+const otherNodes = { matchExpressions: [{ key: hostname, operator: 'In', values: ['node-2', 'node-3'] }] };
+/** A pod template that spreads trainers evenly over the nodes that can be lost. */
+const spread = {
+  spec: {
+    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [otherNodes] } } },
+    topologySpreadConstraints: [
+      {
+        maxSkew: 1,
+        topologyKey: hostname,
+        whenUnsatisfiable: 'DoNotSchedule',
+        nodeTaintsPolicy: 'Honor',
+        labelSelector: { matchLabels: { [labels.role]: 'trainer' } },
+      },
+    ],
+  },
+};
 
 /** Each case resolves with its job, which is Complete. */
 const cases: Readonly<Record<string, (namespace: string) => Promise<FineTuneJob>>> = {
-  /** The volumes of workspace and broker belong to the first node, which stays. */
+  /**
+   * Three trainers run on two nodes under default-deny policies, and the node with one trainer is lost. The volumes of
+   * workspace and broker belong to the first node, which stays.
+   */
   async lost(namespace) {
-    const job = await training(namespace, 'digits', { coordinator: { nodeSelector: { [hostname]: 'node' } } });
-    const node = (await nodesOf(namespace, trainerSelector(job.metadata.uid))).find((name) => name !== 'node');
-    assert.ok(node, 'a trainer runs on a node that can be lost');
+    await denyByDefault(namespace);
+    const coordinator = { nodeSelector: { [hostname]: 'node' } };
+    const trainers = { ...((await tinyJob('digits')).spec.trainers as object), replicas: 3, template: spread };
+    const job = await training(namespace, 'digits', { coordinator, trainers });
+    const nodes = await nodesOf(namespace, trainerSelector(job.metadata.uid));
+    const node = nodes.find((name) => nodes.indexOf(name) === nodes.lastIndexOf(name));
+    assert.ok(node && new Set(nodes).size === 2, `trainers run on ${nodes.join(', ')}`);
+    await requireDirectGradients(job);
     await run('test/cluster/node/lose', node);
     try {
       await requireUnfinished(job, `${node} is lost`);
@@ -100,13 +127,45 @@ async function tinyJob(name: string, changes = {}): ReturnType<typeof smallJob> 
   return { ...job, spec: { ...job.spec, model: { ...(job.spec.model as object), input: { size: 32 } } } };
 }
 
-/** Applies the job, and resolves when both trainers are ready. */
+/** Applies the job, and resolves when all trainers are ready. */
 async function training(namespace: string, name: string, changes = {}): Promise<FineTuneJob> {
   await apply(await tinyJob(name, changes), namespace);
   return until(`${name} trains`, waitSeconds, async () => {
     const job = await readJob(namespace, name);
-    return job.status?.state === 'Training' && job.status.trainers.ready === 2 ? job : undefined;
+    return job.status?.state === 'Training' && job.status.trainers.ready === job.spec.trainers.replicas
+      ? job
+      : undefined;
   });
+}
+
+async function denyByDefault(namespace: string): Promise<void> {
+  const spec = { podSelector: {}, policyTypes: ['Ingress', 'Egress'] };
+  await apply(
+    { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'deny' }, spec },
+    namespace,
+  );
+  await apply(await readFile(path.join(repositoryRoot, 'deploy/k8s/egress.yaml'), 'utf8'), namespace);
+}
+
+/** Waits until every trainer has sent gradients directly to another node, and checks that few went through the broker. */
+async function requireDirectGradients({ metadata: { namespace, uid } }: FineTuneJob): Promise<void> {
+  for (const { metadata, spec } of await podsOf(namespace, trainerSelector(uid))) {
+    const url = `/api/v1/namespaces/${namespace}/pods/${metadata?.name}:${ports.metrics}/proxy/metrics`;
+    const { direct, broker } = await until(`direct gradients from ${metadata?.name}`, waitSeconds, async () => {
+      const lines = (await kubectl('get', '--raw', url)).split('\n');
+      const bytesOver = (route: string): number => {
+        const parts = ['thaw_trainer_network_bytes_total{', `node="${spec?.nodeName}"`, `route="${route}"`];
+        const line = lines.find((one) => parts.every((part) => one.includes(part)));
+        return Number(line?.split(' ').at(-1) ?? 0);
+      };
+      const sent = { direct: bytesOver('direct'), broker: bytesOver('broker') };
+      return sent.direct + sent.broker > observedBytesMin ? sent : undefined;
+    });
+    process.stdout.write(
+      `  a trainer on ${spec?.nodeName} sent ${direct} bytes directly and ${broker} to the broker\n`,
+    );
+    assert.ok(broker < direct / 10, 'gradients bypass the broker');
+  }
 }
 
 /** A fault injected after the job has finished tests nothing. */
@@ -118,9 +177,13 @@ async function requireUnfinished({ metadata }: FineTuneJob, what: string): Promi
 
 /** The node of each pod that has one and is not being deleted. */
 async function nodesOf(namespace: string, selector: string): Promise<readonly string[]> {
+  return (await podsOf(namespace, selector)).flatMap(({ spec }) => spec?.nodeName ?? []);
+}
+
+async function podsOf(namespace: string, selector: string): Promise<readonly V1Pod[]> {
   const text = await kubectl('get', 'pods', '-n', namespace, '-l', selector, '-o', 'json');
   const { items } = JSON.parse(text) as { readonly items: readonly V1Pod[] };
-  return items.flatMap(({ metadata, spec }) => (metadata?.deletionTimestamp ? [] : (spec?.nodeName ?? [])));
+  return items.filter(({ metadata }) => !metadata?.deletionTimestamp);
 }
 
 async function movableWorkspace(namespace: string): Promise<void> {
