@@ -44,6 +44,7 @@ export interface PodParts {
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly affinity?: unknown;
+  readonly topologySpreadConstraints?: readonly unknown[];
 }
 
 export interface Volume {
@@ -62,7 +63,7 @@ export interface Resources {
 }
 
 export function podTemplate(job: FineTuneJob, parts: PodParts, fields: UserFields = {}): unknown {
-  const { role, volumes, graceSeconds, labels, annotations, affinity } = parts;
+  const { role, volumes, graceSeconds, labels, annotations, affinity, topologySpreadConstraints } = parts;
   const { nodeSelector, tolerations = [], priorityClassName, serviceAccountName, template = {} } = fields;
   const base = {
     metadata: { labels: { ...labelsOf(job, role), ...labels }, ...(annotations && { annotations }) },
@@ -70,6 +71,7 @@ export function podTemplate(job: FineTuneJob, parts: PodParts, fields: UserField
       ...restrictedPod(parts.users),
       terminationGracePeriodSeconds: graceSeconds,
       ...(affinity !== undefined && { affinity }),
+      ...(topologySpreadConstraints && { topologySpreadConstraints }),
       // The operator runs the coordinator image, so its own CPU architecture is the one that the images were built for.
       nodeSelector: { ...architectureSelector(ownArchitecture), ...nodeSelector },
       ...(priorityClassName !== undefined && { priorityClassName }),

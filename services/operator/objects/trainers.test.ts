@@ -98,3 +98,12 @@ it("trainers prefer each other's nodes, unless the template has its own rules be
     assert.deepEqual(Object(pods?.spec.template?.spec).affinity, expected, JSON.stringify(spec));
   }
 });
+
+it("packing disables the scheduler's default spreading, but not the template's", () => {
+  const skews = (spec: object) => {
+    const [pods] = trainerObjects(aJob({ trainers: { ...aJob().spec.trainers, template: { spec } } }), {} as Settings);
+    return Object(pods?.spec.template?.spec).topologySpreadConstraints?.map((one: { maxSkew: number }) => one.maxSkew);
+  };
+  const specs = [{}, { topologySpreadConstraints: [{ maxSkew: 1 }] }, { affinity: { podAffinity: {} } }];
+  assert.deepEqual(specs.map(skews), [[10_000], [1], undefined]);
+});

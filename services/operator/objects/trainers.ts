@@ -14,7 +14,14 @@ import { certificateKeys, credentialKeys, credentialsName } from './credentials.
 import { deployment } from './deployment.ts';
 import type { Deployment } from './kubernetes.ts';
 import { selectorOf } from './owned.ts';
-import { type EnvironmentVariable, scratch, secretFiles, secretValue, type Volume } from './pod-template.ts';
+import {
+  type EnvironmentVariable,
+  type PodParts,
+  scratch,
+  secretFiles,
+  secretValue,
+  type Volume,
+} from './pod-template.ts';
 import type { Settings } from './settings.ts';
 import { gpuToleration, type TrainerSize, trainerSize } from './trainer-size.ts';
 
@@ -60,7 +67,8 @@ export function trainerObjects(
       ready: { httpGet: { path: '/ready', port: ports.metrics }, periodSeconds: 2 },
       graceSeconds: graceSecondsOf(job),
       ...(shared.length > 0 && { labels: workspaceLabel(claimOf(job)) }),
-      affinity: isOnOneNode ? workspaceAffinity(claimOf(job)) : packingAffinity(job),
+      ...packing(job),
+      ...(isOnOneNode && { affinity: workspaceAffinity(claimOf(job)) }),
       annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' },
     },
     { ...job.spec.trainers, tolerations: gpus > 0 ? [gpuToleration, ...tolerations] : tolerations },
@@ -70,19 +78,23 @@ export function trainerObjects(
 
 /**
  * Prefers nodes that already run a trainer of the job, because gradients are summed within a node before they cross the
- * network. Undefined if the user's template places pods relative to each other: packing could outweigh its preferences.
+ * network. Empty if the user's template places pods relative to each other: packing could outweigh its preferences.
  */
-function packingAffinity(job: FineTuneJob): unknown {
+function packing(job: FineTuneJob): Pick<PodParts, 'affinity' | 'topologySpreadConstraints'> {
   const { affinity, topologySpreadConstraints } = (job.spec.trainers.template?.spec ?? {}) as {
     readonly affinity?: Readonly<Record<string, unknown>> | null;
     readonly topologySpreadConstraints?: unknown;
   };
-  if (topologySpreadConstraints || affinity?.podAffinity || affinity?.podAntiAffinity) return undefined;
+  if (topologySpreadConstraints || affinity?.podAffinity || affinity?.podAntiAffinity) return {};
   const podAffinityTerm = {
     labelSelector: { matchLabels: selectorOf(job, 'trainer') },
     topologyKey: 'kubernetes.io/hostname',
   };
-  return { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] } };
+  return {
+    affinity: { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] } },
+    // This constraint has no effect but to replace the scheduler's default, which outweighs the affinity as a node fills.
+    topologySpreadConstraints: [{ ...podAffinityTerm, maxSkew: 10_000, whenUnsatisfiable: 'ScheduleAnyway' }],
+  };
 }
 
 /**
