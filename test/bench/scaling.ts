@@ -23,7 +23,7 @@ export interface ScalingResult {
   readonly bound: number;
 }
 
-const [shards, microBatch, units] = [8, 1, 700];
+const [shards, microBatch, units] = [8, 2, 700];
 /** The second dense layer has nearly all parameters. */
 const gradientBytes = 4 * units * units;
 const dense = { dense: { units, activation: 'relu' } };
@@ -32,7 +32,7 @@ const spec = {
   data: { shards },
   train: {
     microBatch,
-    schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1000, learningRate: 1e-5 }] },
+    schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 50, learningRate: 1e-5 }] },
   },
   trainers: { max: shards },
   snapshot: { everySeconds: 3600 },
@@ -46,7 +46,7 @@ export async function benchScaling(options: BenchmarkOptions, print: Print): Pro
   const cwd = await mkdtemp(path.join(tmpdir(), 'thaw-bench-scaling-'));
   const results: ScalingResult[] = [];
   try {
-    await writeTinyJob(cwd, { images: { perClass: 200 }, changes: { spec } });
+    await writeTinyJob(cwd, { images: { perClass: 300 }, changes: { spec } });
     await runThaw(['certs', 'certs'], { cwd });
     const current: Checkout = { version: 'current', root: repositoryRoot };
     for (const checkout of [current, ...(baseline ? [await checkOut(baseline, cwd)] : [])]) {
@@ -108,8 +108,9 @@ async function* stepTimes(
       const deadline = performance.now() + joinMillisecondsMax;
       while ((await timesWith(count)).length < steps) {
         if (performance.now() > deadline)
-          throw new Error(`${count} hosts did not train: ${started.map((one) => one.stderr())}`);
-        await delay(500);
+          throw new Error(`${count} hosts did not train: ${started.map((one) => one.stdout().slice(-500))}`);
+        const ended = await Promise.race([delay(500), ...started.map((one) => one.ended)]);
+        if (ended) throw new Error(`a host has exited: ${ended.said}`);
       }
       yield [count, spreadOf(await timesWith(count)).median] as const;
     }

@@ -115,8 +115,17 @@ export async function startLocalRun(options: LocalRunOptions, children: Child[])
   starting(reading);
   const busy = (doing: string): void => starting(`${reading}: ${doing}`);
   const first = startCoordinator(start, coordinatorEnv(options, slots), { busy, warn });
-  const { certificates } = wire;
-  const startTrainer = startTrainers({ ...options, start, env, slots, gpuIds, certificates, logs: files.logs });
+  const { certificates, isPlaintextAllowed } = wire;
+  const startTrainer = startTrainers({
+    ...options,
+    start,
+    env,
+    slots,
+    gpuIds,
+    certificates,
+    isPlaintextAllowed,
+    logs: files.logs,
+  });
   await first.claimed;
   await ensureComponents(['natsServer', ...engineComponents(options.engine, options.gpus)], options.env, starting);
   const token = await readToken(out);

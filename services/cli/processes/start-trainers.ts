@@ -27,6 +27,8 @@ export interface TrainerStart {
   readonly gpuIds: ReturnType<typeof assignGpus> | null;
   /** Certificate folder, or null for unencrypted connections. */
   readonly certificates: string | null;
+  /** Whether trainers may receive gradients from other machines without TLS. */
+  readonly isPlaintextAllowed?: boolean;
   /** The log folder. A trainer writes to it only after receiving the coordinator's address. */
   readonly logs: string;
   readonly cacheDirectory: string;
@@ -68,6 +70,7 @@ function startTrainer(name: string, { start, env, gpuIds, ...options }: TrainerS
       THAW_COORDINATOR: '',
       THAW_THREADS_AHEAD: loadsAhead ? String(options.threads) : '',
       THAW_CERTS: options.certificates ?? '',
+      ...(options.isPlaintextAllowed && { THAW_INSECURE_PLAINTEXT: '1' }),
       THAW_TRAINER_NAME: name,
       THAW_METRICS_LISTEN: metricsListenOf(metricsListen(env), trainerIndex(name)),
       THAW_LOG_FILE: path.join(options.logs, `${name}.jsonl`),

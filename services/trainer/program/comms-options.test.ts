@@ -12,7 +12,8 @@ test('the comms thread gets the environment, and a cluster counts as a launcher'
     [{ THAW_LAUNCHED: '1' }, true],
     [{ THAW_REPLACED: '1' }, true],
   ] as const) {
-    assert.deepEqual(await commsOptions(read(env), 'ab'), { ...read(env), launched, incarnation: 'ab' });
+    const mesh = { ...read(env).mesh, isPlaintextAllowed: false, env };
+    assert.deepEqual(await commsOptions(read(env), 'ab', env), { ...read(env), mesh, launched, incarnation: 'ab' });
   }
 });
 
