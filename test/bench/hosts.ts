@@ -6,7 +6,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 export interface Host {
   readonly namespace: string;
   readonly address: string;
-  /** A command prefix that runs a program on this host. */
+  /** A command prefix that runs a program on this host. Its own mount namespace keeps it from sharing memory. */
   readonly through: readonly [string, ...string[]];
   /** The counters of the host's interface: bytes received, then bytes sent. */
   bytes(): number[];
@@ -52,7 +52,7 @@ function hostIn(namespace: string, address: string): Host {
   return {
     namespace,
     address,
-    through: ['nsenter', `--net=/run/netns/${namespace}`],
+    through: ['ip', 'netns', 'exec', namespace],
     bytes() {
       const [{ stats64 }] = JSON.parse(run(`ip -n ${namespace} -json -stats link show eth0`));
       return [stats64.rx.bytes, stats64.tx.bytes];

@@ -50,6 +50,8 @@ export async function benchScaling(options: BenchmarkOptions, print: Print): Pro
     await runThaw(['certs', 'certs'], { cwd });
     const current: Checkout = { version: 'current', root: repositoryRoot };
     for (const checkout of [current, ...(baseline ? [await checkOut(baseline, cwd)] : [])]) {
+      // The hosts cannot download anything, so the checkout sets itself up first.
+      await runThaw(['validate', 'job.yaml'], { cwd, checkout: checkout.root });
       await withHosts(Math.max(...members), megabits, async (all) => {
         for await (const [hosts, seconds] of stepTimes(all, checkout, { cwd, members, steps, computeSeconds })) {
           const samplesPerSecond = (shards * microBatch) / seconds;
