@@ -42,7 +42,7 @@ it('fails on GPUs that compute only zeros, although their digests are equal', as
     checkParts: ({ env }) => checkEngines({ ...env, CUDA_VISIBLE_DEVICES: '0' }),
   });
   assert.deepEqual([status, passed], [1, [false, false, false, false, true]], stdout);
-  assert.match(stdout, /float32 vs CPU +relative error.*two GPUs +training did not change the weights/s);
+  assert.match(stdout, /float32 vs CPU +relative error.*two GPUs +the trained weights are zero/s);
   assert.doesNotMatch(stdout, /.{81}/);
   for (const part of [/computes wrong results/, /Null GPU.*TF32/, /trainer-1\.jsonl/]) assert.match(text, part);
   const { problems, devices } = await gpu.observed();

@@ -44,6 +44,7 @@ function relativeError(found: ArrayLike<number>, expected: ArrayLike<number>): n
 export function compareDigests(run: Trained, other: Trained): Verdict {
   const values = { digests: [run.weightsDigest, other.weightsDigest] };
   if (run.weightsDigest !== other.weightsDigest) return { ok: false, found: 'the weights differ', values };
+  if (run.hasZeroKernel) return { ok: false, found: 'the trained weights are zero', values };
   // Only kernels count: the statistics of batch normalization also move when every result is zero.
   const ok = [...run.updates].some(([name, update]) => name.endsWith('kernel') && update.some((value) => value !== 0));
   return { ok, found: ok ? 'bitwise identical weights' : 'training did not change the weights', values };

@@ -33,6 +33,8 @@ export interface Trained extends Pick<Report, 'engineClass' | 'weightsDigest'> {
   readonly losses: readonly number[];
   /** Final minus initial weights, by tensor. */
   readonly updates: ReadonlyMap<string, Float32Array>;
+  /** Whether training left a kernel with only zeros, as a GPU that computes nothing does. */
+  readonly hasZeroKernel?: boolean;
   /** The fastest step of the last stage; the first one includes compilation. */
   readonly stepSeconds: number;
 }
@@ -119,6 +121,9 @@ async function readTrained(out: string): Promise<Trained> {
     weightsDigest,
     losses: epochs.flatMap(({ loss, validation }) => [loss, Number(validation?.loss)]),
     updates: new Map(updates),
+    hasZeroKernel: [...weights].some(
+      ([name, { data }]) => name.endsWith('kernel') && data.every((value) => value === 0),
+    ),
     stepSeconds: Math.min(...timed.map(({ trainSeconds, steps }) => trainSeconds / steps)),
   };
 }
