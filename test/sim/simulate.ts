@@ -110,8 +110,9 @@ function workOf(scenario: Scenario): number {
   const { plan, compute, apply, exchange, transfer, control, write, disk, lost, spoiled, preparing } = scenario;
   const steps = plan.stages.reduce((sum, stage) => sum + stage.steps, 0);
   const parts = plan.parts.validation + plan.parts.test + (plan.parts.retention ?? 0);
-  // A lost frame is requested again after at least 250 ms, and retransmissions can be lost too.
-  const asking = 250 * (1 + 100 * (lost + spoiled));
+  // A lost frame is requested again after at least 250 ms, and retransmissions can be lost too. So can the query and
+  // the reply that precede a request.
+  const asking = (250 * (1 + 100 * (lost + spoiled))) / (1 - lost - spoiled) ** 2;
   const step = plan.shards * compute[1] + apply[1] + 4 * exchange[1] + asking;
   const epoch = parts * compute[1] + 4 * transfer[1] + 10 * (control[1] + 2 * write[1]) + 4 * disk[1];
   return 3 * (steps * (step + epoch) + passParts * preparing[1]);
