@@ -11,9 +11,10 @@ import type { SavedJob } from './output/saved-job.ts';
  * requireSameJob().
  */
 export async function prepareAgain(given: PrepareOptions, saved: SavedJob): Promise<PreparedJob> {
-  const { resolved, modelCommit: commit, dataDigest } = saved;
+  const { resolved, modelCommit: commit, dataDigest, defaults = 1 } = saved;
   const options: PrepareOptions = {
     ...given,
+    defaults,
     overrides: { ...given.overrides, views: resolved.data.views, microBatch: resolved.train.microBatch },
     // The wasm engine is always available, even if TensorFlow has been installed since.
     ...(resolved.trainers.engine === 'wasm' && { hasTensorflow: false }),

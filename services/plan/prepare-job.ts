@@ -10,6 +10,7 @@ import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { trainersHaveTensorflow } from '@thaw/common/environment/tensorflow-library.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { latestDefaults } from '@thaw/common/job/defaults-version.ts';
 import { jobDigest } from '@thaw/common/job/job-digest.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
 import { type JobFacts, type Overrides, resolveJob } from '@thaw/common/job/resolve.ts';
@@ -57,6 +58,8 @@ export interface PrepareOptions {
   readonly hub?: HubEnvironment | undefined;
   /** The model of a resumed run: the same source is opened at the same commit. */
   readonly begunWith?: { readonly source: string; readonly commit: string } | undefined;
+  /** The defaults version of a resumed run; used if the job file does not set it. */
+  readonly defaults?: number;
   readonly fetching?: IndexOptions['fetching'];
   readonly dataRules?: IndexOptions['dataRules'];
   /** Progress callback for tokenizing or windowing the samples, if that takes long. */
@@ -68,7 +71,9 @@ export interface PrepareOptions {
 
 /** Prepares the job. Throws a ThawError that names the field, its value and the expected value. */
 export async function prepareJob(options: PrepareOptions): Promise<PreparedJob> {
-  const parsed = parseJobFile(options.jobText, options.fileName, options.set);
+  const file = parseJobFile(options.jobText, options.fileName, options.set);
+  const spec = { ...file.job.spec, defaults: file.job.spec.defaults ?? options.defaults };
+  const parsed = { ...file, job: { ...file.job, spec } };
   return withJobLocation(parsed, () => prepareParsed(parsed, options));
 }
 
@@ -202,6 +207,7 @@ async function assemble(
   return {
     job,
     jobDigest: digest,
+    defaults: parsed.job.spec.defaults ?? latestDefaults,
     modelDigest: source.digest,
     ...(parsed.job.spec.trainers.max !== undefined && { hasTrainersMax: true }),
     origin: source.origin,

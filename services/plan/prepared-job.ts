@@ -15,6 +15,8 @@ import type { OriginModule } from '@thaw/models/peft/peft-modules.ts';
 
 export interface PreparedJob {
   readonly job: ResolvedJob;
+  /** Version of the defaults that the job was resolved with. */
+  readonly defaults: number;
   readonly jobDigest: Digest;
   readonly modelDigest: Digest;
   /** Set if the job file has trainers.max, which otherwise follows data.shards. */

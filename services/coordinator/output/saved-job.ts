@@ -29,11 +29,13 @@ export interface SavedJob extends JobText {
   /** Commit of a hub model. A resumed run uses this commit even if the branch has moved. */
   readonly modelCommit?: string;
   readonly dataDigest: string;
+  /** Version of the defaults that the run started with; absent for version 1. */
+  readonly defaults?: number;
 }
 
 export async function writeSavedJob(out: string, text: JobText, prepared: PreparedJob): Promise<void> {
   const { jobText, fileName, baseDir, set } = text;
-  const { jobDigest, job, modelDigest, manifest } = prepared;
+  const { jobDigest, job, modelDigest, manifest, defaults } = prepared;
   const commit = prepared.pretrained?.commit;
   const digests = {
     jobDigest,
@@ -42,7 +44,7 @@ export async function writeSavedJob(out: string, text: JobText, prepared: Prepar
     dataDigest: manifest.digest,
   };
   const file = { jobText, fileName, baseDir, ...(set && { set }) };
-  const saved: SavedJob = { version: savedJobVersion, ...file, resolved: job, ...digests };
+  const saved: SavedJob = { version: savedJobVersion, ...file, resolved: job, ...digests, defaults };
   await writeJsonAtomic(resultFiles(out).givenJob, saved, 'saving the job file in the output folder');
 }
 

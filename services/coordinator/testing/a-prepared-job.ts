@@ -37,6 +37,7 @@ export function aPreparedJob({ stages }: { readonly stages: readonly StagePlan[]
   const { artifacts: _, ...plan } = aPlan({ stages });
   return {
     job: aJob(stages),
+    defaults: 2,
     jobDigest: digestOf('job'),
     modelDigest: digestOf('model'),
     origin: 'Made up for tests.',

@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { formatNames } from '../../results/formats.ts';
 import { metricNames } from '../../results/metric-text.ts';
 import { taskNames } from '../../task-names.ts';
+import { latestDefaults } from '../defaults-version.ts';
 import { enumWithAliases, fieldsWithAliases, refuseBothNames, withStoredKeys } from './aliases.ts';
 import { coordinatorSchema, lifecycleFields, podFields, workspaceSchema } from './cluster.ts';
 import { dataSchema } from './data.ts';
@@ -180,6 +181,15 @@ export const jobSchema = z.strictObject({
         .describe(
           'The task to fine-tune for, such as classification, object detection (bounding boxes), named entity ' +
             'recognition (NER) or supervised fine-tuning (SFT) of an LLM.',
+        ),
+      defaults: z
+        .int()
+        .min(1)
+        .max(latestDefaults)
+        .optional()
+        .describe(
+          'Version of the default values for unset fields, such as the head and the schedule. Set it to reproduce ' +
+            `the weights of an earlier release. Default: the latest, ${latestDefaults}.`,
         ),
       model: modelSchema,
       data: dataSchema,
