@@ -66,7 +66,7 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
     handOverBytes,
     handOverParts,
     ...(job.output.calibrate !== 'none' && { calibrate: job.output.calibrate }),
-    ...(objectiveOf(job.task).evaluation.thresholds && { calibrate: 'thresholds' }),
+    ...(hasThresholds(job) && { calibrate: 'thresholds' }),
     ...(warnings.length > 0 && { warnings: warnings.map(boundedText) }),
   };
 }
@@ -99,4 +99,9 @@ export function sampleCounts({ sets }: DataManifest): PreparedJob['plan']['sampl
     test: test.ids.length,
     ...(retention && { retention: retention.ids.length }),
   };
+}
+
+function hasThresholds({ task }: Pick<ResolvedJob, 'task'>): boolean {
+  const { thresholds, confidenceThreshold } = objectiveOf(task).evaluation;
+  return thresholds !== undefined || confidenceThreshold !== undefined;
 }

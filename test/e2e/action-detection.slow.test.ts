@@ -9,6 +9,7 @@ import { ffmpeg } from '../support/fixtures/small-video.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
+import { assertReportMatchesPredictions } from '../support/operating-point.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
 const cleanups: (() => Promise<void>)[] = [];
@@ -76,9 +77,13 @@ it('detects when lights are on, with bitwise identical weights for 1 and 3 train
   }
   const [one, three] = reports as [Report, Report];
   assert.equal(one.weightsDigest, three.weightsDigest);
+  assert.deepEqual(one.test, three.test);
   const { momentMap } = one.test as unknown as Readonly<Record<string, number>>;
   assert.ok((momentMap as number) > 0.6, `mAP ${momentMap}`);
 });
+
+it('reports the precision and recall of `thaw predict`, also across chunk boundaries', () =>
+  assertReportMatchesPredictions(folder, 'job.yaml', '1'));
 
 it('predicts the action segments of a video with their times', async () => {
   const { stdout, said } = await runThaw(['predict', '1', '0.mp4', '--json'], { cwd: folder });

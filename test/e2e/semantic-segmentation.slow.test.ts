@@ -10,6 +10,7 @@ import { aTinyJob } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { shapeChanges, shapeHeight, shapeWidth, writeShapes } from '../support/fixtures/tiny-shapes.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
+import { assertReportMatchesPredictions } from '../support/operating-point.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
 interface FoundObject {
@@ -45,8 +46,15 @@ describe('spatial labels', { skip: await skipWithoutEngine() }, () => {
       await thaw('run', 'objectDetection.yaml', '--trainers', trainers, '--out', `boxes-${trainers}`, '--fresh');
     const [one, three] = [await reportOf('boxes-1'), await reportOf('boxes-3')];
     assert.equal(one.weightsDigest, three.weightsDigest);
+    assert.deepEqual(one.test, three.test);
     assert.ok((one.test.map50 as number) > 0.3, `mAP50 ${one.test.map50}`);
     assert.equal(one.test.tables?.[0]?.rows.length, 2);
+  });
+
+  it('reports the precision and recall of `thaw predict`, and has the threshold in the model card', async () => {
+    await assertReportMatchesPredictions(folder, 'objectDetection.yaml', 'boxes-1');
+    const card = await readFile(path.join(folder, 'boxes-1', 'README.md'), 'utf8');
+    assert.ok(card.includes(`score_min=${(await reportOf('boxes-1')).test.operatingPoint?.threshold})`));
   });
 
   it('predicts boxes in the pixel coordinates of the image, and draws them', async () => {

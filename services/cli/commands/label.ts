@@ -46,7 +46,11 @@ export function labelCommand(world: World): Command {
     .requiredOption('--to <path>', 'new folder or file for the labels, ordered least confident first')
     .option('--as <format>', 'annotation format, such as cvat or csv (default: the format of the training data)')
     .option('--limit <n>', 'keep only the first n samples, skipping near-duplicates', positiveInteger)
-    .option('--score <min>', 'confidence threshold for detected objects, from 0 to 1', scoreNumber)
+    .option(
+      '--score <min>',
+      'confidence threshold for objects, from 0 to 1 (default: the one chosen on the validation set)',
+      scoreNumber,
+    )
     .addOption(engineOption())
     .addOption(inferenceGpusOption())
     .action((out: string, names: string[], options: LabelOptions) => label(world, { out, names, options }));

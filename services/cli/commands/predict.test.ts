@@ -147,7 +147,7 @@ it('fits its table into a terminal, and gives a pipe every name whole', async (c
   }
 });
 
-it('suggests a lower confidence threshold if nothing was detected, and leaves no folder', async (context) => {
+it('applies the given, stored or fallback confidence threshold, names the best score below it, and leaves no folder', async (context) => {
   const write = (place: string) => writeShapes(place, 10);
   const changes = {
     spec: {
@@ -164,11 +164,15 @@ it('suggests a lower confidence threshold if nothing was detected, and leaves no
   const { layers, output } = prepared.graph;
   const size = layers.find((layer) => layer.path === output)?.outputShape.reduce((product, side) => product * side);
   scriptedModels(context, {
-    predict: () => ({ predictions: [{ kind: 'predicted', outputs: new Float32Array(size ?? 0) }] }),
+    predict: () => ({ predictions: [{ kind: 'predicted', outputs: new Float32Array(size ?? 0).fill(3) }] }),
   });
   const left = watchScratch(context);
   const world = await predict('boxes/out', 'boxes/shapes/000.png', '--score', '0.9', '--draw', 'drawn');
-  assert.match(world.stdoutText(), /\nboxes\/shapes\/000\.png +\(nothing\)\n$/);
-  assert.match(world.stderrText(), /^no detection .* 0\.9 .*--score 0\.1\n$/);
+  assert.match(world.stdoutText(), /\nboxes\/shapes\/000\.png +\(nothing\) +best score 0\.\d+\n$/);
+  assert.match(world.stderrText(), /^no detection .* 0\.9 .*--score 0\.\d+\n$/);
   assert.deepEqual([await readdir(path.join(folder, 'drawn')), left()], [['000.png'], []]);
+  const byDefault = () => predict('boxes/out', 'boxes/shapes/000.png');
+  assert.match((await byDefault()).stderrText(), / 0\.4 or more/);
+  await writeFile(path.join(folder, 'boxes/out/thresholds.json'), '{"version": 1, "confidence": 0.05}');
+  assert.match((await byDefault()).stdoutText(), /000\.png +disc/);
 });

@@ -59,7 +59,11 @@ export function predictCommand(world: World): Command {
       'write images with the predicted objects or masks drawn on them, or an HTML player for action segments',
     )
     .option('--masks <folder>', 'write PNG masks with a class or instance index per pixel')
-    .option('--score <min>', 'confidence threshold for detected objects, from 0 to 1', scoreNumber)
+    .option(
+      '--score <min>',
+      'confidence threshold for objects and actions, from 0 to 1 (default: the one chosen on the validation set)',
+      scoreNumber,
+    )
     .option('--json', 'print the full predictions as JSON lines', false)
     .addOption(engineOption())
     .addOption(inferenceGpusOption())
@@ -138,7 +142,7 @@ interface PredictContext extends InferenceSession {
 async function predictAll(world: World, work: PredictContext): Promise<void> {
   const { inference, result, samples, options, refuse, writeCsv } = work;
   const progress = progressLine(world.stderr, systemClock);
-  const { predictions: rule } = objectiveOf(result.task);
+  const { predictions: rule, evaluation } = objectiveOf(result.task);
   const regions = await createLocalizer(result, options, world.cwd);
   const predicted: FilePrediction[] = [];
   const csvRows: NamedPrediction[] = [];
@@ -175,10 +179,14 @@ async function predictAll(world: World, work: PredictContext): Promise<void> {
   }
   if (predicted.length === 0) return;
   const lines = detailedPredictionLines(predicted, supportsColor(world.stdout));
-  if (lines) return writeLines(world.stdout, lines);
-  writeText(world.stdout, predictionTable(predicted, { ...rule, top: options.top, columns: columnsOf(world.stdout) }));
-  if (['boxes', 'points', 'outlines'].includes(objectiveOf(result.task).labels))
-    writeText(world.stderr, lowConfidenceHint(predicted, options.score));
+  if (lines) writeLines(world.stdout, lines);
+  else
+    writeText(
+      world.stdout,
+      predictionTable(predicted, { ...rule, top: options.top, columns: columnsOf(world.stdout) }),
+    );
+  const scoreMin = options.score ?? result.confidenceThreshold ?? evaluation.confidenceThreshold?.fallback;
+  if (scoreMin !== undefined) writeText(world.stderr, lowConfidenceHint(predicted, scoreMin));
 }
 
 interface TruncatedSample extends CutText {

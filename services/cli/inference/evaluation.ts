@@ -5,7 +5,7 @@ import { sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
 import { type TestViews, testViewsText } from '@thaw/common/modalities/test-views.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
 import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undefined-metrics.ts';
-import { metricText, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
+import { metricText, namedMetricsIn, operatingPointText } from '@thaw/common/results/metric-text.ts';
 import { type ClassDetails, classifierTest, type MetricTable, type TestReport } from '@thaw/common/results/report.ts';
 import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
@@ -33,12 +33,18 @@ const classWidthMax = 32;
 /** Computes the metrics. `ids` contains the sample id of each input. */
 export function evaluationOf(
   evaluated: Evaluated__Output,
-  { task, graph, labels: names, thresholds }: Pick<TrainedModel, 'task' | 'graph' | 'labels' | 'thresholds'>,
+  {
+    task,
+    graph,
+    labels: names,
+    thresholds,
+    confidenceThreshold,
+  }: Pick<TrainedModel, 'task' | 'graph' | 'labels' | 'thresholds' | 'confidenceThreshold'>,
   { ids, regions, badSamples }: Pick<LabeledSamples, 'ids' | 'regions'> & { readonly badSamples: readonly BadSample[] },
 ): Evaluation {
   const { evaluation } = objectiveOf(task);
   const sums = sumEvaluated([evaluated]);
-  const model = { ...modelOutput(graph), thresholds };
+  const model = { ...modelOutput(graph), thresholds, confidenceThreshold };
   return {
     ...evaluation.metrics(sums, model),
     ...evaluation.details(sums, { ...model, names, ids, ...(regions && { regions }) }),
@@ -58,6 +64,7 @@ export function evaluationText(evaluation: Evaluation, noun = 'sample', views?: 
   return [
     `${`${noun}s`.padEnd(cells)}${test.count}${viewsText}${unreadable}`,
     ...metrics.map(([title, text]) => `${title.padEnd(cells)}${text}`),
+    ...(test.operatingPoint ? [operatingPointText(test.operatingPoint)] : []),
     '',
     ...(classifier ? [...classTable(classifier.perClass), '', ...confusionText(classifier), ''] : []),
     ...tables.flatMap((table) => [...metricTable(table), '']),

@@ -18,7 +18,7 @@ export interface LocalizationOptions {
   readonly draw?: string | undefined;
   /** Folder for masks, in which each pixel is a class or instance index. */
   readonly masks?: string | undefined;
-  /** Confidence threshold. */
+  /** Confidence threshold. The default is the model's own. */
   readonly score?: number | undefined;
 }
 
@@ -46,10 +46,11 @@ export async function createLocalizer(
     throw new ThawError('OutputConflict', `--masks: same folder as --draw; ${expected}`);
   }
   for (const folder of Object.values(folders)) if (folder) await mkdir(path.resolve(cwd, folder), { recursive: true });
+  const scoreMin = options.score ?? result.confidenceThreshold;
   const windowing = modality.windows?.(result.preprocessing);
   if (windowing) {
     const seen: Localizer['seen'] = ({ file }, outputs) =>
-      timeContext({ ...result, windowing }, { file, outputs, scoreMin: options.score });
+      timeContext({ ...result, windowing }, { file, outputs, scoreMin });
     return { seen, write: async () => undefined };
   }
   if (!predictions.found || !modality.coordinateTransformer || !modality.sizeOf) return null;
@@ -60,7 +61,7 @@ export async function createLocalizer(
   return {
     async seen({ file }) {
       const size = (await sizeOf(file)) ?? { width: 1, height: 1 };
-      return { ...model, size, placement: placementOf(size, null), scoreMin: options.score };
+      return { ...model, size, placement: placementOf(size, null), scoreMin };
     },
     async write(sample, outputs, seen) {
       if (!folders.draw && !folders.masks) return;

@@ -14,6 +14,7 @@ import {
   storedCalibrationVersion,
 } from '@thaw/common/objectives/classification/stored-calibration.ts';
 import {
+  storedConfidenceSchema,
   storedThresholdsSchema,
   storedThresholdsVersion,
 } from '@thaw/common/objectives/multi-label/stored-thresholds.ts';
@@ -53,6 +54,8 @@ export interface TrainedModel {
   readonly temperature: number;
   /** Per-label decision thresholds in output order. Only multi-label models have them. */
   readonly thresholds?: readonly number[] | undefined;
+  /** A detector's tuned confidence threshold; absent for models from older releases. */
+  readonly confidenceThreshold?: number | undefined;
 }
 
 /** The fields of report.json that are needed. Early runs, which had only one loss, do not name it. */
@@ -85,13 +88,15 @@ export async function openTrainedModel(
   const preprocessing = modality.withTokenizer?.(stored, tokenizer) ?? stored;
   const temperature = await readTemperature(files.calibration);
   const thresholds = objectiveOf(report.task).evaluation.thresholds && (await readThresholds(files.thresholds, labels));
+  const confidenceThreshold =
+    objectiveOf(report.task).evaluation.confidenceThreshold && (await readConfidence(files.thresholds));
   const graph = withTargets(await readGraph(files.graph), report.task);
   requireMatchingShapes({ files, graph, labels, task: report.task, inputShape: modality.inputShape(preprocessing) });
   const { weights, file } = await readWeights(files, graph);
   const found = weightsDigest(weights, weightDigestCache(cache));
   const { name, task, columns, labelForm, testViews } = report;
   const loss = storedLoss(report, files.report);
-  const inference = { preprocessing, testViews, temperature, thresholds };
+  const inference = { preprocessing, testViews, temperature, thresholds, confidenceThreshold };
   if (found === report.weightsDigest)
     return { name, task, graph, weights, labels, ...inference, loss, columns, labelForm };
   throw new ThawError(
@@ -114,12 +119,21 @@ function storedLoss({ task, loss: { kind, ...settings } }: z.infer<typeof report
   throw mismatch(file, `the loss ${JSON.stringify({ kind, ...settings })}`, `one of ${Object.keys(losses).join(', ')}`);
 }
 
-async function readTemperature(file: string): Promise<number> {
-  const exists = await access(file).then(
+function exists(file: string): Promise<boolean> {
+  return access(file).then(
     () => true,
     () => false,
   );
-  if (!exists) return 1;
+}
+
+async function readConfidence(file: string): Promise<number | undefined> {
+  if (!(await exists(file))) return undefined;
+  const stored = await readVersionedFile(file, { schema: storedConfidenceSchema, version: storedThresholdsVersion });
+  return stored.confidence;
+}
+
+async function readTemperature(file: string): Promise<number> {
+  if (!(await exists(file))) return 1;
   const { temperature } = await readVersionedFile(file, {
     schema: storedCalibrationSchema,
     version: storedCalibrationVersion,

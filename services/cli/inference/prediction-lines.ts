@@ -3,7 +3,7 @@
 
 import type { FormattedPrediction } from '@thaw/common/objectives/objective.ts';
 import { type Line, span } from '../view/styled-line.ts';
-import type { FilePrediction } from './prediction.ts';
+import { bestScoreText, type FilePrediction, nothing } from './prediction.ts';
 
 /** Returns null if the predictions fit in a table. With `color`, the answer span is colored instead of bracketed. */
 export function detailedPredictionLines(predictions: readonly FilePrediction[], color: boolean): Line[] | null {
@@ -26,7 +26,8 @@ function quoteLines({ before, found, after }: NonNullable<FormattedPrediction['q
 }
 
 /** Lists the action segments of a video in time order. */
-function segmentLines({ name, shown }: FilePrediction): Line[] {
-  const found = shown.length > 0 ? shown : [['(nothing)', ''] as const];
+function segmentLines(video: FilePrediction): Line[] {
+  const { name, shown } = video;
+  const found = shown.length > 0 ? shown : [[nothing, bestScoreText(video)] as const];
   return [[span(name, 'bold')], ...found.map(([prediction, score]) => [span(`  ${prediction}  `), span(score, 'dim')])];
 }

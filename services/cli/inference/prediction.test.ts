@@ -43,10 +43,11 @@ describe('the table', () => {
 
   it('suggests a lower threshold if no file has a detection', () => {
     const [none, one] = [{ name: 'a.png', shown: [] }, { name: 'b.png', shown: [['bird', '0.91']] as const }]; // biome-ignore format: a table
-    assert.match(lowConfidenceHint([none]), / 0\.4 .*--score 0\.1\n$/);
-    assert.equal(lowConfidenceHint([none, one]), '');
-    assert.equal(lowConfidenceHint([none], 0.05), '');
-    assert.equal(lowConfidenceHint([none], 0.1), '');
+    const weak = { ...none, bestScore: 0.399 };
+    assert.match(lowConfidenceHint([none, weak], 0.4), / 0\.4 .*--score 0\.39\n$/);
+    assert.equal(lowConfidenceHint([weak, one], 0.4), '');
+    assert.equal(lowConfidenceHint([none], 0.4), '');
+    assert.match(predictionTable([weak], { headings: [], top: 3, columns: 80 }), /\(nothing\) .* 0\.39\n/);
   });
 
   it('shows every label of a multi-label model', () => {

@@ -1,6 +1,5 @@
 // Formats per-file predictions as a table.
 
-import { defaultConfidenceThreshold } from '@thaw/common/objectives/object-detection/predictions.ts';
 import type { FormattedPrediction, PredictionFormat } from '@thaw/common/objectives/objective.ts';
 import { padToWidth, plainText } from '../view/display-width.ts';
 import { elideEnd, elideStart, widest } from './text-columns.ts';
@@ -13,20 +12,26 @@ const fileWidthMin = 20;
 const labelWidthMin = 8;
 const percentWidth = '100.0 %'.length;
 const gap = '  ';
-const lowScore = 0.1;
-/** Placeholder for an image without detections or a sample without labels. */
-const nothing: FormattedPrediction['shown'] = [['(nothing)', '']];
 
-/**
- * Suggests a lower confidence threshold if nothing was detected, as is common after short training. Empty otherwise.
- */
-export function lowConfidenceHint(
-  predictions: readonly FilePrediction[],
-  scoreMin = defaultConfidenceThreshold,
-): string {
-  const isUseful = predictions.every(({ shown }) => shown.length === 0) && scoreMin > lowScore;
-  return isUseful
-    ? `no detection has a confidence of ${scoreMin} or more; lower the threshold with --score ${lowScore}\n`
+/** The placeholder for a sample without detections or labels. */
+export const nothing = '(nothing)';
+
+/** Names the best score below the confidence threshold, or is empty. */
+export function bestScoreText({ bestScore }: FilePrediction): string {
+  return bestScore === undefined ? '' : `best score ${roundedDown(bestScore)}`;
+}
+
+/** Rounds down, so that the value shows the detection when it is passed to `--score`. */
+function roundedDown(score: number): number {
+  const scale = score > 0.99 || score < 0.01 ? 10_000 : 100;
+  return Math.floor(score * scale) / scale;
+}
+
+/** Suggests a lower confidence threshold if nothing was detected, and a lower one would help. Empty otherwise. */
+export function lowConfidenceHint(predictions: readonly FilePrediction[], scoreMin: number): string {
+  const best = predictions.reduce((most, { bestScore = 0 }) => Math.max(most, bestScore), 0);
+  return best > 0 && predictions.every(({ shown }) => shown.length === 0)
+    ? `no detection has a confidence of ${scoreMin} or more; see the best one with --score ${roundedDown(best)}\n`
     : '';
 }
 
@@ -40,9 +45,10 @@ export function predictionTable(
   predictions: readonly FilePrediction[],
   { headings, showsAll, top, columns }: Headed & { readonly top: number; readonly columns: number },
 ): string {
-  const shown = predictions.map(({ name, shown }) => ({
-    name: plainText(name),
-    ranked: shown.length > 0 ? shown.slice(0, showsAll ? undefined : top) : nothing,
+  const shown = predictions.map((one) => ({
+    name: plainText(one.name),
+    ranked:
+      one.shown.length > 0 ? one.shown.slice(0, showsAll ? undefined : top) : [[nothing, bestScoreText(one)] as const],
   }));
   const pairs = shown.reduce((most, { ranked }) => Math.max(most, ranked.length), 0);
   const names = ['file', ...shown.map(({ name }) => name)];

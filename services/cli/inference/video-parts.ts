@@ -9,12 +9,13 @@ export function videoParts(videos: LabeledSamples, windowing: Windowing): Labele
   const segments = new PieceList();
   for (const one of videos.regions ?? []) segments.push(one);
   const columns = { ...videos, paths: videos.files, byteLengths: [], regions: segments.packed() };
-  const { ids, paths, labels, stretches = [], regions = [] } = chunksIn(columns, 'test', windowing);
+  const { ids, paths, labels, stretches = [], regions = [], videos: whole = [] } = chunksIn(columns, 'test', windowing);
   return {
     ids: [...ids],
     files: [...paths],
     labels: [...labels],
     stretches: [...stretches],
     regions: [...regions],
+    videos: whole,
   };
 }

@@ -27,7 +27,7 @@ function fillMask(pen, { size: [height], counts }) {
   }
 }
 
-function drawObject(pen, { box, points = [], segmentation, class: name }, number) {
+function drawObject(pen, { box, points = [], segmentation, class: name, score }, number) {
   const unit = Math.max(1, pen.canvas.width / 400);
   pen.fillStyle = pen.strokeStyle = 'hsl(' + number * 137.5 + ' 100% 50%)';
   pen.globalAlpha = 0.45;
@@ -37,7 +37,7 @@ function drawObject(pen, { box, points = [], segmentation, class: name }, number
   pen.strokeRect(...box);
   for (const { x, y } of points) pen.fillRect(x - 2 * unit, y - 2 * unit, 4 * unit, 4 * unit);
   pen.font = 'bold ' + 12 * unit + 'px sans-serif';
-  pen.fillText(number + 1 + ' ' + name, box[0] + 3 * unit, box[1] + 13 * unit);
+  pen.fillText(number + 1 + ' ' + name + ' ' + score.toFixed(2), box[0] + 3 * unit, box[1] + 13 * unit);
 }
 
 /** Draws the detections on the image. Returns no canvas if the browser cannot decode it. */

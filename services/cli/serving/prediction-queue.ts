@@ -121,10 +121,10 @@ async function predictBatch(unnamed: readonly SentSample[], work: Work): Promise
 function withScores(regions: Localizer, sent: NamedSamples): Localizer {
   return {
     ...regions,
-    seen: async (file, outputs) => ({
-      ...(await regions.seen(file, outputs)),
-      scoreMin: sent.get(file.name)?.score,
-    }),
+    async seen(file, outputs) {
+      const context = await regions.seen(file, outputs);
+      return { ...context, scoreMin: sent.get(file.name)?.score ?? context.scoreMin };
+    },
   };
 }
 

@@ -4,7 +4,7 @@
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import type { ExportCheck } from '@thaw/common/results/export-check.ts';
-import { metricChangesText, metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
+import { metricChangesText, metricText, metricTitle, operatingPointText } from '@thaw/common/results/metric-text.ts';
 import type { Report, StageReport } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
@@ -140,6 +140,7 @@ function succeededLines(
       'test',
       `${metricChangesText(report.baseline ?? {}, test)}, ${plural(test.count, nounOf(report.task))}${viewsSuffix}`,
     ),
+    ...(test.operatingPoint ? [labeledLine('predictions', operatingPointText(test.operatingPoint))] : []),
     ...(report.serving ? [labeledLine(report.serving.isServed ? 'served' : 'not served', report.serving.reason)] : []),
     ...completionFacts(report),
     ...(checked?.checks.map((check) => labeledLine('export', checkText(check, checked.command))) ?? []),

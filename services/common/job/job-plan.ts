@@ -57,7 +57,7 @@ export interface JobPlan {
   /** Number of chunks of the training state that are transferred after each step; absent means one. */
   readonly handOverParts?: number;
   /**
-   * The calibration fitted on the validation set after training: temperature scaling or per-label decision thresholds.
+   * The calibration fitted on the validation set after training: temperature scaling or thresholds.
    * Absent if the job needs neither.
    */
   readonly calibrate?: 'temperature' | 'thresholds';

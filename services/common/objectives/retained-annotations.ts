@@ -18,7 +18,7 @@ export function encodeRetainedAnnotations(regions: Annotations): SampleDetails {
   const packed = packAnnotations(regions);
   if (packed.length > retainedBytesMax) {
     if (regions.kind !== 'boxes' || formOf(regions.boxes) === 'boxes') return {};
-    const boxes = regions.boxes.map(({ label, edges, isIgnored }) => ({ label, edges, isIgnored }));
+    const boxes = regions.boxes.map(({ pose: _pose, outline: _outline, ...box }) => box);
     return encodeRetainedAnnotations({ ...regions, boxes });
   }
   const bytes = Buffer.alloc(Math.ceil(packed.length / bytesOfNumber) * bytesOfNumber);
@@ -26,7 +26,9 @@ export function encodeRetainedAnnotations(regions: Annotations): SampleDetails {
   const numbers = Array.from({ length: bytes.length / bytesOfNumber }, (_, i) => {
     return [String(i), bytes.readUIntLE(i * bytesOfNumber, bytesOfNumber)] as const;
   });
-  return { ...Object.fromEntries(numbers), [bytesName]: packed.length };
+  const boxes = regions.kind === 'boxes' ? regions.boxes : [];
+  const scores = boxes.flatMap(({ score }, i) => (score === undefined ? [] : [[`score ${i}`, score] as const]));
+  return { ...Object.fromEntries([...numbers, ...scores]), [bytesName]: packed.length };
 }
 
 /** Decodes a retained sample's annotations. Returns null if it has none. */
@@ -37,5 +39,11 @@ export function decodeRetainedAnnotations(about: SampleDetails): Annotations | n
   for (let i = 0; i * bytesOfNumber < length; i++) {
     bytes.writeUIntLE(about[String(i)] ?? 0, i * bytesOfNumber, bytesOfNumber);
   }
-  return unpackAnnotations(bytes.subarray(0, length));
+  const regions = unpackAnnotations(bytes.subarray(0, length));
+  if (regions.kind !== 'boxes') return regions;
+  const boxes = regions.boxes.map((box, i) => {
+    const score = about[`score ${i}`];
+    return score === undefined ? box : { ...box, score };
+  });
+  return { ...regions, boxes };
 }

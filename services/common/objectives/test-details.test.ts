@@ -8,7 +8,6 @@ import { classActivation } from './classification/losses.ts';
 import { classDetails } from './classification/test-details.ts';
 import { ignoreIndex, tagSet } from './label.ts';
 import { multiLabel } from './multi-label/multi-label.ts';
-import { detectionsAtThreshold } from './object-detection/average-precision.ts';
 import { iouThresholds, matchBoxes } from './object-detection/match-boxes.ts';
 import { objectDetection } from './object-detection/object-detection.ts';
 import { type EvaluationRequest, unscaled as scale } from './objective.ts';
@@ -69,17 +68,6 @@ test("a label's metrics use its threshold, and correct samples are not listed as
     ['run', 1, 0.5, 1, 0.667, 0.5, 1],
     ['fly', '–', '–', '–', '–', 0.25, 0],
   ]);
-});
-
-test('boxes are counted from the confidence threshold, excluding those in a crowd', () => {
-  const float = new Float32Array([0.3, 0.4, 0.9]);
-  const [low, least, high] = new Uint32Array(float.buffer) as unknown as [number, number, number];
-  const counts = {
-    'boxes 1 1 0': { cells: [low, least], counts: [5, 2] },
-    'boxes 1 0 0': { cells: [high], counts: [1] },
-    'boxes 1 0 1': { cells: [high], counts: [7] },
-  };
-  assert.deepEqual([...detectionsAtThreshold(counts, 0.4)], [[1, { all: 3, right: 2 }]]);
 });
 
 test('a detector that finds nothing has missed every object, and its image is kept', () => {

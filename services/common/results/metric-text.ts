@@ -3,8 +3,9 @@
 import type { Metric } from '../objectives/objective.ts';
 import { taskNames } from '../task-names.ts';
 import { tasks } from '../tasks.ts';
-import { metricValueText, shareText } from '../text/number-text.ts';
+import { metricValueText, none, shareText } from '../text/number-text.ts';
 import type { Metrics } from './measurements.ts';
+import type { OperatingPoint } from './report.ts';
 
 /** The metric definitions of all tasks. Every task has a loss. */
 export const metricRules: ReadonlyMap<string, Metric> = new Map([
@@ -99,4 +100,10 @@ export function isLowerBetter(name: string): boolean {
 
 export function metricText(name: string, value: number): string {
   return metricRules.get(name)?.shown === 'percent' ? shareText(value) : metricValueText(value);
+}
+
+/** Formats a detector's operating point: "precision 80.0 %, recall 76.2 % at confidence 0.31". */
+export function operatingPointText({ precision, recall, threshold }: OperatingPoint): string {
+  const text = (share: number | null): string => (share === null ? none : shareText(share));
+  return `precision ${text(precision)}, recall ${text(recall)} at confidence ${threshold}`;
 }

@@ -148,6 +148,31 @@ export interface TestDetails extends Partial<ClassDetails> {
   /** The worst mistakes, the worst first, at most 24. */
   readonly worstMistakes: readonly WorstMistake[];
   readonly tables?: readonly MetricTable[];
+  /** Detectors only: the quality of the output of `thaw predict`. */
+  readonly operatingPoint?: OperatingPoint;
+  /** Detectors only: at most 101 points of the precision-recall curve, in descending threshold. */
+  readonly precisionRecall?: readonly CurvePoint[];
+}
+
+/** Precision and recall at a confidence threshold, pooled over the classes. A match needs an IoU or OKS of 0.5. */
+export interface CurvePoint {
+  readonly threshold: number;
+  readonly precision: number;
+  readonly recall: number;
+}
+
+export interface OperatingPoint {
+  readonly threshold: number;
+  /** Whether the threshold was chosen on the validation set. Otherwise it is the task's fallback. */
+  readonly isTuned: boolean;
+  /** Null without detections. */
+  readonly precision: number | null;
+  /** Null without labeled objects. */
+  readonly recall: number | null;
+  /** The numbers of labeled objects, detections and true positives. */
+  readonly labeled: number;
+  readonly predicted: number;
+  readonly correct: number;
 }
 
 export interface ClassDetails extends Confusion {

@@ -31,5 +31,5 @@ export function poolFolds([first, ...others]: readonly TestedFold[]): PooledTest
   const sums = sumsOfAll(
     [first, ...others].map((one) => evaluation.atScale?.(one.sums, { from: one.scale, to: first.scale }) ?? one.sums),
   );
-  return { ...evaluation.metrics(sums, first), ...evaluation.details(sums, { ...first, ids: [] }) };
+  return { ...evaluation.metrics(sums, first), ...evaluation.details(sums, { ...first, ids: [], isPooled: true }) };
 }

@@ -338,6 +338,10 @@ function onTemperatureFitted(
 
 function onThresholds(state: JobState, results: readonly Result[]): Decision {
   const { objective, ...model } = evaluatedModel(state.plan, 'validation');
+  if (objective.evaluation.confidenceThreshold) {
+    const confidenceThreshold = objective.evaluation.confidenceThreshold.tune(summed(results));
+    return test(confidenceThreshold === undefined ? state : { ...state, confidenceThreshold });
+  }
   const thresholds = objective.evaluation.thresholds?.(summed(results), model) ?? [];
   return test({ ...state, thresholds });
 }

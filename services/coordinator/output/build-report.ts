@@ -127,7 +127,7 @@ function stageSeconds({ startedAt, endedAt }: StageRecord): number {
 
 function testReport(state: JobState, facts: ReportFacts): TestReport {
   const { testIds: ids, testRegions: regions, classes: names, classSamples: samples, skeleton } = facts;
-  const { test, pending, plan, thresholds } = state;
+  const { test, pending, plan, thresholds, confidenceThreshold } = state;
   const { testSums: sums } = pending;
   invariant(test !== null && sums !== null, 'the test set was evaluated');
   const { stage: _, crossEntropy: _entropy, completions: _completions, ...metrics } = test;
@@ -135,7 +135,7 @@ function testReport(state: JobState, facts: ReportFacts): TestReport {
   return {
     ...metrics,
     ...objective.evaluation.details(sums, {
-      ...{ ...model, names, ids, thresholds, skeleton },
+      ...{ ...model, names, ids, thresholds, confidenceThreshold, skeleton },
       ...(regions && { regions }),
       ...(samples && { samples }),
     }),

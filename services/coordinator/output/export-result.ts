@@ -12,7 +12,7 @@ import {
   type StoredCalibration,
   storedCalibrationVersion,
 } from '@thaw/common/objectives/classification/stored-calibration.ts';
-import { storedThresholds } from '@thaw/common/objectives/multi-label/stored-thresholds.ts';
+import { storedThresholds, storedThresholdsVersion } from '@thaw/common/objectives/multi-label/stored-thresholds.ts';
 import { storedQuestionsVersion } from '@thaw/common/results/held-out-questions.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -57,6 +57,13 @@ function missingSamples({ missing }: PreparedJob): Pick<Report, 'missingSamples'
 async function writeQuestions(file: string, { questions = [] }: PreparedJob): Promise<void> {
   if (questions.length === 0) return;
   await writeJsonAtomic(file, { version: storedQuestionsVersion, questions }, 'writing the held-out questions');
+}
+
+async function writeThresholds(file: string, state: JobState, classes: readonly string[]): Promise<void> {
+  const { thresholds, confidenceThreshold: confidence } = state;
+  if (!thresholds && confidence === undefined) return;
+  const stored = thresholds ? storedThresholds(thresholds, classes) : { version: storedThresholdsVersion, confidence };
+  await writeJsonAtomic(file, stored, 'writing the thresholds');
 }
 
 export function resultExporter(options: ExportOptions): ResultExporter {
@@ -113,10 +120,7 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
     const fitted: StoredCalibration = { version: storedCalibrationVersion, ...state.calibration };
     await writeJsonAtomic(files.calibration, fitted, 'writing the calibration');
   }
-  if (state.thresholds) {
-    const chosen = storedThresholds(state.thresholds, manifest.classes);
-    await writeJsonAtomic(files.thresholds, chosen, 'writing the thresholds');
-  }
+  await writeThresholds(files.thresholds, state, manifest.classes);
   await writeQuestions(files.questions, prepared);
   if (report.serving?.isServed) await saveTrainedTensors(out, await blobs.read(chosenWeights(state).stored.digest));
   await writeFileAtomic(

@@ -15,6 +15,7 @@ import { jobOfRun } from '@thaw/common/repeat/run-names.ts';
 import { readJsonFile } from '@thaw/common/results/read-json-file.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
+import { objectiveOf } from '@thaw/common/tasks.ts';
 import { floatsOf, readFloatTensors, readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { z } from 'zod';
@@ -75,7 +76,9 @@ async function openServed(folder: string, prepared: PreparedJob) {
   finalWeights(graph, weights, readFloatTensors(saved, files.trained), files.trained);
   const scale = savedJob.resolved.model.head.find((layer) => layer.kind === 'rescaling');
   const state = scale ? rescaleOutput(graph, saved, scale) : saved;
-  if (plan.calibrate !== 'thresholds') return { state };
+  // Detectors are compared by mAP, which needs no threshold.
+  if (plan.calibrate !== 'thresholds' || objectiveOf(prepared.job.task).evaluation.confidenceThreshold)
+    return { state };
   const { thresholds } = await readJsonFile(files.thresholds, storedThresholdsSchema);
   return { state, thresholds: classes.map((name) => thresholds[name] ?? 0.5) };
 }

@@ -6,6 +6,7 @@ import { packAnnotations, unpackAnnotations } from '@thaw/common/data/annotation
 import { PieceList, textColumn } from '@thaw/common/data/columns.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import {
+  type ChunkedVideo,
   type DataManifest,
   type SampleColumns,
   type SplitName,
@@ -64,6 +65,7 @@ export function chunksIn(videos: SampleColumns, set: SplitName, { seconds, count
     byteLengths:
       Array.from(byteLengths).length === 0 ? [] : Float64Array.from(videoByChunk, (row) => byteLengths[row] ?? 0),
     regions: regions.packed(),
+    videos: wholeVideos(videos, chunks, { seconds, count }),
     stretches: Uint32Array.from(
       chunks.flatMap(({ first, windows }) => {
         return timeRangeMilliseconds({ start: first * seconds, end: (first + windows) * seconds }).map(Math.round);
@@ -72,6 +74,27 @@ export function chunksIn(videos: SampleColumns, set: SplitName, { seconds, count
     ...(contents && { contents: textColumn(videoByChunk, (row) => contents.at(row) as string) }),
     ...(looks && { looks: textColumn(videoByChunk, (row) => looks.at(row) as string) }),
   };
+}
+
+function wholeVideos(
+  videos: SampleColumns,
+  chunks: readonly Chunk[],
+  { seconds, count }: Pick<Windowing, 'seconds' | 'count'>,
+): ChunkedVideo[] {
+  const rowsByVideo = Array.from(videos.ids, (): number[] => []);
+  for (const [row, { video }] of chunks.entries()) rowsByVideo[video]?.push(row);
+  return rowsByVideo.map((rows, video) => {
+    const last = chunks[rows.at(-1) as number] as Chunk;
+    const annotations = videos.regions && unpackAnnotations(videos.regions.at(video) as Uint8Array);
+    return {
+      rows,
+      seconds: timeRangeOf(videos, video)?.end ?? 0,
+      windows: last.first + last.windows,
+      windowsPerChunk: count,
+      windowSeconds: seconds,
+      segments: annotations?.kind === 'boxes' ? annotations.boxes : [],
+    };
+  });
 }
 
 /** Counts the windows of a manifest whose rows are chunks. */

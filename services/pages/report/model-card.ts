@@ -6,7 +6,7 @@ import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undefined-metrics.ts';
 import type { Format } from '@thaw/common/results/formats.ts';
 import type { Metrics } from '@thaw/common/results/measurements.ts';
-import { mainMetric, namedMetricsIn, namedMetricText } from '@thaw/common/results/metric-text.ts';
+import { mainMetric, namedMetricsIn, namedMetricText, operatingPointText } from '@thaw/common/results/metric-text.ts';
 import type { MetricTable, Report, ReportedClass } from '@thaw/common/results/report.ts';
 import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { inferenceCommand, modalityOf, modelDescription, nounOf, objectiveOf } from '@thaw/common/tasks.ts';
@@ -50,6 +50,9 @@ export function modelCard(
     `| loss | ${scoreText(test.loss)} |`,
     `| ${nounOf(report.task)}s | ${report.test.count} |`,
     '',
+    ...(test.operatingPoint
+      ? [`On the test set, \`thaw predict\` has ${operatingPointText(test.operatingPoint)}.`, '']
+      : []),
     ...testViewLines(report),
     ...completionLines(report),
     '## Use',
@@ -58,7 +61,7 @@ export function modelCard(
     `Input: ${modalityOf(job.task).describe(job.model.preprocessing)} (also in \`preprocessing.json\`).`,
     modalityOf(job.task).resizing(job.model.preprocessing),
     `The output is ${predictions.output}.`,
-    ...(predictions.code ? ['', '```python', predictions.code.trimEnd(), '```'] : []),
+    ...(predictions.code ? ['', '```python', withThreshold(predictions.code, report).trimEnd(), '```'] : []),
     ...calibrationLines(report, job.output.formats),
     '',
     ...codeLines(job, possible),
@@ -80,6 +83,10 @@ export function modelCard(
     `- weights \`${report.weightsDigest}\``,
     '',
   ].join('\n');
+}
+
+function withThreshold(code: string, { test: { operatingPoint } }: Report): string {
+  return operatingPoint ? code.replace(/\bscore_min=[\d.]+/g, `score_min=${operatingPoint.threshold}`) : code;
 }
 
 function testViewLines({ testViews }: Report): string[] {

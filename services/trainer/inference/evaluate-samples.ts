@@ -36,7 +36,12 @@ export async function evaluateSamples(
 ): Promise<Evaluated__Output> {
   const manifest = manifestOf(samples);
   const all = samples.ids.map((_, index) => index);
-  if (!models.hasVariableSize) return evaluate(models.usual, { manifest, indices: all }, options);
+  if (!models.hasVariableSize)
+    return evaluate(
+      models.usual,
+      { manifest, indices: all, confidenceThreshold: samples.confidenceThreshold },
+      options,
+    );
   const indicesByModel = new Map<SizedModel, number[]>();
   let [truncated, maxTokensRead] = [0, 0];
   for (const index of all) {
@@ -58,7 +63,7 @@ export async function evaluateSamples(
   return { parts: evaluated.flatMap(({ parts }) => parts), counts: counts.counts };
 }
 
-interface Chosen {
+interface Chosen extends Pick<LabeledSamples, 'confidenceThreshold'> {
   readonly manifest: DataManifest;
   /** The samples' indices in the test set. */
   readonly indices: readonly number[];
@@ -66,7 +71,7 @@ interface Chosen {
 
 async function evaluate(
   { program: programOf, reader, blockSize }: SizedModel,
-  { manifest, indices }: Chosen,
+  { manifest, indices, confidenceThreshold }: Chosen,
   { notify, job, views, gpus = 0 }: EvaluateOptions,
 ): Promise<Evaluated__Output> {
   const program = programOf();
@@ -117,6 +122,8 @@ async function evaluate(
     samples: manifest.sets.test.ids.length,
     labels: (refs) => labelsOf({ manifest, job }, refs),
     temperatures: [],
+    confidenceThreshold,
+    videos: manifest.sets.test.videos,
     views,
     blockSize,
     program,
@@ -132,10 +139,11 @@ function columnOfPieces(pieces: readonly Uint8Array[]): PieceColumn {
   return list.packed();
 }
 
-function manifestOf({ ids, files, labels, stretches, pieces, regions }: LabeledSamples): DataManifest {
+function manifestOf({ ids, files, labels, stretches, pieces, regions, videos }: LabeledSamples): DataManifest {
   const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [] };
   const test = {
     ...{ ids, paths: files, labels, byteLengths: pieces?.map(({ bytes }) => bytes) ?? [] },
+    ...(videos && { videos }),
     ...(stretches && { stretches }),
     ...(pieces && { offsets: pieces.map(({ offset }) => offset) }),
     ...(regions && { regions: columnOfPieces(regions) }),

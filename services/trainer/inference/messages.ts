@@ -2,6 +2,7 @@
 // can overlap: the next request's samples are read while one is computed. Messages are structured clones, so they can
 // contain typed arrays and maps.
 
+import type { ChunkedVideo } from '@thaw/common/data/manifest.ts';
 import type { EngineKind, Loss, ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { CutText } from '@thaw/common/modalities/modality.ts';
 import type { TestViews } from '@thaw/common/modalities/test-views.ts';
@@ -97,6 +98,10 @@ export interface LabeledSamples {
   readonly pieces?: readonly Piece[];
   /** Each sample's packed annotations; absent if labels are plain classes or numbers. */
   readonly regions?: readonly Uint8Array[];
+  /** The whole videos, if the samples are chunks. */
+  readonly videos?: readonly ChunkedVideo[];
+  /** The confidence threshold at which a detector is evaluated. */
+  readonly confidenceThreshold?: number | undefined;
 }
 
 export interface TextRequest extends SamplingParams {

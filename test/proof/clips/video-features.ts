@@ -17,7 +17,7 @@ import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
 import { openFeatureStore } from '@thaw/trainer/cache/open-store.ts';
 import { windowsIn } from '@thaw/trainer/cache/sample-windows.ts';
 import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
-import { predictWindows } from '@thaw/trainer/inference/long-samples.ts';
+import { predictWindows } from '@thaw/trainer/engine/sliding-windows.ts';
 import { programOptions } from '@thaw/trainer/train/stage/job-context.ts';
 import { loadJobModel } from '@thaw/trainer/train/stage/load-job-model.ts';
 import { stageFeatures } from '@thaw/trainer/train/stage/stage-features.ts';

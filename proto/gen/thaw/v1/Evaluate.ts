@@ -11,6 +11,8 @@ export interface Evaluate {
   'temperatures'?: (number | string)[];
   'prompts'?: (_thaw_v1_Tokens)[];
   'isForThresholds'?: (boolean);
+  'confidenceThreshold'?: (number | string);
+  '_confidenceThreshold'?: "confidenceThreshold";
 }
 
 export interface Evaluate__Output {
@@ -22,4 +24,6 @@ export interface Evaluate__Output {
   'temperatures': (number)[];
   'prompts': (_thaw_v1_Tokens__Output)[];
   'isForThresholds': (boolean);
+  'confidenceThreshold'?: (number);
+  '_confidenceThreshold'?: "confidenceThreshold";
 }

@@ -49,14 +49,15 @@ function boxLayer(overlay: Overlay, { width, height }: Size, names: readonly str
   const { regions, captions, isTruth } = overlay;
   const lineWidth = Math.max(1, Math.round(Math.max(width, height) / 250));
   const boxes = regions.kind === 'boxes' ? regions.boxes : [];
-  const shapes = boxes.map(({ label, edges, outline }, i) => {
+  const shapes = boxes.map(({ label, edges, outline, score }, i) => {
     const [left, top, right, bottom] = edges;
     const position = `x="${left}" y="${top}" width="${right - left}" height="${bottom - top}"`;
     if (isTruth)
       return `<rect ${position} fill="none" stroke="#fff" stroke-width="${lineWidth}" stroke-dasharray="${3 * lineWidth}"/>`;
     const color = colorOf(outline ? instanceId(i) : label);
     const size = 6 * lineWidth + 6;
-    const caption = escaped((captions?.[i] ?? names[label] ?? '').slice(0, captionCharactersMax));
+    const name = escaped((captions?.[i] ?? names[label] ?? '').slice(0, captionCharactersMax));
+    const caption = score === undefined ? name : `${name} ${score.toFixed(2)}`;
     const text = `x="${left + 2 * lineWidth}" y="${Math.max(size, top - 2 * lineWidth)}" font-family="sans-serif" font-size="${size}"`;
     return (
       `<rect ${position} fill="none" stroke="${color}" stroke-width="${lineWidth}"/>` +

@@ -4,18 +4,19 @@ import { z } from 'zod';
 import { ThawError } from '../../errors/thaw-error.ts';
 import { notNegative } from '../../job/schema/fields.ts';
 import type { HeadChoice } from '../../job/schema/head-layer.ts';
+import { identityAffine } from '../../modalities/affine.ts';
 import { timeText } from '../../text/number-text.ts';
 import { spatialHeadLayers } from '../convolutional-head.ts';
 import { gridOf } from '../grid-of.ts';
 import type { Boxes } from '../label.ts';
 import { meanPrecision } from '../object-detection/average-precision.ts';
-import { boxIouMatching } from '../object-detection/detection-task.ts';
+import { boxIouMatching, type ClassMatches, matchPredictedBoxes } from '../object-detection/detection-task.ts';
 import { detectionEvaluation } from '../object-detection/evaluation.ts';
-import type { GridSize, Objective, PredictionContext } from '../objective.ts';
+import type { EvaluatedVideo, GridSize, Objective, OutputSpec, PredictionContext } from '../objective.ts';
 import { actionDetectionLosses } from './losses.ts';
 import { addSegmentTargets, decodeSegments, targetChannels } from './targets.ts';
 
-/** The default confidence threshold for predictions. */
+/** The confidence threshold of a model that stores none. */
 const defaultConfidenceThreshold = 0.3;
 /** Temporal IoU thresholds from 0.3 to 0.75. Published benchmarks use every second one: 0.3, 0.4 … 0.7. */
 const iouThresholds: readonly number[] = Array.from({ length: 10 }, (_, i) => (30 + 5 * i) / 100);
@@ -55,8 +56,10 @@ export const actionDetection: Objective<Boxes> = {
     noun: 'action',
     ...boxIouMatching({ edges: 2, decode: decodeSegments, iouThresholds }),
     defaultConfidenceThreshold,
+    matchVideo,
+    averaged,
     metrics: (precisions) => ({
-      momentMap: meanPrecision(precisions.flatMap((one) => one.filter((_, index) => index % 2 === 0))),
+      momentMap: meanPrecision(precisions.flatMap(averaged)),
       map50: meanPrecision(precisions.map((one) => one[iouThresholds.indexOf(0.5)] as number)),
     }),
   }),
@@ -72,7 +75,10 @@ export const actionDetection: Objective<Boxes> = {
       const found = predictedSegments(outputs, context as PredictionContext).map(({ label, score, start, end }) => {
         return { class: names[label] as string, score, start, end };
       });
+      const hidden =
+        found.length === 0 ? predictedSegments(outputs, { ...(context as PredictionContext), scoreMin: 0 }) : [];
       return {
+        ...(hidden.length > 0 && { bestScore: hidden.reduce((best, { score }) => Math.max(best, score), 0) }),
         fields: { moments: found },
         moments: found,
         shown: found.map((one) => {
@@ -83,6 +89,27 @@ export const actionDetection: Objective<Boxes> = {
     },
   },
 };
+
+function averaged(precisions: readonly number[]): number[] {
+  return precisions.filter((_, index) => index % 2 === 0);
+}
+
+function matchVideo(
+  { outputs, seconds, windows, windowSeconds, segments }: EvaluatedVideo,
+  model: OutputSpec,
+): ClassMatches[] {
+  const found = predictedSegments(outputs, {
+    ...model,
+    grid: { width: outputs.length / model.outputs, height: 1 },
+    size: { width: seconds, height: 1 },
+    placement: { width: windows * windowSeconds, height: 1, map: identityAffine },
+    scoreMin: 0,
+  });
+  return matchPredictedBoxes(
+    found.map(({ label, score, start, end }) => ({ label, score, edges: [start, 0, end, 1], isIgnored: false })),
+    segments,
+  );
+}
 
 /**
  * Returns the segments above the confidence threshold, in seconds and sorted by start. They are clipped because the

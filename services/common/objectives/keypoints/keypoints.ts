@@ -22,7 +22,7 @@ const objectEvaluation = detectionEvaluation({
   match(evaluated, model, part) {
     const skeleton = skeletonOf(model.skeleton);
     const matches = matchInOriginalImage(evaluated, model, { find: decodeKeypoints, measure: oksMeasure(skeleton) });
-    countKeypoints(part, matches, skeleton);
+    countKeypoints(part, matches, skeleton, model.confidenceThreshold);
     return matches;
   },
   metrics(precisions) {

@@ -51,10 +51,15 @@ interface ImageObjects {
  * Accumulates each labeled keypoint's similarity in the best detection above the confidence threshold, or 0 if there is
  * none.
  */
-export function countKeypoints(part: Tally, { found, truths }: ImageObjects, skeleton: Skeleton): void {
+export function countKeypoints(
+  part: Tally,
+  { found, truths }: ImageObjects,
+  skeleton: Skeleton,
+  threshold = defaultConfidenceThreshold,
+): void {
   const { similarityOf, truthOf } = oksMeasure(skeleton);
   for (const truth of truths.filter((one) => !truthOf(one).isIgnored)) {
-    const confident = found.filter(({ label, score }) => label === truth.label && score >= defaultConfidenceThreshold);
+    const confident = found.filter(({ label, score }) => label === truth.label && score >= threshold);
     const [best] = confident.toSorted((a, b) => similarityOf(b, truth) - similarityOf(a, truth));
     const pointSimilarities = best ? similarities(best, truth, skeleton.sigmas) : [];
     for (const [point, [, , visibility]] of (truth.pose as Pose).points.entries()) {

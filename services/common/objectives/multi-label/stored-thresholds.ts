@@ -1,4 +1,5 @@
-// The schema of thresholds.json, which stores each label's decision threshold for `thaw predict` and other programs.
+// The schema of thresholds.json, which stores each label's decision threshold, or a detector's confidence threshold, for
+// `thaw predict` and other programs.
 
 import { z } from 'zod';
 
@@ -9,6 +10,8 @@ export const storedThresholdsSchema = z.object({
   /** The minimum probability for a positive prediction, by label name. */
   thresholds: z.record(z.string(), z.number().min(0).max(1)),
 });
+
+export const storedConfidenceSchema = z.object({ version: z.number(), confidence: z.number().min(0).max(1) });
 
 type StoredThresholds = z.infer<typeof storedThresholdsSchema>;
 

@@ -2,14 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newTally } from '../../evaluation/totals.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import {
-  averagePrecisions,
-  boxMetrics,
-  countBoxes,
-  detectionCount,
-  detectionsAtThreshold,
-  objectsOf,
-} from './average-precision.ts';
+import { averagePrecisions, boxMetrics, countBoxes, detectionCount, objectsOf } from './average-precision.ts';
 
 type Found = readonly [score: number, right: number, ignored: number];
 
@@ -51,5 +44,4 @@ test('a class without objects has no precision, and is no part of the mean', () 
 test('the detection count excludes ground-truth objects and fully ignored detections', () => {
   const counts = countsOf(7, [0.5, 0b10, 0], [0.5, 0b10, 0], [0.6, 0b01, 0], [0.7, 0, 0b10], [0.8, 0, 2 ** 10 - 1]);
   assert.equal(detectionCount(counts), 4);
-  assert.deepEqual([...detectionsAtThreshold(counts, 0, 1)], [[1, { all: 3, right: 2 }]]);
 });

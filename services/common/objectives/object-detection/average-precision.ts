@@ -26,9 +26,14 @@ const float = new Float32Array(1);
 const bits = new Uint32Array(float.buffer);
 
 /** The bits of a score from 0 to 1, as a float32. */
-function bitsOf(score: number): number {
+export function bitsOf(score: number): number {
   float[0] = score;
   return bits[0] as number;
+}
+
+export function scoreOfBits(cell: number): number {
+  bits[0] = cell;
+  return float[0] as number;
 }
 
 /** Returns each class's AP at every IoU threshold, or null for a class without ground-truth objects. */
@@ -45,25 +50,6 @@ export function averagePrecisions(
     if (sum === 0) return null;
     return iouThresholds.map((_, index) => averagePrecision(found, 1 << index, sum));
   });
-}
-
-/**
- * Counts each class's detections (`all`) and true positives (`right`) at a confidence threshold. `iou50Index` is the
- * index of IoU threshold 0.5.
- */
-export function detectionsAtThreshold(
-  counts: Readonly<Record<string, SparseCounts>>,
-  scoreMin: number,
-  iou50Index = 0,
-): ReadonlyMap<number, { readonly all: number; readonly right: number }> {
-  const found = new Map<number, { all: number; right: number }>();
-  for (const { label, score, times, right, ignored } of detectionGroupsIn(counts)) {
-    const bit = 1 << iou50Index;
-    if (score < bitsOf(scoreMin) || ignored & bit) continue;
-    const one = found.get(label) ?? { all: 0, right: 0 };
-    found.set(label, { all: one.all + times, right: one.right + (right & bit ? times : 0) });
-  }
-  return found;
 }
 
 function* detectionGroupsIn(

@@ -4,9 +4,10 @@
 import type { Tally } from '../../evaluation/totals.ts';
 import { gridOf } from '../grid-of.ts';
 import type { Boxes, LabeledBox } from '../label.ts';
-import type { EvaluatedSample, GridSize, OutputSpec } from '../objective.ts';
+import type { EvaluatedSample, EvaluatedVideo, GridSize, OutputSpec } from '../objective.ts';
 import type { DetectedObject } from './fcos.ts';
 import { type MatchedDetection, matchBoxes } from './match-boxes.ts';
+import { type PredictedBox, printedBox, toOriginalImage } from './predictions.ts';
 
 /** Defines how a task's detections are decoded and matched. */
 export interface DetectionTask {
@@ -16,19 +17,31 @@ export interface DetectionTask {
   readonly edges: number;
   /** The index of 0.5 among the IoU thresholds. */
   readonly iou50Index: number;
-  /** The default confidence threshold. */
+  /** The confidence threshold of a model that stores none. */
   readonly defaultConfidenceThreshold: number;
   /** Matches a prediction to its label. It may add task-specific metrics to `part`. */
   match(evaluated: EvaluatedSample<Boxes>, model: OutputSpec, part: Tally): SampleMatches;
+  /** Matches the output of `thaw predict` for a whole video at IoU 0.5. Absent if samples are not chunks of videos. */
+  matchVideo?(video: EvaluatedVideo, model: OutputSpec): readonly ClassMatches[];
+  /** Selects the IoU thresholds that mAP averages from one class's APs. The default is all of them. */
+  averaged?(precisions: readonly number[]): readonly number[];
   /** Computes the metrics from each class's AP at each IoU threshold. */
   metrics(precisions: readonly (readonly number[])[]): object;
 }
 
+/** One class's matched detections and number of ground-truth objects. */
+export interface ClassMatches {
+  readonly found: readonly MatchedDetection[];
+  readonly objects: number;
+}
+
 export interface SampleMatches {
-  /** Each class's matched detections and number of ground-truth objects. */
-  readonly classes: readonly { readonly found: readonly MatchedDetection[]; readonly objects: number }[];
+  /** The matches that mAP counts, by class. */
+  readonly classes: readonly ClassMatches[];
+  /** Returns the matches of the output of `thaw predict --score 0`, by class. The first IoU threshold is 0.5. */
+  predicted(): readonly ClassMatches[];
   /** Returns the detections to display at a confidence threshold, in model input pixels. */
-  shown(scoreMin: number): readonly LabeledBox[];
+  shown(scoreMin: number): readonly PredictedBox[];
 }
 
 interface BoxMatchingOptions {
@@ -46,7 +59,10 @@ export function boxIouMatching({
   decode,
   iouThresholds,
 }: BoxMatchingOptions): Pick<DetectionTask, 'edges' | 'iou50Index' | 'match'> {
-  const match: DetectionTask['match'] = ({ label: { boxes: truths, width, height }, outputs: output }, model) => {
+  const match: DetectionTask['match'] = (
+    { label: { boxes: truths, width, height, original }, outputs: output },
+    model,
+  ) => {
     const grid = gridOf(model.grid);
     const found = decode(output, grid).map(({ label, score, box: [x, y, boxWidth, boxHeight] }) => {
       return { label, score, box: [x * width, y * height, boxWidth * width, boxHeight * height] as const };
@@ -67,11 +83,37 @@ export function boxIouMatching({
     const shown = (scoreMin: number) =>
       decode(output, grid, true)
         .filter(({ score }) => score >= scoreMin)
-        .map(({ label, box: [x, y, boxWidth, boxHeight] }) => {
+        .map(({ label, score, box: [x, y, boxWidth, boxHeight] }) => {
           const edges = [x * width, y * height, (x + boxWidth) * width, (y + boxHeight) * height] as const;
-          return { label, edges, isIgnored: false };
+          return { label, score, edges, isIgnored: false };
         });
-    return { classes, shown };
+    const predicted = () => {
+      if (!original) return matchPredictedBoxes(shown(0), truths);
+      const context = { ...model, size: original, placement: original.placement };
+      return matchPredictedBoxes(
+        decode(output, grid, true).map((one) => toOriginalImage(one, context)),
+        original.boxes,
+      );
+    };
+    return { classes, predicted, shown };
   };
   return { edges, iou50Index: iouThresholds.indexOf(0.5), match };
+}
+
+/** Matches any number of boxes at IoU 0.5, with the rounded coordinates that `thaw predict` prints. */
+export function matchPredictedBoxes(found: readonly PredictedBox[], truths: readonly LabeledBox[]): ClassMatches[] {
+  const classes = 1 + [...found, ...truths].reduce((most, { label }) => Math.max(most, label), -1);
+  return Array.from({ length: classes }, (_, label) => {
+    const own = truths
+      .filter((one) => one.label === label)
+      .map(({ isIgnored, edges: [left, top, right, bottom] }) => ({
+        isIgnored,
+        box: [left, top, right - left, bottom - top] as const,
+      }));
+    const boxes = found.filter((one) => one.label === label).map((one) => ({ score: one.score, box: printedBox(one) }));
+    return {
+      found: matchBoxes(boxes, own, [0.5], boxes.length),
+      objects: own.filter(({ isIgnored }) => !isIgnored).length,
+    };
+  });
 }

@@ -10,13 +10,15 @@ import type { Boxes } from '../label.ts';
 import type { Accumulator, Evaluation, EvaluationRequest, Expected, OutputSpec } from '../objective.ts';
 import { encodeRetainedAnnotations } from '../retained-annotations.ts';
 import { averagePrecisions, countBoxes, detectionCount } from './average-precision.ts';
-import type { DetectionTask } from './detection-task.ts';
-import { detectionsMax, type MatchedDetection } from './match-boxes.ts';
+import type { ClassMatches, DetectionTask } from './detection-task.ts';
+import { detectionsMax } from './match-boxes.ts';
+import { countPredictions, tuneConfidenceThreshold } from './operating-point.ts';
 import { detectionDetails } from './test-details.ts';
 
 export function detectionEvaluation(detection: DetectionTask): Evaluation<Boxes> {
   return {
     accumulator: (request) => accumulatorOf(detection, request),
+    confidenceThreshold: { fallback: detection.defaultConfidenceThreshold, tune: tuneConfidenceThreshold },
     problem: (...found) => problemIn(detection, ...found),
     metrics: (...counted) => metricsOf(detection, ...counted),
     details: (...tested) => detectionDetails(detection, ...tested),
@@ -24,38 +26,35 @@ export function detectionEvaluation(detection: DetectionTask): Evaluation<Boxes>
 }
 
 function accumulatorOf(detection: DetectionTask, request: EvaluationRequest): Accumulator<Boxes> {
+  const { isTest, isForThresholds, confidenceThreshold: threshold = detection.defaultConfidenceThreshold } = request;
+  const needsPredictions = isTest || isForThresholds;
+  const { matchVideo } = detection;
   return {
     add(part, evaluated) {
-      const { classes, shown } = detection.match(evaluated, request, part);
-      let errorCount = 0;
-      for (const [label, classStats] of classes.entries()) {
-        countBoxes(part, label, classStats);
-        errorCount += mistakesIn(detection, classStats.found, classStats.objects);
-      }
-      if (!request.isTest || errorCount === 0) return;
+      const { classes, predicted, shown } = detection.match(evaluated, request, part);
+      for (const [label, matches] of classes.entries()) countBoxes(part, label, matches);
+      if (!needsPredictions) return;
+      const predictions = predicted();
+      if (!matchVideo) countPredictions(part, predictions, threshold);
+      const errorCount = predictions.reduce((sum, matches) => sum + mistakesIn(matches, threshold), 0);
+      if (!isTest || errorCount === 0) return;
       const { width, height } = evaluated.label;
-      const about = encodeRetainedAnnotations({
-        kind: 'boxes',
-        width,
-        height,
-        boxes: shown(detection.defaultConfidenceThreshold),
-      });
+      const about = encodeRetainedAnnotations({ kind: 'boxes', width, height, boxes: shown(threshold) });
       part.keep('mistakes', { sample: evaluated.sample, rank: errorCount, about });
     },
+    ...(needsPredictions &&
+      matchVideo && {
+        addVideo: (part, video) => countPredictions(part, matchVideo(video, request), threshold),
+      }),
     counts: () => ({}),
   };
 }
 
-/** Counts an image's false negatives and false positives at IoU 0.5 and the default confidence threshold. */
-function mistakesIn(
-  { iou50Index, defaultConfidenceThreshold }: DetectionTask,
-  found: readonly MatchedDetection[],
-  objects: number,
-): number {
-  const bit = 1 << iou50Index;
-  const confident = found.filter(({ score }) => score >= defaultConfidenceThreshold);
-  const truePositives = confident.filter((one) => one.right & bit).length;
-  const ignored = confident.filter((one) => one.ignored & bit).length;
+/** Counts the false negatives and false positives at IoU 0.5 and a confidence threshold. */
+function mistakesIn({ found, objects }: ClassMatches, threshold: number): number {
+  const confident = found.filter(({ score }) => score >= threshold);
+  const truePositives = confident.filter((one) => one.right & 1).length;
+  const ignored = confident.filter((one) => one.ignored & 1).length;
   return objects - truePositives + (confident.length - truePositives - ignored);
 }
 

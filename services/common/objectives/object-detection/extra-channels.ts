@@ -128,10 +128,10 @@ export function matchInOriginalImage(
     found,
     truths,
     classes: matchObjects(found, truths, measure),
+    predicted: () => matchObjects(found, truths, { ...measure, detectionsMax: found.length }),
     shown: (scoreMin) =>
-      transformBoxes(
-        found.filter(({ score }) => score >= scoreMin),
-        placement,
-      ).boxes,
+      found
+        .filter(({ score }) => score >= scoreMin)
+        .flatMap((one) => transformBoxes([one], placement).boxes.map((box) => ({ ...box, score: one.score }))),
   };
 }

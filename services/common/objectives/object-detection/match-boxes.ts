@@ -28,15 +28,16 @@ export interface MatchedDetection {
   readonly ignored: number;
 }
 
-/** Matches the boxes of one class in one image. `at` must contain ten IoU thresholds. */
+/** Matches the boxes of one class in one image. For mAP, `at` must contain ten IoU thresholds. */
 export function matchBoxes(
   found: readonly ScoredBox[],
   truths: readonly GroundTruthBox[],
   at = iouThresholds,
+  limit = detectionsMax,
 ): MatchedDetection[] {
   return matchDetections(found, truths, {
     at,
-    detectionsMax,
+    detectionsMax: limit,
     similarityOf: ({ box }, truth) => similarityOf(box, truth),
   });
 }

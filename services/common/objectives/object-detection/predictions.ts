@@ -6,8 +6,9 @@ import { gridOf } from '../grid-of.ts';
 import type { LabeledBox } from '../label.ts';
 import type { PredictionContext, PredictionFormat } from '../objective.ts';
 import { type DetectedObject, decodeObjects } from './fcos.ts';
+import type { Box } from './match-boxes.ts';
 
-/** The default confidence threshold for predictions. Evaluation also counts lower scores. */
+/** The confidence threshold of a model that stores none. */
 export const defaultConfidenceThreshold = 0.4;
 
 export interface PredictedBox extends LabeledBox {
@@ -59,19 +60,26 @@ export function objectPredictions(
       if (!outputs.every(Number.isFinite))
         throw new ThawError('NonFinite', `${sample}: the model's output is not finite`);
       const objects = shownIn(outputs, context as PredictionContext).map((one) => {
-        const [left, top, right, bottom] = one.edges;
-        const box = [left, top, right - left, bottom - top].map(hundredths);
         return {
           class: names[one.label] as string,
           score: one.score,
-          box,
+          box: printedBox(one),
           ...fieldsOf(one, context as PredictionContext),
         };
       });
-      return { fields: { objects }, shown: objects.map((one) => [one.class, one.score.toFixed(2)]) };
+      const [best] = objects.length === 0 ? find(outputs, context as PredictionContext, 0) : [];
+      return {
+        fields: { objects },
+        shown: objects.map((one) => [one.class, one.score.toFixed(2)]),
+        ...(best && { bestScore: best.score }),
+      };
     },
     found: (outputs, context) => ({ kind: 'boxes', ...context.size, boxes: shownIn(outputs, context) }),
   };
+}
+
+export function printedBox({ edges: [left, top, right, bottom] }: LabeledBox): Box {
+  return [hundredths(left), hundredths(top), hundredths(right - left), hundredths(bottom - top)];
 }
 
 /** Rounds a coordinate to hundredths of a pixel; further digits are noise. */

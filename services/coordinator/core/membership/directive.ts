@@ -32,7 +32,7 @@ export function directiveFor(state: JobState, incarnation: string): Directive | 
 
 /** The message of the current directive; null before the first one. */
 export function directiveMessage(state: JobState): Directive | null {
-  const { term, generation, directive } = state;
+  const { term, generation, directive, confidenceThreshold } = state;
   if (!directive) return null;
   const head = {
     term,
@@ -58,7 +58,13 @@ export function directiveMessage(state: JobState): Directive | null {
       const lists = { partOwners: [...partOwners], temperatures: [...temperatures] };
       return {
         ...head,
-        evaluate: { ...rest, ...lists, isForThresholds, prompts: prompts.map((tokens) => ({ tokens: [...tokens] })) },
+        evaluate: {
+          ...rest,
+          ...lists,
+          isForThresholds,
+          ...(confidenceThreshold !== undefined && { confidenceThreshold }),
+          prompts: prompts.map((tokens) => ({ tokens: [...tokens] })),
+        },
       };
     }
     case 'store':

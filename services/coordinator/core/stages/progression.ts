@@ -380,9 +380,9 @@ function fitTemperature(state: JobState): Decision {
   return evaluate(fitting, { split: 'validation', ...chosen(state), temperatures: temperatureGrid });
 }
 
-/** Evaluates the selected weights on the validation set to choose a decision threshold per label. */
+/** Evaluates the selected weights on the validation set to choose its decision or confidence thresholds. */
 function chooseThresholds(state: JobState): Decision {
-  const choosing: JobState = { ...state, phase: 'Evaluating', reason: 'choosing per-label thresholds' };
+  const choosing: JobState = { ...state, phase: 'Evaluating', reason: 'choosing thresholds' };
   return evaluate(choosing, { split: 'validation', ...chosen(state), isForThresholds: true });
 }
 

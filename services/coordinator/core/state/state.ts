@@ -93,6 +93,8 @@ export interface JobState {
   readonly calibration?: Calibration;
   /** Decision threshold of each label. Absent until chosen, and in jobs without thresholds. */
   readonly thresholds?: readonly number[];
+  /** A detector's confidence threshold. Absent until chosen, and if no validation detection was correct. */
+  readonly confidenceThreshold?: number;
   /** Metrics of the pretrained model on its previous task. Absent in jobs without retention. */
   readonly oldTask?: ClassifierMetrics;
   /** Test results of a language model before training. Absent in other jobs. */
@@ -200,7 +202,7 @@ export type Work =
       readonly restoreDigest: string;
       /** Temperatures to evaluate at; empty except while the temperature is fitted, and in the test after that. */
       readonly temperatures: readonly number[];
-      /** Set if the predictions are used to choose per-label thresholds. */
+      /** Set if the predictions are used to choose thresholds. */
       readonly isForThresholds?: true;
       /** Set if the currently served model is tested instead of this run's. */
       readonly isOfServed?: true;

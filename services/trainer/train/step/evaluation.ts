@@ -2,17 +2,18 @@
 // summed separately in fixed point, so its result does not depend on the trainer. A part's owner computes all test-time
 // views of its samples and scores their mean prediction.
 
-import type { SetName } from '@thaw/common/data/manifest.ts';
+import type { ChunkedVideo, SetName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { newTally } from '@thaw/common/evaluation/totals.ts';
 import { framingsOf, meanAnswer, type TestViews } from '@thaw/common/modalities/test-views.ts';
 import type { Label, LabelColumn } from '@thaw/common/objectives/label.ts';
-import type { Accumulator } from '@thaw/common/objectives/objective.ts';
+import type { Accumulator, EvaluationRequest } from '@thaw/common/objectives/objective.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
 import { framedRef, type SampleRef } from '../../cache/level.ts';
 import type { ProgressBoard } from '../../comms/progress-board.ts';
 import type { Evaluated, StageProgram } from '../../engine/engine.ts';
+import { predictWindows } from '../../engine/sliding-windows.ts';
 import { type BatchSource, batchOf } from '../stage/batch-source.ts';
 
 /**
@@ -20,7 +21,7 @@ import { type BatchSource, batchOf } from '../stage/batch-source.ts';
  */
 const sampleLossMax = 2 ** 20;
 
-export interface EvaluationOptions {
+export interface EvaluationOptions extends Pick<EvaluationRequest, 'isForThresholds' | 'confidenceThreshold'> {
   readonly set: SetName;
   /** The sample indices of each part that this member owns. */
   readonly parts: ReadonlyMap<number, readonly number[]>;
@@ -32,6 +33,8 @@ export interface EvaluationOptions {
   readonly temperatures: readonly number[];
   /** The test-time views of each sample; absent for a single view. */
   readonly views?: TestViews | undefined;
+  /** The whole videos, if the samples are chunks. */
+  readonly videos?: readonly ChunkedVideo[] | undefined;
   readonly blockSize: number;
   readonly program: StageProgram;
   readonly features: BatchSource;
@@ -42,8 +45,14 @@ export interface EvaluationOptions {
 export async function evaluateParts(options: EvaluationOptions): Promise<Evaluated__Output> {
   const total = [...options.parts.values()].reduce((sum, rows) => sum + rows.length, 0);
   const parts: EvaluatedPart__Output[] = [];
-  const { set, temperatures, samples, program } = options;
-  const counting = program.counting({ temperatures, samples, isTest: set === 'test' });
+  const { set, temperatures, samples, program, isForThresholds, confidenceThreshold } = options;
+  const counting = program.counting({
+    temperatures,
+    samples,
+    isTest: set === 'test',
+    isForThresholds,
+    confidenceThreshold,
+  });
   await options.features.fill(inViews(refsOf(set, [...options.parts.values()].flat()), options.views));
   options.board.enter('evaluate', total);
   for (const [part, rows] of [...options.parts].sort(([a], [b]) => a - b)) {
@@ -89,7 +98,33 @@ async function evaluatePart(
     options.board.tick(refs.length);
     await options.checkCanceled();
   }
+  if (counting.addVideo) {
+    // A video belongs to the part that has its first chunk.
+    const own = new Set(rows);
+    for (const video of options.videos?.filter((one) => own.has(one.rows[0] as number)) ?? []) {
+      const outputs = await predictVideo(video, options);
+      if (outputs) counting.addVideo(tally, { ...video, outputs });
+    }
+  }
   return { part, count, badSamples, ...tally.totals() };
+}
+
+/** Computes the outputs for a whole video as `thaw predict` does. Returns null if the video is unreadable. */
+async function predictVideo(
+  { rows, windows, windowsPerChunk: count }: ChunkedVideo,
+  { set, features: source, program, blockSize, checkCanceled }: EvaluationOptions,
+): Promise<Float32Array | null> {
+  const features: Float32Array[] = [];
+  let isReadable = false;
+  for (const ref of refsOf(set, rows)) {
+    await source.prepare([ref]);
+    const chunk = source.rows([ref], 1);
+    const floats = chunk.features.length / count;
+    for (let i = 0; i < count; i++) features.push(chunk.features.slice(i * floats, (i + 1) * floats));
+    isReadable ||= chunk.present[0] === true;
+    await checkCanceled();
+  }
+  return isReadable ? predictWindows(program, { features: features.slice(0, windows), blockSize, count }) : null;
 }
 
 interface Block {
