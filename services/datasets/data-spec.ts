@@ -1,11 +1,17 @@
 // Extracts the job settings that are needed to list a dataset.
 
+import { hasFirstDefaults } from '@thaw/common/job/defaults-version.ts';
 import { resolveSplit } from '@thaw/common/job/resolve.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { DataSpec } from './list-samples.ts';
 
-export function dataSpecOf({ task, data, repeat }: Pick<JobSpec, 'task' | 'data' | 'repeat'>): DataSpec {
+export function dataSpecOf({
+  task,
+  data,
+  repeat,
+  defaults,
+}: Pick<JobSpec, 'task' | 'data' | 'repeat' | 'defaults'>): DataSpec {
   const { source, columns, encoding, split, maxBadSamples } = data;
   return {
     source,
@@ -13,6 +19,7 @@ export function dataSpecOf({ task, data, repeat }: Pick<JobSpec, 'task' | 'data'
     encoding,
     format: formatOf(data),
     split: resolveSplit(split, repeat),
+    ...(hasFirstDefaults({ defaults }) && { splitsDuplicates: true }),
     labels: objectiveOf(task).labels,
     of: modalityOf(task),
     missingMax: maxBadSamples,

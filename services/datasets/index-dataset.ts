@@ -26,6 +26,7 @@ import { type AssignedSplits, assignSplits } from './splits/assign-splits.ts';
 import { rejectSpreadsheetErrors, requireClasses, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
 import { collectTags } from './splits/collect-tags.ts';
 import { duplicateIndices, duplicateWarnings, type HashedSample } from './splits/duplicates.ts';
+import type { Duplicates } from './splits/split-duplicates.ts';
 
 export interface IndexedDataset {
   readonly manifest: DataManifest;
@@ -94,13 +95,22 @@ export async function indexFound(
   const labelClasses = hasClasses ? listed.labels.toSorted(compareNames) : [];
   if (hasClasses && !isReadBy(2, dataRules)) rejectSpreadsheetErrors(listed);
   if (hasClasses) requireClasses(labelClasses, listed, place);
-  const { sets, dividedBy, warnings: splitWarnings } = assignSplits(listed, { ...spec, dataRules });
-  requireSamples(listed, { sets, split, dividedBy });
-  const tags = labels === 'tags' ? collectTags(listed, sets, place) : null;
-  const classWarnings = hasClasses ? requireTrainSamples(listed, sets) : (tags?.warnings ?? []);
-  const classes = hasClasses ? labelClasses : (tags?.classes ?? annotatedClasses(listed, sets, { labels, place }));
-  const labelsRead = readLabels(listed, { labels, classes, parsesIndependently: isReadBy(2, dataRules) });
+  const divide = (duplicates?: Duplicates) => {
+    const { sets, dividedBy, warnings: splitWarnings } = assignSplits(listed, { ...spec, dataRules, duplicates });
+    requireSamples(listed, { sets, split, dividedBy });
+    const tags = labels === 'tags' ? collectTags(listed, sets, place) : null;
+    const classWarnings = hasClasses ? requireTrainSamples(listed, sets) : (tags?.warnings ?? []);
+    const classes = hasClasses ? labelClasses : (tags?.classes ?? annotatedClasses(listed, sets, { labels, place }));
+    const labelsRead = readLabels(listed, { labels, classes, parsesIndependently: isReadBy(2, dataRules) });
+    return { sets, dividedBy, splitWarnings, classWarnings, classes, labelsRead };
+  };
+  // The first split validates the listing before any file is hashed.
+  const provisional = divide();
   const files = await filesOf();
+  const duplicates = isReadBy(4, dataRules) ? undefined : duplicatesIn(listed, files, spec);
+  const { sets, dividedBy, splitWarnings, classWarnings, classes, labelsRead } = duplicates?.size
+    ? divide(duplicates)
+    : provisional;
   const noun = listed.offsets.length > 0 ? spec.of.noun : 'file';
   const fileWarnings =
     'looks' in files ? unreadWarnings(files) : duplicateWarnings(repeatedSamples(listed, sets, files), noun);
@@ -175,6 +185,21 @@ async function findRemoteSamples(spec: DataSpec, options: IndexOptions): Promise
   const { samples, looked, ...found } = await listRemote(spec, options);
   samples.mergeEquivalentNames();
   return { ...found, listed: samples, filesOf: async () => looked };
+}
+
+/** Returns the samples with equal bytes and time ranges; undefined if the split does not depend on them. */
+export function duplicatesIn(
+  listed: SampleList,
+  files: FileDigestColumn | StampedFiles,
+  { splitsDuplicates }: DataSpec,
+): Duplicates | undefined {
+  if (splitsDuplicates || 'looks' in files) return undefined;
+  return new Map(
+    Array.from(duplicateIndices(files.digests), (index) => {
+      const { id, stretch } = listed.at(index) as ListedSample;
+      return [id, `${files.digests.at(index)} ${stretch?.start} ${stretch?.end}`];
+    }),
+  );
 }
 
 function repeatedSamples(

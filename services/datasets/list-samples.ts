@@ -21,6 +21,8 @@ export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'col
   /** Format of the source; detected if absent. */
   readonly format?: DataFormat | undefined;
   readonly split: ResolvedSplit;
+  /** Set if exact duplicates are split independently, as with `spec.defaults: 1`. */
+  readonly splitsDuplicates?: true;
   /** Maximum fraction of listed samples with a missing file or value. Default: 0. */
   readonly missingMax?: number | undefined;
 }

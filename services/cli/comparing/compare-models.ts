@@ -14,7 +14,7 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
-import { findSamples } from '@thaw/datasets/index-dataset.ts';
+import { duplicatesIn, findSamples } from '@thaw/datasets/index-dataset.ts';
 import { type FoldOptions, type SelectionFolds, selectionFolds } from '@thaw/datasets/splits/selection-folds.ts';
 import { locateDataField, withJobLocation } from '@thaw/plan/error-locations.ts';
 import { readJobText } from '../arguments/options.ts';
@@ -83,13 +83,13 @@ function foldsOfJob(world: World, parsed: ParsedJob, options: FoldOptions): Prom
   const baseDirectory = path.dirname(path.resolve(cwd, parsed.fileName));
   const spec = dataSpecOf(parsed.job.spec);
   const assignFolds = async (): Promise<SelectionFolds> => {
-    const { listed } = await findSamples(spec, {
+    const { listed, filesOf } = await findSamples(spec, {
       baseDirectory,
       cacheDirectory,
       s3,
       fetching: downloadReporter(world),
     });
-    return selectionFolds(listed, spec, options);
+    return selectionFolds(listed, { ...spec, duplicates: duplicatesIn(listed, await filesOf(), spec) }, options);
   };
   return withJobLocation(parsed, assignFolds, locateDataField);
 }

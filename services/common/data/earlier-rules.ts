@@ -5,6 +5,7 @@
  *
  * | Version | Subject              | Difference from the current rules                                              |
  * | ------- | -------------------- | ------------------------------------------------------------------------------ |
+ * | 4       | splits               | Exact duplicates are split independently of each other.                        |
  * | 3       | example:camera-moves | Footage from a moving camera is not stabilized.                                |
  * | 3       | rotated boxes        | CVAT's rotation is ignored; X-AnyLabeling's rotated boxes are skipped.         |
  * | 3       | split files          | Images are matched by file name, without their folders.                        |
@@ -37,7 +38,7 @@
  * | 1       | images               | .jfif and .jpe files in folders are skipped.                                   |
  * | 1       | splits               | Each class is split independently.                                             |
  */
-export const earlierRules = [3, 2, 1] as const;
+export const earlierRules = [4, 3, 2, 1] as const;
 export type EarlierRules = (typeof earlierRules)[number];
 
 /** Whether a run reads its data with rules version `latest` or a lower one. */

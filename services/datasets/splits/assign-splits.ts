@@ -13,7 +13,7 @@ import type { ListedSample, SampleList } from '../sample-list.ts';
 import { emptySplit, missingClasses } from './class-checks.ts';
 import { hasFolds, splitByFold } from './folds.ts';
 import { type LikelyGroups, likelyGroups, regrouped } from './likely-groups.ts';
-import { splitSamples } from './split-samples.ts';
+import { type DuplicateOptions, groupedForFolds, splitWithDuplicates } from './split-duplicates.ts';
 import type { SplitSample } from './units.ts';
 
 export interface AssignedSplits {
@@ -26,18 +26,18 @@ export interface AssignedSplits {
   readonly warnings: readonly string[];
 }
 
-type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels'> & { readonly dataRules?: EarlierRules | undefined };
+export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels'> & DuplicateOptions;
 
 /** Splits the samples. Throws DataInvalid if the requested folds are impossible. */
 export function assignSplits(
   listed: SampleList,
-  { split, of, labels = 'classes', dataRules }: SplitOptions,
+  { split, of, labels = 'classes', dataRules, duplicates }: SplitOptions,
 ): AssignedSplits {
   const groups = inferredGroups(listed, { split, of, dataRules });
   if (split.kind === 'explicit' || arePresplit(listed)) {
     if (split.kind === 'hash' && split.fold) throw presplitFoldsError(listed);
     const given = Array.from(listed, ({ set = 'train' }) => set);
-    const complete = withMissingSplit(listed, given, { split, groups, labels, dataRules });
+    const complete = withMissingSplit(listed, given, { split, groups, labels, dataRules, duplicates });
     const { sets, warnings } = labels === 'answers' ? withIntactContexts(listed, complete) : complete;
     return {
       sets,
@@ -52,7 +52,9 @@ export function assignSplits(
   // In multi-label data, rare labels may be missing from the training set.
   const mayLack = labels === 'tags';
   const divide = (samples: Column<SplitSample>): SplitName[] =>
-    fold ? splitByFold(samples, { ...split, fold, mayLack }, dataRules) : splitSamples(samples, split, dataRules);
+    fold
+      ? splitByFold(groupedForFolds(samples, { fold, mayLack }, duplicates), { ...split, fold, mayLack }, dataRules)
+      : splitWithDuplicates(samples, split, { dataRules, duplicates });
   if (groups) {
     const whole = stratified(regrouped(listed, groups));
     // All folds must agree on whether groups stay intact, so the decision cannot depend on one fold's splits.
@@ -87,7 +89,7 @@ const takenFrom = {
   validation: { from: 'train', share: 0.1, notice: 'using 10% of the training samples for validation' },
 } as const;
 
-interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'dataRules'> {
+interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'dataRules' | 'duplicates'> {
   readonly groups: LikelyGroups | null;
   readonly labels: Objective['labels'];
 }
@@ -96,7 +98,7 @@ interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'dataRules'> 
 function withMissingSplit(
   listed: SampleList,
   given: readonly SplitName[],
-  { split, groups, labels, dataRules }: MissingSplitOptions,
+  { split, groups, labels, dataRules, duplicates }: MissingSplitOptions,
 ): Pick<AssignedSplits, 'sets' | 'warnings'> {
   const missing = splitNames.filter((set) => !given.includes(set));
   const [set] = missing;
@@ -110,10 +112,10 @@ function withMissingSplit(
   });
   const part = indices.map((index) => divided.at(index) as SplitSample);
   const shares = { train: 0, validation: 0, test: 0, [from]: 1 - share, [set]: share };
-  const newSplits = splitSamples(
+  const newSplits = splitWithDuplicates(
     part,
     { ...shares, isStable: split.kind === 'hash' ? split.isStable : undefined },
-    dataRules,
+    { dataRules, duplicates },
   );
   const sets = [...given];
   for (const [i, index] of indices.entries()) sets[index] = newSplits[i] as SplitName;

@@ -3,11 +3,11 @@
 
 import { hashOrder } from '@thaw/common/data/hash-order.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { DataSpec } from '../list-samples.ts';
 import type { SampleList } from '../sample-list.ts';
-import { assignSplits, inferredGroups } from './assign-splits.ts';
+import { assignSplits, inferredGroups, type SplitOptions } from './assign-splits.ts';
 import { foldOfEach } from './folds.ts';
 import { regrouped } from './likely-groups.ts';
+import { groupedForFolds } from './split-duplicates.ts';
 import type { SplitSample } from './units.ts';
 
 export interface SelectionFolds {
@@ -33,7 +33,7 @@ const perClassMin = 2;
  */
 export function selectionFolds(
   listed: SampleList,
-  spec: Pick<DataSpec, 'split' | 'of' | 'labels'>,
+  spec: SplitOptions,
   { folds, samplesMax }: FoldOptions,
 ): SelectionFolds {
   const { sets } = assignSplits(listed, spec);
@@ -43,7 +43,8 @@ export function selectionFolds(
     .filter((_, index) => sets[index] !== 'test')
     .map((sample): SplitSample => (hasClasses ? sample : { ...sample, label: '' }));
   const selected = candidates.length > samplesMax ? stratifiedSample(candidates, samplesMax) : candidates;
-  const assigned = foldOfEach(selected, folds);
+  const grouped = groupedForFolds(selected, { fold: { number: 1, of: folds }, mayLack: true }, spec.duplicates);
+  const assigned = foldOfEach(grouped, folds);
   if (typeof assigned === 'string') {
     const remedy = 'use a smaller --folds, or a finer data.split.group';
     throw new ThawError('DataInvalid', `--folds: outside the test set, ${assigned}: ${remedy}`);

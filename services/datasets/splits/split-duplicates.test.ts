@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { dataSpecOf } from '../data-spec.ts';
+import { indexDataset } from '../index-dataset.ts';
+import { type ListedSample, SampleList } from '../sample-list.ts';
+import { assignSplits } from './assign-splits.ts';
+
+const samples = Array.from({ length: 120 }, (_, i): ListedSample => ({ id: `${i}`, file: `/${i}`, label: `${i % 2}` }));
+/** Samples i and i + 60 are equal. */
+const pairs = new Map(samples.map(({ id }, i) => [id, `${i % 60}`]));
+
+function splitOf(all: readonly ListedSample[], changes: object, duplicates?: Map<string, string>) {
+  const split = { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1, ...changes } as const;
+  return assignSplits(new SampleList('/', all), { split, of: imageModality, duplicates }).sets;
+}
+
+test('duplicates share a split, with groups, a stable split, folds and a missing validation set', () => {
+  const stable = { train: 0.4, validation: 0.3, test: 0.3, isStable: true };
+  for (const [all, changes] of [
+    [samples, {}],
+    [samples.map((one, i) => ({ ...one, group: `${i >> 1}` })), { group: 'patient' }],
+    [samples, stable],
+    [samples, { fold: { number: 2, of: 3 } }],
+    [samples.map((one, i): ListedSample => ({ ...one, set: i % 60 < 6 ? 'test' : 'train' })), {}],
+  ] as const) {
+    const [plain, sets] = [splitOf(all, changes), splitOf(all, changes, pairs)];
+    assert.notDeepEqual(plain.slice(0, 60), plain.slice(60));
+    assert.deepEqual(sets.slice(0, 60), sets.slice(60));
+    assert.equal(new Set(sets).size, 3);
+    assert.deepEqual(splitOf(all.toReversed(), changes, pairs).toReversed(), sets);
+    if ('group' in changes) assert.ok(sets.every((set, i) => set === sets[i ^ 1]));
+    if (changes === stable) assert.ok(plain.every((set, i) => set !== 'train' || sets[i] === 'train'));
+  }
+});
+
+test('the folds test each sample once', () => {
+  const folds = [1, 2, 3].map((number) => splitOf(samples, { fold: { number, of: 3 } }, pairs));
+  assert.ok(samples.every((_, i) => folds.filter((sets) => sets[i] === 'test').length === 1));
+});
+
+test('the split is unchanged if it separates no duplicates, or if every usable split does', () => {
+  const plain = splitOf(samples, {});
+  const together = samples.filter((_, i) => plain[i] === 'test').map(({ id }) => [id, 'same'] as const);
+  assert.deepEqual(splitOf(samples, {}, new Map(together)), plain);
+  assert.deepEqual(splitOf(samples, {}, new Map(samples.map(({ id, label }) => [id, label]))), plain);
+});
+
+test('equal texts share a split, except with data rules 4 or the first defaults', async (context) => {
+  const folder = await temporaryFolder(context);
+  const rows = samples.map(({ label }, i) => `text number ${i % 60},${label}`);
+  await writeFile(path.join(folder, 'a.csv'), ['text,label', ...rows].join('\n'));
+  const job = {
+    apiVersion: 'thaw.dev/v1alpha1',
+    kind: 'FineTuneJob',
+    metadata: { name: 'a' },
+    spec: { task: 'textClassification', model: { source: 'hf:a/b' }, data: { source: 'file:a.csv' } },
+  };
+  const index = async (set: string[], dataRules?: 4) => {
+    const spec = dataSpecOf(parseJobFile(JSON.stringify(job), 'job.yaml', set).job.spec);
+    const { manifest } = await indexDataset(spec, {
+      baseDirectory: folder,
+      cacheDirectory: `${folder}/cache`,
+      dataRules,
+    });
+    const distinct = Object.values(manifest.sets).reduce((sum, { contents }) => sum + new Set(contents).size, 0);
+    return { distinct, digest: manifest.digest };
+  };
+  const earlier = await index([], 4);
+  assert.ok(earlier.distinct > 60);
+  assert.deepEqual(await index(['defaults=1']), earlier);
+  assert.equal((await index([])).distinct, 60);
+});
