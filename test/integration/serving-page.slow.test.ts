@@ -3,11 +3,13 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { chatEndpoints } from '@thaw/cli/serving/chat/chat-endpoints.ts';
 import { generateRoute } from '@thaw/cli/serving/generate-route.ts';
 import type { GenerationQueue } from '@thaw/cli/serving/generation-queue.ts';
 import { type Route, startModelServer } from '@thaw/cli/serving/model-server.ts';
 import { predictRoute } from '@thaw/cli/serving/predict-route.ts';
 import type { PredictionQueue } from '@thaw/cli/serving/prediction-queue.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { chromiumFile, type Page, withPage } from '../support/chromium.ts';
 
@@ -39,7 +41,11 @@ async function onPage<T>(task: TaskName, route: Route, work: (page: Page) => Pro
     return await withPage(browser as string, `http://${server.address}/`, async (page: Page) => {
       await page.show({ width: 800, height: 500 });
       const found = await work(page);
-      assert.deepEqual(page.complaints, []);
+      // The browser also logs each request that the server refuses.
+      assert.deepEqual(
+        page.complaints.filter((one) => !one.includes('status of 400')),
+        [],
+      );
       return found;
     });
   } finally {
@@ -95,4 +101,41 @@ test('generated text streams until the user stops it', { skip, timeout: 120_000 
   });
   assert.equal(said, 'Generate');
   while (!isLeft) await new Promise((resolve) => setImmediate(resolve));
+});
+
+test('a chat streams replies, sends its history, survives a refusal and starts anew', {
+  skip,
+  timeout: 120_000,
+}, async () => {
+  const sent: string[][] = [];
+  const chat: GenerationQueue = {
+    ...queue,
+    async write({ text }, { tell, signal }) {
+      const turns = typeof text === 'string' ? [] : text.map(({ role, content }) => `${role}: ${content}`);
+      sent.push(turns);
+      if (turns.at(-1) === 'user: long') throw new ThawError('DataInvalid', 'too long');
+      tell('<b>yes');
+      if (turns.at(-1) === 'user: slow') await new Promise((resolve) => signal.addEventListener('abort', resolve));
+      return { text: '', tokens: 2, givenTokens: 1, sparedTokens: 0, isEnded: true, seconds: 1 };
+    },
+  };
+  await onPage('chat', { ...generateRoute(chat), others: chatEndpoints(chat, 'pets') }, async (page) => {
+    const say = async (message: string, until = '!writing'): Promise<void> => {
+      await page.evaluate(
+        `text.value = ${JSON.stringify(message)}; text.dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter' }))`,
+      );
+      while (!(await page.evaluate<boolean>(until)));
+    };
+    await say(name);
+    await say('long');
+    assert.deepEqual(await page.evaluate(`[text.value, said.textContent, log.querySelectorAll('*').length]`), [
+      'long',
+      'too long',
+      2,
+    ]);
+    await say('slow', `log.lastChild.textContent === '<b>yes'`);
+    await page.evaluate(`byId('restart').click()`);
+    await say('again');
+  });
+  assert.deepEqual(sent.slice(2), [[`user: ${name}`, 'assistant: <b>yes', 'user: slow'], ['user: again']]);
 });

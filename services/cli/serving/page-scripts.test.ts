@@ -57,7 +57,7 @@ test('objects are listed by their numbers, and a mask is filled column by column
   ]);
 });
 
-test('a completion is appended to its prompt, and a chat reply appears below', async () => {
+test('a completion is appended to its prompt', async () => {
   const events = ['data: {"text":"one "}\n\ndata: {"te', 'xt":"two"}\n\n', 'data: {"tokens":2,"seconds":0.5}\n\n'];
   const reader = { read: async () => ({ done: events.length === 0, value: events.shift() }) };
   const response = { body: { pipeThrough: () => ({ getReader: () => reader }) } };
@@ -67,11 +67,8 @@ test('a completion is appended to its prompt, and a chat reply appears below', a
   await call.readEvents?.(response, call.take);
   assert.equal(fields.get('text')?.value, 'Begun: one two');
   assert.equal(fields.get('said')?.textContent, '2 tokens in 0.5 s');
-  const chat = scriptOf('chat');
-  chat.call.take?.({ text: 'me' });
-  chat.call.take?.({ error: 'the model is gone' });
-  assert.deepEqual([chat.fields.get('answer')?.value, chat.fields.get('text')?.value], ['me', '']);
-  assert.equal(chat.fields.get('said')?.textContent, 'the model is gone');
+  call.take?.({ error: 'the model is gone' });
+  assert.equal(fields.get('said')?.textContent, 'the model is gone');
 });
 
 test('a page has the input fields of its task', () => {
@@ -82,7 +79,6 @@ test('a page has the input fields of its task', () => {
     ['textClassification', true, ['first', 'text', 'answer'], />First text<.*>Second text</s],
     ['questionAnswering', false, ['question', 'text', 'answer'], />Question<.*>Text</s],
     ['languageModeling', false, writing, />Enter a prompt.*>Prompt<.*>Generate</s],
-    ['chat', false, [...writing, 'answer'], />Ask a question.*>Question<.*>Ask</s],
   ] as const) {
     const { html } = servingPage({ name: 'digits', task, preprocessing: { hasPairs } });
     assert.deepEqual(
@@ -108,7 +104,7 @@ test('a page sends the field names that its endpoint expects', () => {
     ['textClassification', false, 'predict', { text: 'Two.' }],
     ['textClassification', true, 'predict', { text: 'One.', text_pair: 'Two.' }],
     ['questionAnswering', false, 'predict', { question: 'Who?', context: 'Two.' }],
-    ['chat', false, 'generate', { text: 'Two.', tokens: 7, temperature: 0.5, seed: 3, stream: true }],
+    ['languageModeling', false, 'generate', { text: 'Two.', tokens: 7, temperature: 0.5, seed: 3, stream: true }],
   ] as const) {
     const sent: unknown[] = [];
     const fetch = (url: string, { body }: { body: string }) => new Promise(() => sent.push(url, JSON.parse(body)));

@@ -6,6 +6,7 @@ import { markup } from '@thaw/pages/markup.ts';
 import { pageStyle } from '@thaw/pages/page-style.ts';
 import { standalonePage } from '@thaw/pages/standalone-page.ts';
 import { readsPairs, type TrainedModel } from '../inference/open-trained-model.ts';
+import { chatPage } from './chat/chat-page.ts';
 import { generationPage, type PageParts } from './generation-page.ts';
 import { objectsScript, objectsStyle } from './objects-script.ts';
 
@@ -84,8 +85,9 @@ export type ServedModel = Pick<TrainedModel, 'name' | 'task'> & Partial<Pick<Tra
 
 export function servingPage(result: ServedModel): ServedPage {
   const isGenerative = objectiveOf(result.task).predictions.isGenerative;
-  const parts = isGenerative ? generationPage(result) : predictionPage(result);
-  const shown = { ...parts, title: result.name, style: objectsStyle, more: extraPolicyDirectives };
+  const generativePage = result.task === 'chat' ? chatPage : generationPage;
+  const parts = isGenerative ? generativePage(result) : predictionPage(result);
+  const shown = { style: objectsStyle, ...parts, title: result.name, more: extraPolicyDirectives };
   return { html: standalonePage(shown), policy: contentPolicy({ ...shown, style: pageStyle + shown.style }) };
 }
 
