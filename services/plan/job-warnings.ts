@@ -47,14 +47,22 @@ function engineWarnings(parsed: ParsedJob, { trainers }: ResolvedJob): string[] 
   ];
 }
 
-/** Warns about stages whose global batch is larger than the training set. */
+/** The smallest `train.microBatch` that a job file accepts. */
+const microBatchMin = 2;
+
+/** Warns about stages whose global batch covers the whole training set. */
 function stepWarnings({ stages, data }: ResolvedJob, trainSamples: number): string[] {
-  const oversizedStages = stages.filter(({ microBatch }) => microBatch * data.shards > trainSamples);
+  const oversizedStages = stages.filter(({ microBatch }) => microBatch * data.shards >= trainSamples);
   if (oversizedStages.length === 0) return [];
   const names = oversizedStages.map(({ name }) => `"${name}"`).join(', ');
   const globalBatchSize = Math.max(...oversizedStages.map(({ microBatch }) => microBatch)) * data.shards;
+  const lowerable = [
+    ...(oversizedStages.some(({ microBatch }) => microBatch > microBatchMin) ? ['train.microBatch'] : []),
+    ...(data.shards > 1 ? ['data.shards'] : []),
+  ];
+  const remedy = lowerable.length > 0 ? `lower ${lowerable.join(' or ')}` : 'add samples or epochs';
   return [
-    `the batch size (data.shards x microBatch) is ${globalBatchSize}, but the training set has ${trainSamples} samples, so an ` +
-      `epoch of ${names} is one step; for more steps, lower train.microBatch or data.shards`,
+    `the batch size (data.shards x microBatch) is ${globalBatchSize}, and the training set has ${trainSamples} samples, so an ` +
+      `epoch of ${names} is one step; for more steps, ${remedy}`,
   ];
 }

@@ -161,15 +161,16 @@ const resolved = (given: object = {}) => ({
 test('probably unintended settings cause warnings', () => {
   const warnings = (trainSamples: number, given: object = {}, trainers: object = {}) =>
     jobWarnings(aJob({ trainers }), resolved(given) as never, { graph: tinyGraph(), trainSamples });
-  assert.deepEqual(warnings(24), []);
-  assert.match(warnings(23).join(), /is 24,.* 23 samples.* of "b" is/);
+  assert.deepEqual(warnings(25), []);
+  assert.match(warnings(24).join(), /is 24,.* 24 samples.* of "b" is/);
   assert.match(warnings(15).join(), /is 24, .* epoch of "a", "b" is/);
+  assert.match(warnings(9, { stages: [{ name: 'a', microBatch: 2 }] }).join(), /lower data\.shards$/);
   const wasm = { trainers: { engine: 'wasm' } };
   assert.match(
-    warnings(24, wasm, { engine: 'auto' }).join(),
+    warnings(25, wasm, { engine: 'auto' }).join(),
     /^engine wasm, because TensorFlow .*: expect 1\.3 to 11 times/,
   );
-  assert.match(warnings(24, wasm, { engine: 'wasm' }).join(), /^engine wasm: expect/);
+  assert.match(warnings(25, wasm, { engine: 'wasm' }).join(), /^engine wasm: expect/);
 });
 
 test('mixing pixels costs the cache, mixing features does not', () => {
@@ -229,7 +230,7 @@ test('a keypoint job warns if it flips images without swapping keypoints', () =>
   };
   const warnings = (...kinds: string[]) => {
     const job = resolved({ data: { shards: 1, augment: kinds.map((kind) => ({ kind })) } });
-    return jobWarnings(aJob({}), job as never, { graph, trainSamples: 24 }).length;
+    return jobWarnings(aJob({}), job as never, { graph, trainSamples: 25 }).length;
   };
   assert.deepEqual([warnings(), warnings('crop'), warnings('crop', 'flip')], [0, 0, 1]);
 });
@@ -270,7 +271,7 @@ test("a text model's summary has its maximum sequence length, and an unsupported
 
 test('alsoFor warns about layers that the model lacks', () => {
   const job = resolved({ trainers: { cache: { alsoFor: [['last(3)'], ['last(4)']] } } }) as never;
-  const warnings = jobWarnings(aJob({}), job, { graph: tinyGraph(), trainSamples: 24 });
+  const warnings = jobWarnings(aJob({}), job, { graph: tinyGraph(), trainSamples: 25 });
   assert.equal(warnings.length, 1);
   assert.match(warnings.join(), /^trainers\.cache\.alsoFor .*found "last\(4\)"/);
 });

@@ -66,7 +66,7 @@ test('a head that other programs have no layer for is written in formats that ho
 test('a batch larger than the training set causes a warning', async () => {
   const { plan } = await prepare({ spec: { train: { microBatch: 7 } } });
   assert.match(plan.warnings?.[0] ?? '', /microBatch.* 56,.* 48 samples.* "head"/);
-  assert.equal((await prepare({ spec: { train: { microBatch: 6 } } })).plan.warnings, undefined);
+  assert.equal((await prepare({ spec: { train: { microBatch: 5 } } })).plan.warnings, undefined);
 });
 
 test('engine wasm causes a warning, which explains why auto selected it', async () => {

@@ -34,3 +34,9 @@ test('a page that needs a command reports it, with the command on a line of its 
     'forward',
   ]);
 });
+
+test('a line has one time estimate', () => {
+  const features = { phase: 'features', phaseTotal: 9, phaseRemainingSeconds: 30 };
+  assert.deepEqual(textOf({}, features).match(/\S+ left/g), ['1:01 left']);
+  assert.deepEqual(textOf({}, { ...features, remainingSeconds: 0 }).match(/\S+ left/g), ['0:30 left']);
+});

@@ -8,7 +8,9 @@ import { plainText } from './display-width.ts';
 
 export function progressText(status: JobStatus__Output): string {
   const { progress, trainersReady } = status;
-  const phase = describePhase(status);
+  // A line has one estimate: the job's if it is known, otherwise the phase's.
+  const hasTotal = progress && progress.remainingSeconds > 0;
+  const phase = describePhase(hasTotal ? { ...status, progress: { ...progress, phaseRemainingSeconds: 0 } } : status);
   const trainers = `${trainersReady}/${trainersExpected(status)} trainers`;
   if (!progress || isWaiting(status.state)) return plainText(phase);
   const { stage, stages, stageName, epochInStage, epochsInStage, stepInEpoch, stepsInEpoch } = progress;

@@ -1,5 +1,5 @@
 // Counts the samples per class, so users can see whether their dataset was read as intended. A sample with annotations
-// counts once for each class that it contains.
+// counts once for each class that it contains, but long videos count their actions.
 
 import { plural } from '../text/number-text.ts';
 import { classesIn } from './annotations.ts';
@@ -21,16 +21,18 @@ const smallestNamed = 3;
 const nameCharactersMax = 100;
 
 type Counted = Pick<DataManifest, 'classes'> & {
-  readonly sets: Readonly<Record<SplitName, Pick<SampleColumns, 'labels' | 'regions'>>>;
+  readonly sets: Readonly<Record<SplitName, Pick<SampleColumns, 'labels' | 'regions' | 'videos'>>>;
 };
 
 /** Samples per class for each split, indexed by label. */
 export function countsByClass({ classes, sets }: Counted): Readonly<Record<SplitName, readonly number[]>> {
   const counts = { train: classes.map(() => 0), validation: classes.map(() => 0), test: classes.map(() => 0) };
   for (const set of splitNames) {
-    const { labels, regions } = sets[set];
+    const { labels, regions, videos } = sets[set];
     const count = (label: number): number => (counts[set][label] = (counts[set][label] ?? 0) + 1);
-    if (regions) for (const sample of regions) classesIn(sample).forEach(count);
+    const actions = videos?.flatMap(({ segments }) => segments.filter(({ isIgnored }) => !isIgnored));
+    if (actions) for (const { label } of actions) count(label);
+    else if (regions) for (const sample of regions) classesIn(sample).forEach(count);
     else for (const label of labels) count(label);
   }
   return counts;
@@ -75,7 +77,7 @@ export function classSummary(counts: readonly ClassCounts[]): readonly string[] 
  */
 export function classSizesText({ classes, largest, named }: ClassSizes): string {
   const list = named.map((one) => `${one.class}: ${one.samples}`).join(', ');
-  if (named.length === classes) return `${classes} classes (${list})`;
+  if (named.length === classes) return `${classes} ${classes === 1 ? 'class' : 'classes'} (${list})`;
   const smallest = named[0]?.samples ?? 0;
   if (smallest === largest) return `${classes} classes of ${plural(largest, 'sample')} each`;
   return `${classes} classes of ${smallest} to ${plural(largest, 'sample')} (fewest are ${list})`;

@@ -84,7 +84,9 @@ function withoutNulls(file: unknown): unknown {
 /** Returns a warning if the model `name` was pretrained with a different interpolation than Thaw uses. */
 export function interpolationWarnings(name: string, interpolation: string): string[] {
   if (interpolation === 'bicubic') return [];
-  return [`${name} was pretrained with ${interpolation} interpolation; Thaw resizes images with bicubic`];
+  return [
+    `${name} was pretrained with ${interpolation} interpolation; no change is needed, but code that runs the exported model should resize as Thaw does, with bicubic`,
+  ];
 }
 
 /** How an image is resized and cropped to the model's input size. */

@@ -134,7 +134,7 @@ async function openConversationChunker(requested: Options): Promise<Chunker<Text
   const chat = { end, ...(otherEnds.length > 0 && { otherEnds }), ...(await sharedSystemPrompt(requested)) };
   // Absolute position embeddings would be wrong for the second conversation in a packed sequence.
   const canShare = !requested.graph.layers.some(({ kind }) => kind === 'Positions');
-  const counted = { cutOff: 0, unanswered: 0, rows: 0, sharing: 0 };
+  const counted = { cutOff: 0, unanswered: 0 };
   return {
     settings: { ...requested.settings, tokens, chat },
     key: digestOfJson([conversationRules, tokenizer.digest, { tokens, canShare }]),

@@ -23,9 +23,6 @@ export interface PackingCounts {
   cutOff: number;
   /** Conversations whose first answer starts beyond the sequence length. */
   unanswered: number;
-  /** The number of packed sequences. `sharing` counts the conversations in them. */
-  rows: number;
-  sharing: number;
 }
 
 /**
@@ -58,7 +55,7 @@ export function conversationPacker({ tokens, areShared, counted, ...tokenizer }:
         return [];
       }
       if (encoded.ids.length > tokens) counted.cutOff += 1;
-      return packBestFit(open, { id, encoded, tokens, counted }, areShared ? openSequencesMax : 0);
+      return packBestFit(open, { id, encoded, tokens }, areShared ? openSequencesMax : 0);
     });
   };
   return Object.assign(cut, { rest: () => open.splice(0).map(closed) });
@@ -68,17 +65,12 @@ interface PackingItem {
   readonly id: string;
   readonly encoded: EncodedConversation;
   readonly tokens: number;
-  readonly counted: PackingCounts;
 }
 
 /**
  * Best-fit packing: adds a conversation to the fullest sequence that has room. Returns any sequence that this closes.
  */
-function packBestFit(
-  open: OpenSequence[],
-  { id, encoded, tokens, counted }: PackingItem,
-  rowsMax: number,
-): ChunkedRow[] {
+function packBestFit(open: OpenSequence[], { id, encoded, tokens }: PackingItem, rowsMax: number): ChunkedRow[] {
   const length = Math.min(encoded.ids.length, tokens);
   const fitting = open.filter(({ used }) => used + 1 + length <= tokens).sort((a, b) => b.used - a.used);
   const row = fitting[0] ?? {
@@ -87,16 +79,12 @@ function packBestFit(
     names: [],
     used: -1,
   };
-  if (!fitting[0]) {
-    open.push(row);
-    if (rowsMax > 0) counted.rows += 1;
-  }
+  if (!fitting[0]) open.push(row);
   const start = row.used + 1;
   row.ids.set(encoded.ids.slice(0, length), start);
   row.learned.set(encoded.learned.slice(0, length).map(Number), start);
   row.used = start + length;
   row.names.push(id);
-  if (rowsMax > 0) counted.sharing += 1;
   if (open.length <= rowsMax) return [];
   const fullest = open.reduce((best, one, at) => (one.used > (open[best] as OpenSequence).used ? at : best), 0);
   return open.splice(fullest, 1).map(closed);
@@ -112,15 +100,10 @@ function closed({ ids, learned, names }: OpenSequence): ChunkedRow {
   };
 }
 
-/** Returns notes on packing and truncation. */
-export function packingWarnings({ cutOff, unanswered, rows, sharing }: PackingCounts, tokens: number): string[] {
-  const shared = `${sharing} conversations are packed into ${plural(rows, 'sequence')} of ${tokens} tokens`;
+/** Returns warnings about conversations that exceed the sequence length. */
+export function packingWarnings({ cutOff, unanswered }: PackingCounts, tokens: number): string[] {
   const cut = `${plural(cutOff, 'conversation')} ${cutOff === 1 ? 'is' : 'are'} truncated to ${tokens} tokens`;
   const skippedNote = `${plural(unanswered, 'conversation')} ${unanswered === 1 ? 'is' : 'are'} skipped, because the answer starts after the first ${tokens} tokens`;
   const remedy = '; increase model.input.tokens';
-  return [
-    ...(rows < sharing ? [shared] : []),
-    ...(cutOff > 0 ? [cut + remedy] : []),
-    ...(unanswered > 0 ? [skippedNote + remedy] : []),
-  ];
+  return [...(cutOff > 0 ? [cut + remedy] : []), ...(unanswered > 0 ? [skippedNote + remedy] : [])];
 }
