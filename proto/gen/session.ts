@@ -26,6 +26,7 @@ import type { HandOver as _thaw_v1_HandOver, HandOver__Output as _thaw_v1_HandOv
 import type { HandedOver as _thaw_v1_HandedOver, HandedOver__Output as _thaw_v1_HandedOver__Output } from './thaw/v1/HandedOver.ts';
 import type { Heartbeat as _thaw_v1_Heartbeat, Heartbeat__Output as _thaw_v1_Heartbeat__Output } from './thaw/v1/Heartbeat.ts';
 import type { Hello as _thaw_v1_Hello, Hello__Output as _thaw_v1_Hello__Output } from './thaw/v1/Hello.ts';
+import type { Jackknife as _thaw_v1_Jackknife, Jackknife__Output as _thaw_v1_Jackknife__Output } from './thaw/v1/Jackknife.ts';
 import type { KeptSample as _thaw_v1_KeptSample, KeptSample__Output as _thaw_v1_KeptSample__Output } from './thaw/v1/KeptSample.ts';
 import type { KeptSamples as _thaw_v1_KeptSamples, KeptSamples__Output as _thaw_v1_KeptSamples__Output } from './thaw/v1/KeptSamples.ts';
 import type { Leaving as _thaw_v1_Leaving, Leaving__Output as _thaw_v1_Leaving__Output } from './thaw/v1/Leaving.ts';
@@ -84,6 +85,7 @@ export interface ProtoGrpcType {
       HandedOver: MessageTypeDefinition<_thaw_v1_HandedOver, _thaw_v1_HandedOver__Output>
       Heartbeat: MessageTypeDefinition<_thaw_v1_Heartbeat, _thaw_v1_Heartbeat__Output>
       Hello: MessageTypeDefinition<_thaw_v1_Hello, _thaw_v1_Hello__Output>
+      Jackknife: MessageTypeDefinition<_thaw_v1_Jackknife, _thaw_v1_Jackknife__Output>
       KeptSample: MessageTypeDefinition<_thaw_v1_KeptSample, _thaw_v1_KeptSample__Output>
       KeptSamples: MessageTypeDefinition<_thaw_v1_KeptSamples, _thaw_v1_KeptSamples__Output>
       Leaving: MessageTypeDefinition<_thaw_v1_Leaving, _thaw_v1_Leaving__Output>

@@ -49,7 +49,7 @@ export function epochCharts(run: ChartedRun): EpochCharts {
   const trainingSeries = epochs.some((epoch) => metricOf(epoch) !== undefined) ? [training(metricOf)] : [];
   const rate = [seriesOf('learning rate', 3, epochs, [])(({ learningRate }) => learningRate)];
   const charts = [
-    figure('Loss', { id: 'chart-loss', series: loss, yText: shortText, ...frame }),
+    lossFigure(loss, frame),
     ...(main
       ? [
           figure(capitalized(main.title), {
@@ -71,6 +71,21 @@ export function epochCharts(run: ChartedRun): EpochCharts {
       : [{ name: `tested and exported (epoch ${chosenEpoch + 1})`, swatch: { kind: 'mark' } } as const]),
   ]);
   return { figures: charts, legend: legendMarkup };
+}
+
+/** Minimum number of later losses that define the scale of the loss chart. */
+const scalePointsMin = 8;
+
+/** Moves a first epoch's loss to the caption if it would squeeze all other epochs into a third of the chart. */
+function lossFigure(all: readonly Series[], frame: ChartsFrame): Markup {
+  const later = all.flatMap(({ points }) => points.slice(1).map(({ y }) => y)).sort((a, b) => a - b);
+  const [least = 0, most = 0] = [later[0], later.at(-1)];
+  const isOffScale = ({ points: [first] }: Series): boolean =>
+    later.length >= scalePointsMin && first?.x === 1 && first.y - least > 3 * (most - least);
+  const omitted = all.filter(isOffScale).map(({ name, points }) => `${name} ${shortText(points[0]?.y ?? 0)}`);
+  const series = all.map((one) => (isOffScale(one) ? { ...one, points: one.points.slice(1) } : one));
+  const title = omitted.length === 0 ? 'Loss' : `Loss (epoch 1 is off the scale: ${omitted.join(', ')})`;
+  return figure(title, { id: 'chart-loss', series, yText: shortText, ...frame });
 }
 
 /** Chart of the accuracy on the previous task, beginning before training. */

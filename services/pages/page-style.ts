@@ -21,11 +21,11 @@ h3{font-size:1.05rem;margin-bottom:.5rem;overflow-wrap:anywhere}
 .kind{color:var(--muted);font-size:.85rem;letter-spacing:.02em}
 .lead{color:var(--muted);margin-top:.35rem;max-width:75ch;overflow-wrap:anywhere}
 .note{color:var(--muted);font-size:.9rem;margin:.6rem 0;max-width:90ch;overflow-wrap:anywhere}
-.tiles{display:grid;grid-template-columns:repeat(auto-fit,minmax(160px,1fr));gap:.75rem;margin:1.25rem 0 .25rem}
-.tiles>div{background:var(--card);border:1px solid var(--rule);border-radius:8px;padding:.7rem .9rem}
+.tiles{display:grid;grid-template-columns:repeat(auto-fit,minmax(134px,1fr));gap:.75rem;margin:1.25rem 0 .25rem}
+.tiles>div{background:var(--card);border:1px solid var(--rule);border-radius:8px;padding:.7rem}
 .tiles dt{color:var(--muted);font-size:.85rem}
-.tiles b{display:block;font-size:1.55rem;line-height:1.25;font-variant-numeric:tabular-nums}
-.tiles span{color:var(--muted);font-size:.8rem}
+.tiles b{display:block;font-size:1.35rem;line-height:1.25;font-variant-numeric:tabular-nums}
+.tiles span{display:block;color:var(--muted);font-size:.8rem}
 nav{position:sticky;top:0;background:var(--page);border-bottom:1px solid var(--rule);margin-top:1rem;z-index:2}
 nav ul{display:flex;gap:1.1rem;list-style:none;overflow-x:auto;white-space:nowrap;padding-top:.6rem;padding-bottom:.6rem;font-size:.92rem}
 a{color:var(--accent);text-decoration:none}
@@ -41,7 +41,9 @@ figcaption{font-weight:600;font-size:.95rem;margin-bottom:.4rem}
 .halves figure{max-width:480px}
 .halves{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,460px),1fr));gap:1.5rem 2.5rem;align-items:start}
 .halves>*{min-width:0}
-.stack{display:grid;gap:1.5rem;grid-template-columns:minmax(0,1fr)}
+.fitted{display:flex;flex-wrap:wrap;gap:1.5rem 2.5rem}
+.fitted>*{flex:1 1 min-content;min-width:0;max-width:100%}
+.concern{border-left:4px solid var(--bad);background:var(--card);padding:.6rem .9rem;margin-top:.75rem;overflow-wrap:anywhere}
 .cards{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,330px),1fr));gap:1rem}
 article{background:var(--card);border:1px solid var(--rule);border-radius:8px;padding:1rem;min-width:0}
 .ordinal{display:inline-block;min-width:1.6em;text-align:center;border-radius:1em;background:var(--band-1);color:var(--muted);font-size:.85em;padding:0 .4em;margin-right:.2em}

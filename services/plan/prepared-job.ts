@@ -21,6 +21,8 @@ export interface PreparedJob {
   readonly modelDigest: Digest;
   /** Set if the job file has trainers.max, which otherwise follows data.shards. */
   readonly hasTrainersMax?: true;
+  /** Set if the stages come from a preset, so that `--set` cannot address one of them. */
+  readonly hasPreset?: true;
   /** Where the pretrained model comes from, in a sentence. */
   readonly origin: string;
   /** The files that were taken from a hub; absent for other models. */

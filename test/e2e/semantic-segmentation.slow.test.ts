@@ -47,6 +47,8 @@ describe('spatial labels', { skip: await skipWithoutEngine() }, () => {
     const [one, three] = [await reportOf('boxes-1'), await reportOf('boxes-3')];
     assert.equal(one.weightsDigest, three.weightsDigest);
     assert.deepEqual(one.test, three.test);
+    const [low = 1, high = 0] = one.test.uncertainty?.intervals.map ?? [];
+    assert.ok(low < (one.test.map as number) && (one.test.map as number) < high);
     assert.ok((one.test.map50 as number) > 0.3, `mAP50 ${one.test.map50}`);
     assert.equal(one.test.tables?.[0]?.rows.length, 2);
   });

@@ -1,5 +1,6 @@
 // Ranks models by their metric, marks those that do not differ significantly from the best, and recommends one. Pure.
 
+import { studentT } from '@thaw/common/evaluation/confidence-intervals.ts';
 import { isLowerBetter } from '@thaw/common/results/metric-text.ts';
 import { spreadOf } from '@thaw/common/sweep/tested-metrics.ts';
 
@@ -54,14 +55,8 @@ export function ranked(measured: readonly MeasuredModel[], metric: string): Rank
   return { networks: rankedModels, recommended: quickest.source };
 }
 
-/** Two-sided 5% critical values of Student's t, starting at one degree of freedom. */
-const criticalValues = [12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262];
-
 /** Whether a paired t-test over the folds finds a significant difference. */
 function differ(scores: readonly number[], others: readonly number[]): boolean {
   const { mean, deviation } = spreadOf(scores.map((score, fold) => score - (others[fold] as number)));
-  const degreesOfFreedom = scores.length - 1;
-  // Beyond the table, this formula is less than 0.01 off.
-  const critical = criticalValues[degreesOfFreedom - 1] ?? 1.96 + 2.65 / degreesOfFreedom;
-  return Math.abs(mean) > (critical * deviation) / Math.sqrt(scores.length);
+  return Math.abs(mean) > (studentT(scores.length - 1) * deviation) / Math.sqrt(scores.length);
 }

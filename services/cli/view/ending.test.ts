@@ -73,7 +73,7 @@ it("shows a language model's improvement, and completions before and after", () 
   };
   const text = endingLines(ending, 80).map((spans) => paint(spans, false)).join('\n'); // biome-ignore format: one chain
   assert.match(text, /^test +perplexity 33\.10* → 18\.20*, 20 texts$/m);
-  assert.match(text, /^pretrained +All rights the the\nfine-tuned +All rights reserved\.$/m);
+  assert.match(text, /^prompt +All rights\npretrained +the the\nfine-tuned +reserved\.$/m);
 });
 
 it('reports the coverage of a partial near-duplicate check', () => {
@@ -181,4 +181,16 @@ it('has the table of stages where it just fits, and on a terminal that does not 
 
 it('names the commands for a job that continues without its view', () => {
   golden('view closed', textLines({ kind: 'left', name: 'digits', next: [{ what: 'watch', command: 'thaw status' }] }));
+});
+
+it('wraps concerns and the tip to the width of the terminal', () => {
+  const reason = 'no better '.repeat(12).trim();
+  const flagged = { ...report, concerns: [{ kind: 'withinNoise', reason }], advice: { reason } } as const;
+  const lines = endingLines({ ...succeeded, report: flagged }, 80)
+    .map((spans) => paint(spans, false))
+    .filter((one) => one.includes('better'));
+  assert.deepEqual(
+    lines.map((one) => one.length <= 80 && one.split(' ')[0]),
+    ['warning', '', 'tip:', ''],
+  );
 });

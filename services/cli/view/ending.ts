@@ -3,6 +3,7 @@
 
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
+import { uncertaintyText } from '@thaw/common/results/concerns.ts';
 import type { ExportCheck } from '@thaw/common/results/export-check.ts';
 import { metricChangesText, metricText, metricTitle, operatingPointText } from '@thaw/common/results/metric-text.ts';
 import type { Report, StageReport } from '@thaw/common/results/report.ts';
@@ -12,7 +13,7 @@ import { modalityOf, nounOf } from '@thaw/common/tasks.ts';
 import { bytesText, plural, secondsText } from '@thaw/common/text/number-text.ts';
 import { checkText } from '../export-check/check-text.ts';
 import { elideEnd, elideStart } from '../inference/text-columns.ts';
-import { displayWidth, padToWidth, plainText } from './display-width.ts';
+import { displayWidth, padToWidth, plainText, wrapText } from './display-width.ts';
 import { lossText } from './number-text.ts';
 import { type Line, line, paint, span } from './styled-line.ts';
 import { supportsColor } from './view-mode.ts';
@@ -131,35 +132,43 @@ function succeededLines(
   const { seconds, name, testViews } = report;
   const viewsSuffix = testViews ? `, each with ${testViewsText(testViews)}` : '';
   const test = definedTest(report.test);
+  const uncertainty = uncertaintyText(report);
   return [
     [span('succeeded', 'good'), span(` ${name} in ${secondsText(Math.max(seconds.total, elapsed))}`)],
     [],
     labeledLine('output', out),
     labeledLine('report', resultFiles(out).page),
-    labeledLine(
+    ...proseLines(
       'test',
       `${metricChangesText(report.baseline ?? {}, test)}, ${plural(test.count, nounOf(report.task))}${viewsSuffix}`,
+      width,
     ),
-    ...(test.operatingPoint ? [labeledLine('predictions', operatingPointText(test.operatingPoint))] : []),
+    ...(uncertainty ? proseLines('uncertainty', uncertainty, width) : []),
+    ...(test.operatingPoint ? proseLines('predictions', operatingPointText(test.operatingPoint), width) : []),
+    ...(report.concerns ?? []).flatMap(({ reason }) => proseLines('warning', plainText(reason), width, 'warning')),
     ...(report.serving ? [labeledLine(report.serving.isServed ? 'served' : 'not served', report.serving.reason)] : []),
-    ...completionFacts(report),
+    ...completionFacts(report, width),
     ...(checked?.checks.map((check) => labeledLine('export', checkText(check, checked.command))) ?? []),
     ...calibrationFacts(report),
     ...nearDuplicateFacts(report, out),
-    ...featureFacts(report),
+    ...featureFacts(report, width),
     ...badSampleFacts(report, out),
     [],
     ...stageLines(report.stages, width),
     [],
     [span('next: ', 'dim'), span(predictCommand, 'bold')],
-    ...adviceLines(report, betterCommand),
+    ...adviceLines(report, betterCommand, width),
   ];
 }
 
-function adviceLines({ advice }: Report, command: string | undefined): Line[] {
+function adviceLines({ advice }: Report, command: string | undefined, width: number): Line[] {
   if (!advice) return [];
-  const tip = [span('tip: ', 'dim'), span(`${advice.reason}${command ? ':' : ''}`)];
-  return command ? [tip, [span('  '), span(command, 'bold')]] : [tip];
+  const label = 'tip: ';
+  const tip = wrapProse(`${advice.reason}${command ? ':' : ''}`, width - label.length).map((text, i) => [
+    span((i === 0 ? label : '').padEnd(label.length), 'dim'),
+    span(text),
+  ]);
+  return command ? [...tip, [span('  '), span(command, 'bold')]] : tip;
 }
 
 const labelCells = 13;
@@ -168,17 +177,36 @@ function labeledLine(label: string, text: string): Line {
   return [span(label.padEnd(labelCells), 'dim'), span(text)];
 }
 
+/** Wraps text that users do not copy, with a hanging indent. */
+function proseLines(label: string, text: string, width: number, style: 'dim' | 'warning' = 'dim'): Line[] {
+  return wrapProse(text, width - labelCells).map((part, i) => [
+    span((i === 0 ? label : '').padEnd(labelCells), style),
+    span(part),
+  ]);
+}
+
+/** A narrower terminal wraps the text itself. */
+const proseCellsMin = 40;
+
+/** Keeps a number on the same line as its name and its percent sign. */
+function wrapProse(text: string, cells: number): string[] {
+  if (cells < proseCellsMin) return [text];
+  return wrapText(text.replace(/(?<!,) (?=[\d%–])/g, '\u00a0'), cells).map((part) => part.replaceAll('\u00a0', ' '));
+}
+
 /** Widths for the end of the prompt and the start of its completion. */
-const [promptCells, completionCells] = [40, 120];
+const [promptCells, completionCells] = [60, 120];
 
 /** Shows one completion from before and after fine-tuning. The HTML report has all of them. */
-function completionFacts({ completions: [first] = [] }: Report): Line[] {
+function completionFacts({ completions: [first] = [] }: Report, width: number): Line[] {
   if (!first) return [];
   const { prompt, before, after } = first;
-  const inLine = (text: string): string => plainText(text.replace(/\s+/g, ' '));
-  const shown = (text: string): string =>
-    `${elideStart(inLine(prompt), promptCells)}${elideEnd(inLine(text), completionCells)}`;
-  return [labeledLine('pretrained', shown(before)), labeledLine('fine-tuned', shown(after))];
+  const inLine = (text: string): string => plainText(text.replace(/\s+/g, ' ').trim());
+  return [
+    ...proseLines('prompt', elideStart(inLine(prompt), promptCells), width),
+    ...proseLines('pretrained', elideEnd(inLine(before), completionCells), width),
+    ...proseLines('fine-tuned', elideEnd(inLine(after), completionCells), width),
+  ];
 }
 
 function calibrationFacts({ test: { calibrated } }: Report): Line[] {
@@ -208,13 +236,17 @@ function nearDuplicateFacts({ task = 'imageClassification', nearDuplicates, samp
   ];
 }
 
-function featureFacts({ featureCache }: Report): Line[] {
+function featureFacts({ featureCache }: Report, width: number): Line[] {
   if (!featureCache || featureCache.read === 0) return [];
   const { read, computed, savedSeconds, writtenBytes, corrupt } = featureCache;
   const cachedText = writtenBytes > 0 ? `; ${bytesText(writtenBytes)} cached for the next run` : '';
   const damaged = corrupt > 0 ? `; ${corrupt} corrupt on disk and recomputed` : '';
   const saved = `about ${secondsText(savedSeconds)} of compute saved`;
-  return [labeledLine('features', `computed ${computed} times, read ${read} times: ${saved}${cachedText}${damaged}`)];
+  return proseLines(
+    'features',
+    `computed ${computed} times, read ${read} times: ${saved}${cachedText}${damaged}`,
+    width,
+  );
 }
 
 function badSampleFacts({ badSamples }: Report, out: string): Line[] {

@@ -2,16 +2,22 @@
 // computed which part. Only the objective knows the meaning of each named sum.
 
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
+import { sparseProblem } from './sparse-counts.ts';
 import { addTotals, type Totals } from './totals.ts';
+
+/** Maximum number of groups that jackknife.ts divides a split into. */
+export const jackknifeGroupsMax = 30;
 
 export interface EvaluationSums extends Totals {
   readonly count: number;
   readonly badSamples: number;
+  /** The sums of each nonempty jackknife group, in order, and the number of units in the split. */
+  readonly jackknife?: { readonly units: number; readonly groups: readonly EvaluationSums[] };
 }
 
 /** Checks that a member reported exactly the parts assigned to it. Returns the problem, or null. */
 export function partsProblem(
-  { parts }: Evaluated__Output,
+  { parts, jackknife }: Evaluated__Output,
   { member, partOwners }: { readonly member: number; readonly partOwners: readonly number[] },
 ): string | null {
   const expectedCount = partOwners.filter((owner) => owner === member).length;
@@ -19,6 +25,11 @@ export function partsProblem(
   if (parts.length !== expectedCount || found.size !== expectedCount) {
     return `reported ${parts.length} parts (${found.size} distinct); expected ${expectedCount}`;
   }
+  const invalid = jackknife?.groups.find(
+    ({ part, counts }) =>
+      part >= jackknifeGroupsMax || Object.values(counts).some((one) => sparseProblem(one, 2 ** 32)),
+  );
+  if (invalid) return `reported an invalid jackknife group ${invalid.part}`;
   const foreign = parts.find(({ part }) => partOwners[part] !== member);
   return foreign
     ? `reported part ${foreign.part}, which belongs to member ${partOwners[foreign.part] ?? 'none'}`
@@ -44,5 +55,15 @@ export function sumEvaluated(all: readonly Evaluated__Output[]): EvaluationSums 
     count: parts.reduce((sum, part) => sum + part.count, 0),
     badSamples: parts.reduce((sum, part) => sum + part.badSamples, 0),
     ...addTotals([...parts, ...all.map(({ counts }) => ({ sums: {}, counts, kept: {} }))]),
+    ...sumJackknives(all),
   };
+}
+
+function sumJackknives(all: readonly Evaluated__Output[]): Pick<EvaluationSums, 'jackknife'> {
+  const reported = all.flatMap(({ jackknife }) => jackknife ?? []);
+  if (!reported[0]) return {};
+  const pieces = reported.flatMap(({ groups }) => groups);
+  const numbers = [...new Set(pieces.map(({ part }) => part))].sort((a, b) => a - b);
+  const groups = numbers.map((number) => sumsOfAll(pieces.filter(({ part }) => part === number)));
+  return { jackknife: { units: reported[0].units, groups } };
 }

@@ -103,7 +103,11 @@ export function metricText(name: string, value: number): string {
 }
 
 /** Formats a detector's operating point: "precision 80.0 %, recall 76.2 % at confidence 0.31". */
-export function operatingPointText({ precision, recall, threshold }: OperatingPoint): string {
+export function operatingPointText({
+  precision,
+  recall,
+  threshold,
+}: Pick<OperatingPoint, 'precision' | 'recall' | 'threshold'>): string {
   const text = (share: number | null): string => (share === null ? none : shareText(share));
   return `precision ${text(precision)}, recall ${text(recall)} at confidence ${threshold}`;
 }

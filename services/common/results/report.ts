@@ -76,6 +76,8 @@ export interface Report {
   readonly columns?: ColumnNames;
   /** The default output format of `thaw label`: the dataset's own annotation format. */
   readonly labelForm?: string;
+  /** Why the model may be useless; absent if it clearly beats the trivial baseline. */
+  readonly concerns?: readonly Concern[];
   /** The change most likely to improve the model, based on the run's metrics; absent if they suggest none. */
   readonly advice?: Advice;
   /** Near-duplicate samples across splits; absent if they were not checked. */
@@ -141,6 +143,36 @@ export interface TestReport extends TestDetails {
   readonly badSamples: number;
   /** Metrics after temperature scaling; absent in jobs without output.calibrate. */
   readonly calibrated?: CalibratedReport;
+  /** Absent in older reports, and if no test sample could be read. */
+  readonly uncertainty?: Uncertainty;
+  readonly trivialBaseline?: TrivialBaseline;
+  /** The loss of uniform probabilities; absent if the task or the loss has none. */
+  readonly chanceLoss?: number;
+}
+
+export type Interval = readonly [low: number, high: number];
+
+export interface Uncertainty {
+  readonly level: 0.95;
+  readonly method: 'wilson' | 'jackknife';
+  /** The number of independent test units: samples, questions, or whole videos in action detection. */
+  readonly units: number;
+  /** Confidence intervals by metric name; empty if there are too few units to estimate them. */
+  readonly intervals: Readonly<Record<string, Interval>>;
+}
+
+/** The test metric of a predictor that ignores its input. */
+export interface TrivialBaseline {
+  /** A phrase that follows "no better than", such as `always predicting "cat"`. */
+  readonly predictor: string;
+  readonly metric: string;
+  readonly value: number;
+}
+
+export interface Concern {
+  /** `withinNoise`: the metric is better than the baseline, but its confidence interval includes the baseline. */
+  readonly kind: 'noBetterThanBaseline' | 'withinNoise' | 'lossWorseThanChance';
+  readonly reason: string;
 }
 
 /** Test results other than scalar metrics. The fields depend on the task. */

@@ -4,6 +4,7 @@ import type { Column } from '@thaw/common/data/columns.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { Skeleton } from '@thaw/common/data/skeleton.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { uncertaintyOf } from '@thaw/common/evaluation/confidence-intervals.ts';
 import type { Loss } from '@thaw/common/job/resolved-job.ts';
 import { calibrationMetrics, calibrationOf } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
 import type {
@@ -132,13 +133,25 @@ function testReport(state: JobState, facts: ReportFacts): TestReport {
   invariant(test !== null && sums !== null, 'the test set was evaluated');
   const { stage: _, crossEntropy: _entropy, completions: _completions, ...metrics } = test;
   const { objective, ...model } = evaluatedModel(plan, 'test');
+  const tested = {
+    ...model,
+    names,
+    ids,
+    thresholds,
+    confidenceThreshold,
+    skeleton,
+    ...(regions && { regions }),
+    ...(samples && { samples }),
+  };
+  const uncertainty = uncertaintyOf(objective, sums, tested);
+  const trivialBaseline = sums.count > 0 ? objective.evaluation.trivialBaseline?.(sums, tested) : undefined;
+  const chanceLoss = objective.evaluation.chanceLoss?.(facts.loss, model);
   return {
     ...metrics,
-    ...objective.evaluation.details(sums, {
-      ...{ ...model, names, ids, thresholds, confidenceThreshold, skeleton },
-      ...(regions && { regions }),
-      ...(samples && { samples }),
-    }),
+    ...(uncertainty && { uncertainty }),
+    ...(trivialBaseline && { trivialBaseline }),
+    ...(chanceLoss !== undefined && { chanceLoss }),
+    ...objective.evaluation.details(sums, tested),
     ...calibratedReport(state),
   };
 }
@@ -148,7 +161,8 @@ export function testedFold({ plan, pending }: JobState, names: readonly string[]
   const { objective: _objective, ...model } = evaluatedModel(plan, 'test');
   invariant(pending.testSums !== null, 'the test set was evaluated');
   const { task = 'imageClassification' } = plan;
-  return { version: testedFoldVersion, task, names, ...model, sums: { ...pending.testSums, kept: {} } };
+  const { jackknife: _jackknife, ...sums } = pending.testSums;
+  return { version: testedFoldVersion, task, names, ...model, sums: { ...sums, kept: {} } };
 }
 
 function calibratedReport({ calibration, test, pending }: JobState): { readonly calibrated?: CalibratedReport } {

@@ -13,6 +13,7 @@ import {
   storedCalibrationVersion,
 } from '@thaw/common/objectives/classification/stored-calibration.ts';
 import { storedThresholds, storedThresholdsVersion } from '@thaw/common/objectives/multi-label/stored-thresholds.ts';
+import { concernsOf } from '@thaw/common/results/concerns.ts';
 import { storedQuestionsVersion } from '@thaw/common/results/held-out-questions.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -97,8 +98,10 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
     ...(await readCompletions(state, prepared)),
     endedAt: clock.wall(),
   };
-  const baseReport = buildReport(state, facts);
-  const advice = adviceFor(prepared.job, baseReport);
+  const measured = buildReport(state, facts);
+  const concerns = concernsOf(measured);
+  const baseReport = { ...measured, ...(concerns.length > 0 && { concerns }) };
+  const advice = adviceFor(prepared.job, baseReport, prepared.hasPreset);
   const { columns, testViews } = prepared.job.data;
   const { labelForm } = prepared;
   const datasetFields = { ...(columns && { columns }), ...(labelForm !== undefined && { labelForm }) };
@@ -137,6 +140,7 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   const page = await makeReportPage({
     ...{ report, ...prepared, eventsFile: files.events, endedAt: facts.endedAt },
     kept: state.pending.testSums?.kept.mistakes?.samples ?? [],
+    correct: state.pending.testSums?.kept.correct?.samples ?? [],
   });
   await writeFileAtomic(files.page, page, 'writing the HTML report');
   await writeJsonAtomic(files.report, report, 'writing the report');

@@ -105,6 +105,7 @@ test('suggests more epochs for the last stage, unless it stopped early', () => {
   const twoStages = (epochs: number) =>
     job('**', { train: { schedule: { stages: [...stages('head/**'), { name: 'all', trainable: ['**'], epochs }] } } });
   assert.deepEqual(adviceFor(twoStages(3), figures)?.set, ['train.schedule.stages[1].epochs=6']);
+  assert.deepEqual(adviceFor(twoStages(3), figures, true)?.set, ['epochs=6']);
   assert.equal(adviceFor(twoStages(4), figures), null);
 });
 
@@ -140,7 +141,7 @@ for (const [what, given, figures, reason] of [
   ['a gap with texts, which cannot be flipped', ofTexts, stagesOf(overfit), /more training data/],
   ['a stage without validation', ofHead, stagesOf(unjudged), null],
   ['a stage that was undone', ofHead, stagesOf(undone), null],
-  ['the stage before one that was undone', withStages({}, {}), stagesOf(overfit, undone), /overfitting.* 15 points/],
+  ['the stage before one that was undone', withStages({}, {}), stagesOf(overfit, undone), /rolled back.*previous task/],
   ['a small loss that falls by a tenth', ofAll, falling(0.1, 0.09), /still falling/],
   ['a large loss that falls by a hundredth', ofAll, falling(10, 9.9), null],
   ['a stage whose length is in steps', inSteps, falling(2, 1), null],
@@ -190,4 +191,36 @@ test('the fewer classes there are, the more of the mistakes two of them need to 
   assert.deepEqual([isNamed(byHeart, 10, 4, 13), isNamed(byHeart, 10, 4, 14)], [true, false]);
   // A quarter is enough where there is no other advice.
   assert.deepEqual([isNamed(level(0.8), 6, 4, 16), isNamed(level(0.8), 6, 4, 17)], [true, false]);
+});
+
+/** Ten epochs whose losses change linearly. */
+function sloped(from: number, to: number, { accuracy = 0.5, steps = 500 } = {}): StageReport {
+  const epochs = Array.from({ length: 10 }, (_, i) => [accuracy, from + ((to - from) * i) / 9, 0.5] as const);
+  return { ...(trained(epochs).stages[0] as StageReport), steps };
+}
+
+test('a result at the baseline is explained by its curves', () => {
+  const concerns = [{ kind: 'noBetterThanBaseline', reason: '' }] as const;
+  for (const [stage, cause, set] of [
+    [sloped(1, 2), /diverged/, undefined],
+    [sloped(1, 1, { steps: 10 }), /too few steps/, ['epochs=300']],
+    [sloped(2, 1), /not converged/, ['epochs=30']],
+    [sloped(1, 1), /no longer helps.*features/, undefined],
+    [sloped(1, 1, { steps: 10, accuracy: 1 }), /not generalize.*features/, undefined],
+  ] as const) {
+    const advice = adviceFor(ofHead, { ...stagesOf(stage), concerns });
+    assert.match(advice?.reason ?? '', cause);
+    assert.deepEqual(advice?.set, set);
+  }
+});
+
+test('a head that has not converged needs more epochs rather than more samples', () => {
+  assert.deepEqual(adviceFor(ofHead, stagesOf(sloped(3, 2, { accuracy: 0.92 })))?.set, ['epochs=30']);
+});
+
+test('a rolled-back stage needs augmentation if it overfitted, and otherwise a lower learning rate', () => {
+  const after = (loss: number) =>
+    adviceFor(withStages({}, {}), stagesOf(sloped(1, 1), { ...sloped(1, loss), rolledBack: { toEpoch: 10 } }));
+  assert.match(after(0.5)?.set?.join() ?? '', /^data.augment/);
+  assert.match(after(1.5)?.reason ?? '', /learning rate/);
 });

@@ -3,12 +3,15 @@
 
 import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { EpochRecord, Metrics } from '@thaw/common/results/measurements.ts';
-import { isLowerBetter, mainMetric } from '@thaw/common/results/metric-text.ts';
+import { isLowerBetter, mainMetric, metricText } from '@thaw/common/results/metric-text.ts';
 import type { Advice, Report, StageReport } from '@thaw/common/results/report.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 
 interface Finished {
   readonly job: ResolvedJob;
+  /** Whether the stages come from a preset. */
+  readonly hasPreset: boolean;
   /** Settings of the last stage that was not rolled back. */
   readonly stage: ResolvedStage;
   /** The report of that stage. */
@@ -17,26 +20,142 @@ interface Finished {
   readonly best: EpochRecord;
 }
 
-type RunMetrics = Pick<Report, 'stages' | 'samples'> & {
+type RunMetrics = Pick<Report, 'stages' | 'samples' | 'concerns'> & {
   readonly test?: Pick<Report['test'], 'classes' | 'confusedPairs' | 'accuracy'>;
 };
 
 /** Returns advice for a finished job, or null if its metrics suggest none. */
-export function adviceFor(job: ResolvedJob, metrics: RunMetrics): Advice | null {
+export function adviceFor(job: ResolvedJob, metrics: RunMetrics, hasPreset = false): Advice | null {
   const { stages, test } = metrics;
   const index = stages.findLastIndex(({ rolledBack }) => rolledBack === undefined);
   const [stage, last] = [job.stages[index], stages[index]];
   const best = last?.history.find(({ epoch }) => epoch === last.best.epoch);
   if (!stage || !last || !best?.validation) return null;
-  const finished = { job, stage, last, best };
+  const finished = { job, hasPreset, stage, last, best };
+  if (metrics.concerns?.some(({ kind }) => kind !== 'withinNoise')) return failureAdvice(finished, metrics);
   return (
     confusedClassesAdvice(test, shareOfWrongLabels) ??
+    convergenceAdvice(finished) ??
+    rollbackAdvice(finished, metrics) ??
     overfittingAdvice(finished) ??
     moreEpochsAdvice(finished) ??
     unfreezingAdvice(finished, metrics) ??
     confusedClassesAdvice(test, () => 0.25) ??
     fewSamplesAdvice(finished)
   );
+}
+
+/** Names the likeliest cause of a result that is no better than a trivial baseline or than chance. */
+function failureAdvice(finished: Finished, metrics: RunMetrics): Advice {
+  const isOnlyLoss = metrics.concerns?.every(({ kind }) => kind === 'lossWorseThanChance');
+  if (isOnlyLoss) {
+    const reason = 'the model is overconfident in its errors; check the worst mistakes for wrong labels';
+    const { train, output } = finished.job;
+    const canCalibrate = train.loss.kind === 'crossEntropy' && output.calibrate === 'none';
+    return canCalibrate ? { reason: `${reason}, and calibrate it`, set: ['output.calibrate=temperature'] } : { reason };
+  }
+  return (
+    divergenceAdvice(finished) ??
+    fewStepsAdvice(finished) ??
+    convergenceAdvice(finished) ??
+    moreEpochsAdvice(finished) ??
+    weakFeaturesAdvice(finished)
+  );
+}
+
+/** The factor by which the training loss must rise to rule out noise. */
+const riseMin = 1.2;
+
+function divergenceAdvice({ stage, last: { history } }: Finished): Advice | null {
+  const [first = 0, final = 0] = [history[0]?.loss, history.at(-1)?.loss];
+  if (final <= riseMin * first) return null;
+  const found = `the training loss rose from ${metricText('loss', first)} to ${metricText('loss', final)}`;
+  return { reason: `training diverged: ${found}; try a tenth of the learning rate ${stage.learningRate}` };
+}
+
+/** A run with fewer steps has rarely fitted a new head. */
+const stepsFew = 100;
+
+function fewStepsAdvice(finished: Finished): Advice | null {
+  const { steps, epochs } = finished.last;
+  if (steps >= stepsFew || hasMemorized(finished)) return null;
+  return {
+    reason: `too few steps: stage "${finished.last.name}" updated the weights only ${plural(steps, 'time')}`,
+    ...withEpochs(finished, Math.ceil((3 * stepsFew * epochs) / Math.max(1, steps))),
+  };
+}
+
+function hasMemorized({ last }: Finished): boolean {
+  return (last.history.at(-1)?.accuracy ?? 0) >= memorizedAccuracyMin;
+}
+
+/** Minimum number of epochs for a trend. */
+const trendEpochsMin = 8;
+/** Minimum relative fall of both losses over a stage's second half. A decaying learning rate flattens the very end. */
+const trendGainMin = 0.1;
+/** Above this training accuracy, a falling loss only reflects growing confidence. */
+const fittedAccuracy = 0.98;
+
+function convergenceAdvice(finished: Finished): Advice | null {
+  const {
+    last: { history },
+    best,
+  } = finished;
+  const middle = history[history.length >> 1];
+  const isLate = history.indexOf(best) + 1 >= 0.9 * history.length;
+  if (history.length < trendEpochsMin || !isLate || !middle?.validation || !best.validation) return null;
+  const gain = 1 - best.validation.loss / middle.validation.loss;
+  const isFalling = Math.min(gain, 1 - best.loss / middle.loss) >= trendGainMin;
+  if (!isFalling || (best.accuracy ?? 0) > fittedAccuracy || isPerfectScore(best.validation)) return null;
+  return {
+    reason: `training has not converged: the validation loss fell by another ${Math.round(100 * gain)} % in the second half`,
+    ...withEpochs(finished, 3 * history.length),
+  };
+}
+
+function withEpochs({ job, hasPreset, stage }: Finished, epochs: number): Pick<Advice, 'set'> {
+  if (stage.length.kind !== 'epochs') return {};
+  const field =
+    hasPreset || job.stages.length === 1 ? 'epochs' : `train.schedule.stages[${job.stages.indexOf(stage)}].epochs`;
+  return { set: [`${field}=${epochs}`] };
+}
+
+function weakFeaturesAdvice(finished: Finished): Advice {
+  const found = hasMemorized(finished)
+    ? 'the model fits the training set but does not generalize'
+    : 'more training no longer helps';
+  const cause = trainsOnlyHead(finished.stage)
+    ? 'the frozen features are probably too weak for this task'
+    : 'the data probably has too little signal';
+  return { reason: `${found}, so ${cause}; check the labels, add samples, or try another pretrained model` };
+}
+
+function trainsOnlyHead({ select }: ResolvedStage): boolean {
+  return select.every((pattern) => pattern.startsWith('head/'));
+}
+
+/** Explains the first of the final stages that were rolled back. */
+function rollbackAdvice({ job, last, best }: Finished, { stages }: RunMetrics): Advice | null {
+  const undone = stages[stages.lastIndexOf(last) + 1];
+  if (!undone || isPerfectScore(best.validation)) return null;
+  const found = `stage "${undone.name}" was rolled back because it`;
+  if (undone.rolledBack?.drop !== undefined)
+    return { reason: `${found} forgot the previous task; lower its learning rate or unfreeze fewer layers` };
+  if ((undone.history.at(-1)?.loss ?? 0) >= best.loss)
+    return { reason: `${found} raised even the training loss; lower its learning rate` };
+  return regularizingAdvice(job, `${found} overfitted: only the training loss improved`);
+}
+
+function regularizingAdvice(job: ResolvedJob, reason: string): Advice {
+  const isAugmented = job.data.augment.length > 0 || !('flip' in modalityOf(job.task).fields.augment);
+  return isAugmented
+    ? { reason: `${reason}; more training data or another pretrained model would help most` }
+    : { reason, set: ['data.augment=[{crop: {}}, {flip: {}}]'] };
+}
+
+function isPerfectScore(metrics: object | null | undefined): boolean {
+  const main = mainMetric(metrics ?? {});
+  return main === null || (!isLowerBetter(main.name) && main.value > 0.995);
 }
 
 /** Minimum gap between training and validation accuracy that indicates overfitting. */
@@ -54,28 +173,23 @@ function overfittingAdvice({ job, best }: Finished): Advice | null {
   if (accuracy < memorizedAccuracyMin || gap < Math.max(gapMin, noiseMargin)) return null;
   const points = Math.round(100 * gap);
   const reason = `the model is overfitting: training accuracy is ${points} points above validation accuracy`;
-  const isAugmented = job.data.augment.length > 0 || !('flip' in modalityOf(job.task).fields.augment);
-  return isAugmented
-    ? { reason: `${reason}; more training data would help most` }
-    : { reason, set: ['data.augment=[{crop: {}}, {flip: {}}]'] };
+  return regularizingAdvice(job, reason);
 }
 
 /** Minimum relative loss improvement in the last epoch for more epochs to be worthwhile. */
 const gainMin = 0.03;
 
-function moreEpochsAdvice({ job, stage, last, best }: Finished): Advice | null {
+function moreEpochsAdvice(finished: Finished): Advice | null {
+  const { stage, last, best } = finished;
   const before = last.history.at(-2);
   const isLast = best.epoch === last.history.at(-1)?.epoch && stage.length.kind === 'epochs';
   if (!isLast || !before?.validation || last.epochs < (stage.length.kind === 'epochs' ? stage.length.epochs : 0))
     return null;
   const [loss, earlier] = [best.validation?.loss ?? 0, before.validation.loss];
   if ((earlier - loss) / Math.max(earlier, 1e-9) < gainMin) return null;
-  const epochs = 2 * last.epochs;
-  const reason = 'the validation loss was still falling in the last epoch';
-  const index = job.stages.indexOf(stage);
   return {
-    reason,
-    set: [job.stages.length === 1 ? `epochs=${epochs}` : `train.schedule.stages[${index}].epochs=${epochs}`],
+    reason: 'the validation loss was still falling in the last epoch',
+    ...withEpochs(finished, 2 * last.epochs),
   };
 }
 
@@ -88,14 +202,10 @@ const fewTexts = 1000;
 const perfectMin = 100;
 
 function unfreezingAdvice({ job, stage, best }: Finished, { test, samples }: RunMetrics): Advice | null {
-  const isPerfect = [best.validation, test].every((metrics) => {
-    const main = mainMetric(metrics ?? {});
-    return main === null || (!isLowerBetter(main.name) && main.value > 0.995);
-  });
+  const isPerfect = [best.validation, test].every(isPerfectScore);
   // A backbone that processes long videos in windows stays frozen.
   const canUnfreeze = !modalityOf(job.task).windows;
-  const isHeadOnly =
-    canUnfreeze && job.stages.length === 1 && stage.select.every((pattern) => pattern.startsWith('head/'));
+  const isHeadOnly = canUnfreeze && job.stages.length === 1 && trainsOnlyHead(stage);
   const { train = 0, validation = 0, test: tested = 0 } = samples;
   const heldOut = validation + tested;
   if (!isHeadOnly || (isPerfect && heldOut >= perfectMin)) return null;

@@ -2,12 +2,19 @@
 
 import type { Objective } from '../objective.ts';
 import { argmax } from './argmax.ts';
-import { type ClassLoss, classActivation, classLosses, logitsOfClasses, lossesOfClasses } from './losses.ts';
+import {
+  type ClassLoss,
+  chanceLoss,
+  classActivation,
+  classLosses,
+  logitsOfClasses,
+  lossesOfClasses,
+} from './losses.ts';
 import { metricsOf } from './metrics.ts';
 import { classPredictions } from './predictions.ts';
 import { classesProblem } from './problems.ts';
 import { classAccumulator } from './tally.ts';
-import { classDetails } from './test-details.ts';
+import { classDetails, majorityBaseline } from './test-details.ts';
 
 export const classification: Objective<number> = {
   labels: 'classes',
@@ -35,6 +42,9 @@ export const classification: Objective<number> = {
     accumulator: classAccumulator,
     problem: classesProblem,
     metrics: (sums, { outputs }) => metricsOf(sums, outputs),
+    proportion: 'accuracy',
+    trivialBaseline: majorityBaseline,
+    chanceLoss,
     details: classDetails,
   },
   predictions: classPredictions,

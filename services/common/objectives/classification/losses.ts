@@ -101,3 +101,12 @@ function focal(
   const weighted = ops.mul(targets, ops.mul(ops.pow(rest, gamma), alpha));
   return crossEntropy(ops, logits, weighted);
 }
+
+/** The cross-entropy of uniform probabilities, which label smoothing does not change. Undefined for other losses. */
+export function chanceLoss(
+  { kind }: { readonly kind: string },
+  { outputs }: { readonly outputs: number },
+): number | undefined {
+  if (kind === 'binaryCrossEntropy') return Math.LN2;
+  return kind === 'crossEntropy' ? Math.log(outputs) : undefined;
+}

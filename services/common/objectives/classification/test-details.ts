@@ -4,7 +4,7 @@
 import { type SplitName, splitNames } from '../../data/manifest.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { noCounts } from '../../evaluation/totals.ts';
-import type { ReportedClass, TestDetails } from '../../results/report.ts';
+import type { ReportedClass, TestDetails, TrivialBaseline } from '../../results/report.ts';
 import type { TestedSamples } from '../objective.ts';
 import { calibrationOf, worstMistakes } from './calibration-and-mistakes.ts';
 import { confusionOf } from './confused-pairs.ts';
@@ -27,6 +27,21 @@ export function classDetails(sums: EvaluationSums, { names, ids, samples }: Test
       prediction: names[prediction] as string,
       probability,
     })),
+  };
+}
+
+/** Scores the test set's most frequent class. Undefined if it is the only one, which no model could beat. */
+export function majorityBaseline(
+  { counts, count }: EvaluationSums,
+  { names }: TestedSamples,
+): TrivialBaseline | undefined {
+  const supports = perClassMetrics(counts.confusion ?? noCounts, names.length).map(({ support }) => support);
+  const most = supports.reduce((a, b) => Math.max(a, b), 0);
+  if (most === count) return undefined;
+  return {
+    predictor: `always predicting ${JSON.stringify(names[supports.indexOf(most)])}`,
+    metric: 'accuracy',
+    value: most / count,
   };
 }
 

@@ -6,6 +6,7 @@ import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { sparseProblem, totalOf } from '../../evaluation/sparse-counts.ts';
 import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
 import type { Metrics } from '../../results/measurements.ts';
+import type { TrivialBaseline } from '../../results/report.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
 import type { Tags } from '../label.ts';
 import type { Accumulator, EvaluationRequest, Expected, OutputSpec } from '../objective.ts';
@@ -92,6 +93,12 @@ export function multiLabelMetrics(sums: EvaluationSums, model: OutputSpec): Metr
     macroF1: nanMean(metrics.map(f1Of)),
     count: sums.count,
   };
+}
+
+/** The average precision of a constant score is the label's prevalence. */
+export function prevalenceBaseline(sums: EvaluationSums, model: OutputSpec): TrivialBaseline {
+  const prevalences = labelMetrics(sums, model).flatMap(({ support }) => (support > 0 ? [support / sums.count] : []));
+  return { predictor: 'a constant prediction', metric: 'averagePrecision', value: nanMean(prevalences) };
 }
 
 /** Returns the mean of the non-NaN values, or 0 if there are none. */

@@ -1,10 +1,10 @@
 // Multi-label classification: a sample has any number of labels, including none. Each label has an independent sigmoid
 // output and its own decision threshold.
 
-import { type ClassLoss, classLosses, logitsOfClasses, lossesOfClasses } from '../classification/losses.ts';
+import { type ClassLoss, chanceLoss, classLosses, logitsOfClasses, lossesOfClasses } from '../classification/losses.ts';
 import type { Tags } from '../label.ts';
 import type { Objective } from '../objective.ts';
-import { multiLabelAccumulator, multiLabelMetrics, multiLabelProblem } from './evaluation.ts';
+import { multiLabelAccumulator, multiLabelMetrics, multiLabelProblem, prevalenceBaseline } from './evaluation.ts';
 import { multiLabelPredictions } from './predictions.ts';
 import { multiLabelDetails } from './test-details.ts';
 import { tuneThresholds } from './thresholds.ts';
@@ -36,6 +36,8 @@ export const multiLabel: Objective<Tags> = {
     problem: multiLabelProblem,
     thresholds: tuneThresholds,
     metrics: multiLabelMetrics,
+    trivialBaseline: prevalenceBaseline,
+    chanceLoss,
     details: multiLabelDetails,
   },
   predictions: multiLabelPredictions,

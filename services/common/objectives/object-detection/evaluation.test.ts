@@ -181,11 +181,13 @@ test('a class without objects is excluded from the mean, and a box just above th
     boxes: [{ label: 1, isIgnored: false, edges: [0, 0, 20, 10] }],
   };
   const network = { outputs: 6, grid: { height: 1, width: 1 }, scale };
-  const { metrics, details } = evaluated(objectDetection, network, [
+  const { metrics, details, sums } = evaluated(objectDetection, network, [
     { label, outputs: [outputOfScore(0), outputOfScore(0.401), ...ownPlace] },
   ]);
   const { worstMistakes, tables: [table] = [] } = details(['cat', 'dog']);
   assertNear([metrics.map, metrics.map50, worstMistakes?.length], [1, 1, 0]);
+  const example = decodeRetainedAnnotations(sums.kept.correct?.samples[0]?.about ?? {}) as Boxes;
+  assertNear([example.boxes[0]?.score], [0.401]);
   const { title, ...content } = table ?? assert.fail('no table');
   assert.match(title, / 0\.4$/);
   assert.deepEqual(content, {

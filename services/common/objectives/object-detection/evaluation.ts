@@ -21,6 +21,10 @@ export function detectionEvaluation(detection: DetectionTask): Evaluation<Boxes>
     confidenceThreshold: { fallback: detection.defaultConfidenceThreshold, tune: tuneConfidenceThreshold },
     problem: (...found) => problemIn(detection, ...found),
     metrics: (...counted) => metricsOf(detection, ...counted),
+    trivialBaseline() {
+      const [metric = ''] = Object.keys(detection.metrics([]));
+      return { predictor: `predicting no ${detection.noun}s`, metric, value: 0 };
+    },
     details: (...tested) => detectionDetails(detection, ...tested),
   };
 }
@@ -37,10 +41,15 @@ function accumulatorOf(detection: DetectionTask, request: EvaluationRequest): Ac
       const predictions = predicted();
       if (!matchVideo) countPredictions(part, predictions, threshold);
       const errorCount = predictions.reduce((sum, matches) => sum + mistakesIn(matches, threshold), 0);
-      if (!isTest || errorCount === 0) return;
+      if (!isTest) return;
       const { width, height } = evaluated.label;
-      const about = encodeRetainedAnnotations({ kind: 'boxes', width, height, boxes: shown(threshold) });
-      part.keep('mistakes', { sample: evaluated.sample, rank: errorCount, about });
+      const boxes = shown(threshold);
+      const retained = {
+        sample: evaluated.sample,
+        about: encodeRetainedAnnotations({ kind: 'boxes', width, height, boxes }),
+      };
+      if (errorCount > 0) part.keep('mistakes', { ...retained, rank: errorCount });
+      else if (boxes.length > 0 && !matchVideo) part.keep('correct', { ...retained, rank: 0 });
     },
     ...(needsPredictions &&
       matchVideo && {
@@ -77,7 +86,8 @@ function problemIn(
       (count > 0 && !('loss' in sums) ? 'has no sum of loss' : null) ??
       countsProblem ??
       (found > foundAtMost ? `has ${found} boxes for ${count} samples; expected at most ${foundAtMost}` : null) ??
-      retainedSamplesProblem(kept.mistakes?.samples ?? [], samples);
+      retainedSamplesProblem(kept.mistakes?.samples ?? [], samples) ??
+      retainedSamplesProblem(kept.correct?.samples ?? [], samples);
     if (problem) return `reported part ${part}, which ${problem}`;
   }
   return null;

@@ -8,7 +8,7 @@ import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { sparseProblem } from '../../evaluation/sparse-counts.ts';
 import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
 import type { Metrics } from '../../results/measurements.ts';
-import type { TestDetails } from '../../results/report.ts';
+import type { TestDetails, TrivialBaseline } from '../../results/report.ts';
 import type { AnswerSpan } from '../label.ts';
 import type { Accumulator, EvaluationRequest, Expected, TestedSamples } from '../objective.ts';
 import { bestAnswer, bestSpanIn, textOf, windowOf } from './decode-spans.ts';
@@ -113,6 +113,19 @@ function bestWindowMetrics(windows: readonly WindowCounts[]): { readonly exact: 
   const none = Math.min(...windows.map(({ noneScore }) => noneScore));
   if (none > best.score) return { exact: best.exactIfNone - 1, f1: best.exactIfNone - 1 };
   return { exact: best.exact - 1, f1: (best.f1 - 1) / f1Steps };
+}
+
+/** A model that never answers is correct for the unanswerable questions. */
+export function noAnswerBaseline({ count, badSamples }: EvaluationSums, { regions }: TestedSamples): TrivialBaseline {
+  let [questions, unanswerable] = [0, 0];
+  for (let sample = 0; sample < count + badSamples; sample++) {
+    const packed = regions?.at(sample);
+    const label = packed && (unpackAnnotations(packed) as AnswerSpan);
+    if (label?.window?.place !== 0) continue;
+    questions += 1;
+    if (label.right.length === 0) unanswerable += 1;
+  }
+  return { predictor: 'never answering', metric: 'answerF1', value: unanswerable / Math.max(1, questions) };
 }
 
 const noAnswerText = '(no answer)';

@@ -13,7 +13,7 @@ import { gridOf } from '../grid-of.ts';
 import type { AnswerSpan } from '../label.ts';
 import type { Batch, FormattedPrediction, Objective } from '../objective.ts';
 import { bestAnswer, bestSpanIn, type PredictedAnswer, textOf } from './decode-spans.ts';
-import { answerAccumulator, answerDetails, answerMetrics, answerProblem } from './evaluation.ts';
+import { answerAccumulator, answerDetails, answerMetrics, answerProblem, noAnswerBaseline } from './evaluation.ts';
 
 export const questionAnswering: Objective<AnswerSpan> = {
   labels: 'answers',
@@ -39,6 +39,7 @@ export const questionAnswering: Objective<AnswerSpan> = {
     problem: answerProblem,
     metrics: answerMetrics,
     details: answerDetails,
+    trivialBaseline: noAnswerBaseline,
   },
   predictions: {
     output: 'a start logit and an end logit for each token, [tokens, 2]',

@@ -13,7 +13,7 @@ export const regression: Objective<number> = {
   losses: errorLosses,
   metrics: {
     mae: { title: 'MAE', about: 'mean absolute error', better: 'less', shown: 'number' },
-    r2: { title: 'R²', better: 'more', shown: 'number' },
+    r2: { title: 'R²', better: 'more', shown: 'number', mayBeNegative: true },
   },
   output: (labels) => [
     { kind: 'dense', units: 1, activation: 'linear', useBias: true },
@@ -28,6 +28,8 @@ export const regression: Objective<number> = {
   },
   evaluation: {
     ...{ accumulator: errorAccumulator, problem: errorProblem, metrics: errorMetrics, details: errorDetails },
+    trivialBaseline: ({ count }) =>
+      count > 1 ? { predictor: 'always predicting the mean', metric: 'r2', value: 0 } : undefined,
     atScale: errorsAtScale,
   },
   predictions: {

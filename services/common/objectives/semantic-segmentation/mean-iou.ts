@@ -3,10 +3,10 @@
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { Annotations } from '../../data/annotations.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
-import { denseOf, type SparseCounts, sparseProblem } from '../../evaluation/sparse-counts.ts';
+import { denseOf, type SparseCounts, sparseProblem, totalOf } from '../../evaluation/sparse-counts.ts';
 import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
 import type { Metrics } from '../../results/measurements.ts';
-import type { TestDetails } from '../../results/report.ts';
+import type { TestDetails, TrivialBaseline } from '../../results/report.ts';
 import { none } from '../../text/number-text.ts';
 import { gridOf } from '../grid-of.ts';
 import { ignoreIndex, type Mask } from '../label.ts';
@@ -81,6 +81,25 @@ export function maskMetrics({ sums, counts, count }: EvaluationSums, { outputs }
     meanIou: known.length === 0 ? 0 : known.reduce((sum, one) => sum + one, 0) / known.length,
     pixelAccuracy: all === 0 ? 0 : correctPixels / all,
     count,
+  };
+}
+
+/** Scores a mask that has the most frequent class in every pixel. Undefined if no other class is labeled. */
+export function uniformMaskBaseline(
+  { counts }: EvaluationSums,
+  { names, outputs }: TestedSamples,
+): TrivialBaseline | undefined {
+  const { pixels = noCounts } = counts;
+  const dense = denseOf(pixels, outputs ** 2);
+  const labeled = names.map((_, label) =>
+    dense.subarray(label * outputs, (label + 1) * outputs).reduce((a, b) => a + b, 0),
+  );
+  const [most, classes] = [Math.max(...labeled), labeled.filter((count) => count > 0).length];
+  if (classes < 2) return undefined;
+  return {
+    predictor: `always predicting ${JSON.stringify(names[labeled.indexOf(most)])}`,
+    metric: 'meanIou',
+    value: most / totalOf(pixels) / classes,
   };
 }
 

@@ -12,7 +12,7 @@ import { ignoreIndex } from '../label.ts';
 import type { GridSize, Objective, PredictionContext } from '../objective.ts';
 import { marginUncertainty } from '../suggestion.ts';
 import { decodeMask } from './decode-mask.ts';
-import { maskAccumulator, maskDetails, maskMetrics, maskProblem } from './mean-iou.ts';
+import { maskAccumulator, maskDetails, maskMetrics, maskProblem, uniformMaskBaseline } from './mean-iou.ts';
 import { upsampleTensor } from './upsample.ts';
 
 /** The loss upsamples the output grid by this factor, which gains 2 points of mean IoU. */
@@ -50,7 +50,13 @@ export const semanticSegmentation: Objective<Mask> = {
       return ops.mean(ops.reshape(lossesOfClasses(ops, flat, plainCrossEntropy), [samples, cells]), 1);
     },
   },
-  evaluation: { accumulator: maskAccumulator, problem: maskProblem, metrics: maskMetrics, details: maskDetails },
+  evaluation: {
+    accumulator: maskAccumulator,
+    problem: maskProblem,
+    metrics: maskMetrics,
+    details: maskDetails,
+    trivialBaseline: uniformMaskBaseline,
+  },
   predictions: {
     output: 'the class probabilities for each cell of a grid over the image, [height, width, classes]',
     headings: [['class', 'share']],

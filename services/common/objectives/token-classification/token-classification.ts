@@ -39,6 +39,7 @@ export const tokenClassification: Objective<Mask> = {
     problem: entityProblem,
     metrics: entityMetrics,
     details: entityDetails,
+    trivialBaseline: () => ({ predictor: 'predicting no entities', metric: 'entityF1', value: 0 }),
   },
   predictions: {
     output: 'the probability of each class of `labels.json` for each token, [tokens, classes]',

@@ -17,6 +17,7 @@ import { makeThumbnails, type ShownFile, type Thumbnail } from './thumbnails.ts'
 
 /** Maximum number of near-duplicate pairs shown. Each thumbnail adds up to 24 KiB. */
 const pairsShownMax = 8;
+const examplesShownMax = 4;
 
 export interface PageSources {
   readonly report: Report;
@@ -30,6 +31,8 @@ export interface PageSources {
   readonly tokenizer?: TokenizerFiles;
   /** The highest-ranked errors that the test evaluation retained, in the order of the report's worst mistakes. */
   readonly kept?: readonly KeptSample[];
+  /** Test samples that a detector predicted without an error. */
+  readonly correct?: readonly KeptSample[];
   /** Path of events.jsonl, which may be missing. */
   readonly eventsFile: string;
   /** When the job ended, in milliseconds since 1970. */
@@ -41,6 +44,7 @@ export async function makeReportPage({
   manifest,
   tokenizer,
   kept = [],
+  correct = [],
   dataRoot,
   remote,
   eventsFile,
@@ -52,6 +56,14 @@ export async function makeReportPage({
   const settings = { ...shown.job.model.preprocessing, tokenizer };
   const options = { root: dataRoot, remote, modality: modalityOf(shown.job.task), settings, names: manifest.classes };
   const thumbnails = await makeThumbnails(mistakes, options);
+  const examples = await Promise.all(
+    correct.slice(0, examplesShownMax).map(async (one) => {
+      const id = manifest.sets.test.ids.at(one.sample) as string;
+      const [overlays] = mistakeOverlays([one], { job: shown.job, manifest });
+      const [thumbnail] = await makeThumbnails([{ ...fileOf('test', id), marked: overlays }], options);
+      return { id, thumbnail };
+    }),
+  );
   const duplicatePairs = (shown.report.nearDuplicates?.listed ?? []).slice(0, pairsShownMax);
   const nearDuplicatePairs = await Promise.all(
     duplicatePairs.map(async ({ set, id, other }) => {
@@ -60,7 +72,7 @@ export async function makeReportPage({
     }),
   );
   const history = runHistory(shown.report.stages, loggedEpochs(await readLog(eventsFile)));
-  return reportPage({ ...shown, history, thumbnails, nearDuplicatePairs });
+  return reportPage({ ...shown, history, thumbnails, examples, nearDuplicatePairs });
 }
 
 /**

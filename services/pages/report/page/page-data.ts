@@ -15,6 +15,8 @@ export interface PageData {
   readonly history: RunHistory;
   /** Thumbnails of the worst mistakes, in the order of report.test.worstMistakes. */
   readonly thumbnails: readonly Thumbnail[];
+  /** A detector's correct predictions on the test set. */
+  readonly examples?: readonly { readonly id: string; readonly thumbnail: Thumbnail | undefined }[];
   /** Thumbnails of the first pairs of report.nearDuplicates.listed, in its order. */
   readonly nearDuplicatePairs: readonly (readonly [Thumbnail, Thumbnail])[];
 }

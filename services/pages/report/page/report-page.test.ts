@@ -12,7 +12,6 @@ import { heatClass } from '../../chart/heat-table.ts';
 import { sortScript } from '../../sort-script.ts';
 import type { PageData } from './page-data.ts';
 import { reportPage } from './report-page.ts';
-import { wilsonInterval } from './section/summary.ts';
 
 /** Where the lines of a chart begin, in pixels from its left. */
 const plotLeft = 50;
@@ -168,7 +167,7 @@ describe('the page', () => {
       const section = /<section id="feature-cache".*?<\/section>/s.exec(page)?.[0] ?? '';
       return section.replace(/<[^>]*>/g, ' ').replace(/[\s\u202f]+/g, ' ');
     });
-    assert.match(none ?? '', /No frozen layer/);
+    assert.match(none ?? '', /This run cached no/);
     assert.match(
       some ?? '',
       /2 min 05 s of compute saved.*computed 1 000 samples read 5 500 from memory, 500 from disk/,
@@ -220,7 +219,7 @@ describe('the page', () => {
       const { job, ...data } = someData({ script });
       const page = reportPage({ ...data, job: { ...job, stages: job.stages.map((stage) => ({ ...stage, onEnter })) } });
       const cards = [...page.matchAll(/<p class="stat">(.*?)<\/p>/g)].map(([, text]) => text?.replace(/<[^>]*>/g, ''));
-      assert.deepEqual(cards.slice(0, 2), ['80.0 % validation accuracy, starting from an untrained head', said]);
+      assert.deepEqual(cards.slice(0, 2), ['80.0 % validation accuracy after the best epoch', said]);
     });
   }
 
@@ -260,9 +259,7 @@ it('colors the diagonal by its share and mistakes by the root of theirs', () => 
   assert.deepEqual(cells, ['nil', 'hit-5', 'hit-9', 'miss-1', 'nil']);
 });
 
-it("gives Wilson's interval and the expected calibration error as their definitions say", () => {
-  const [low, high] = wilsonInterval(81, 263);
-  assert.deepEqual([low.toFixed(4), high.toFixed(4)], ['0.2553', '0.3662']); // Newcombe 1998, table I
+it('computes the expected calibration error', () => {
   const cells = [
     { count: 4, correct: 1, confidence: 0.5 },
     { count: 6, correct: 6, confidence: 0.9 },
@@ -321,10 +318,7 @@ it("shows a language model's completions before and after training", () => {
   const data = someData({ report: { task: 'languageModeling', completions, baseline } });
   const test = { loss: 2.9, perplexity: 18.2, count: 20, epoch: 1, badSamples: 0, worstMistakes: [] };
   const page = reportPage({ ...data, report: { ...data.report, test } });
-  assert.match(
-    page,
-    /<blockquote><b>Dear &lt;Ann&gt;,<\/b> the the<\/blockquote>.*<b>Dear &lt;Ann&gt;,<\/b> thank you</s,
-  );
+  assert.match(page, /<blockquote><b>Dear &lt;Ann&gt;,<\/b><\/blockquote>.*> the the<\/blockquote>.*> thank you</s);
   assert.match(page, /test perplexity<\/dt><dd><b>18\.20?<\/b><span>33\.10? before training/);
   assert.match(page, /The prompts .*test set/);
 });

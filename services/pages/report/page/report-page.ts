@@ -9,6 +9,7 @@ import { badSamplesSection } from './section/bad-samples.ts';
 import { calibrationSection } from './section/calibration.ts';
 import { completionsSection } from './section/completions.ts';
 import { curvesSection } from './section/curves.ts';
+import { examplesSection } from './section/examples.ts';
 import { featureCacheSection } from './section/feature-cache.ts';
 import { forgettingSection } from './section/forgetting.ts';
 import { mistakesSection } from './section/mistakes.ts';
@@ -21,15 +22,16 @@ import { testResultsSection } from './section/test-results.ts';
 
 export function reportPage(data: PageData): string {
   const sections: readonly Section[] = [
+    ...completionsSection(data),
+    ...examplesSection(data),
+    testResultsSection(data),
+    mistakesSection(data),
+    ...calibrationSection(data),
     curvesSection(data),
     ...forgettingSection(data),
     stagesSection(data),
     ...rankingSection(data),
     featureCacheSection(data),
-    ...completionsSection(data),
-    testResultsSection(data),
-    mistakesSection(data),
-    ...calibrationSection(data),
     nearDuplicatesSection(data),
     badSamplesSection(data),
     reproduceSection(data),

@@ -4,10 +4,14 @@
 
 import type { ChunkedVideo, SetName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { type JackknifeTally, jackknifeTally } from '@thaw/common/evaluation/jackknife.ts';
 import { newTally } from '@thaw/common/evaluation/totals.ts';
 import { framingsOf, meanAnswer, type TestViews } from '@thaw/common/modalities/test-views.ts';
 import type { Label, LabelColumn } from '@thaw/common/objectives/label.ts';
 import type { Accumulator, EvaluationRequest } from '@thaw/common/objectives/objective.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
+import { objectiveOf } from '@thaw/common/tasks.ts';
+import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
 import { framedRef, type SampleRef } from '../../cache/level.ts';
@@ -35,6 +39,8 @@ export interface EvaluationOptions extends Pick<EvaluationRequest, 'isForThresho
   readonly views?: TestViews | undefined;
   /** The whole videos, if the samples are chunks. */
   readonly videos?: readonly ChunkedVideo[] | undefined;
+  /** Whether to accumulate the groups from which confidence intervals are estimated. */
+  readonly needsJackknife?: boolean;
   readonly blockSize: number;
   readonly program: StageProgram;
   readonly features: BatchSource;
@@ -53,22 +59,35 @@ export async function evaluateParts(options: EvaluationOptions): Promise<Evaluat
     isForThresholds,
     confidenceThreshold,
   });
+  const jackknife = options.needsJackknife
+    ? jackknifeTally(options, () => program.counting({ temperatures: [], samples, isTest: false }))
+    : null;
   await options.features.fill(inViews(refsOf(set, [...options.parts.values()].flat()), options.views));
   options.board.enter('evaluate', total);
   for (const [part, rows] of [...options.parts].sort(([a], [b]) => a - b)) {
-    parts.push(await evaluatePart({ part, rows, counting }, options));
+    parts.push(await evaluatePart({ part, rows, counting, jackknife }, options));
   }
-  return { parts, counts: counting.counts() };
+  return { parts, counts: counting.counts(), ...(jackknife && { jackknife: jackknife.totals() }) };
+}
+
+/** Returns the options that a coordinator's directive determines. */
+export function requestedBy(
+  { split, temperatures, isForThresholds, confidenceThreshold }: Evaluate__Output,
+  task: TaskName,
+) {
+  const needsJackknife = split === 'test' && objectiveOf(task).evaluation.proportion === undefined;
+  return { temperatures, isForThresholds, confidenceThreshold, needsJackknife };
 }
 
 interface Part {
   readonly part: number;
   readonly rows: readonly number[];
   readonly counting: Accumulator;
+  readonly jackknife: JackknifeTally | null;
 }
 
 async function evaluatePart(
-  { part, rows, counting }: Part,
+  { part, rows, counting, jackknife }: Part,
   options: EvaluationOptions,
 ): Promise<EvaluatedPart__Output> {
   const { blockSize, labels, set } = options;
@@ -93,7 +112,9 @@ async function evaluatePart(
       const loss = checkedLoss(losses[row] as number, `${set} sample ${sample}`);
       tally.add('loss', loss);
       const outputs = predictions.subarray(row * size, (row + 1) * size);
-      counting.add(tally, { sample, label: truths[row] as Label, loss, outputs });
+      const evaluated = { sample, label: truths[row] as Label, loss, outputs };
+      counting.add(tally, evaluated);
+      jackknife?.add(evaluated);
     }
     options.board.tick(refs.length);
     await options.checkCanceled();

@@ -14,6 +14,6 @@ export function completionsSection({ report: { task, completions = [] } }: PageD
 
 function comparison({ prompt, before, after }: Completion): Markup {
   const generation = (when: string, text: string): Markup =>
-    markup`<div><h3>${when}</h3><blockquote><b>${prompt}</b>${text}</blockquote></div>`;
-  return markup`<div class="compared">${generation('before training', before)}${generation('after training', after)}</div>`;
+    markup`<div><h3>${when}</h3><blockquote>${text}</blockquote></div>`;
+  return markup`<h3>prompt</h3><blockquote><b>${prompt}</b></blockquote><div class="compared">${generation('before training', before)}${generation('after training', after)}</div>`;
 }

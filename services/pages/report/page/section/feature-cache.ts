@@ -11,7 +11,12 @@ export function featureCacheSection({ report }: PageData): Section {
   const frame = { id: 'feature-cache', title: 'Feature cache' };
   const cacheReport = report.featureCache;
   if (!cacheReport || cacheReport.computed + cacheReport.fromMemory + cacheReport.fromDisk === 0) {
-    return { ...frame, body: note('No frozen layer ran in this run.') };
+    return {
+      ...frame,
+      body: note(
+        'This run cached no features. Only the output of frozen layers before the first trainable layer or adapter can be cached.',
+      ),
+    };
   }
   const { read, savedSeconds, choices } = cacheReport;
   const body = [

@@ -12,15 +12,24 @@ import type { Thumbnail } from '../thumbnails.ts';
 import { thumbnailMarkup } from './thumbnail.ts';
 
 export function mistakesSection({ report: { test }, job, thumbnails }: PageData): Section {
-  const { noun } = modalityOf(job.task);
+  const { noun, windows, canBeInline } = modalityOf(job.task);
   const { worstMistakes, count, accuracy } = test;
-  const wrong = accuracy === undefined ? null : count - Math.round(count * accuracy);
+  const isFlawless = test.operatingPoint?.precision === 1 && test.operatingPoint.recall === 1;
+  const wrong = accuracy === undefined ? (isFlawless ? 0 : null) : count - Math.round(count * accuracy);
   const areLabelled = worstMistakes.every(({ truth }) => truth !== undefined);
   const areMarked = !areLabelled && worstMistakes.some(({ prediction }) => prediction !== undefined);
   const areLarge = areMarked || thumbnails.some(({ kind }) => kind === 'asked');
   const missingThumbnails = thumbnails.filter(({ kind }) => kind === 'none').length;
   const body = [
-    note(introduction({ wrong, shown: worstMistakes.length, noun, areLabelled, areMarked })),
+    note(
+      introduction({
+        wrong,
+        shown: worstMistakes.length,
+        noun,
+        areLabelled,
+        areMarked: areMarked && !windows && !canBeInline,
+      }),
+    ),
     markup`<ul class="${areLarge ? 'mistakes large' : 'mistakes'}">${worstMistakes.map((mistake, i) => card(mistake, `test ${noun} ${mistake.id}`, thumbnails[i]))}</ul>`,
     missingThumbnails > 0
       ? note(`${countText(missingThumbnails, noun)} could not be displayed; the reason is shown instead.`)

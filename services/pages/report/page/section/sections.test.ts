@@ -95,7 +95,7 @@ test('the cache section shows its savings and omits zero counts', () => {
   assert.match(words, /did not fit 4 samples .* 2.003 samples/);
   assert.match(words, /conv recomputed, which is faster 2\.00 ms 1\.00 ms 2$/);
   assert.doesNotMatch(words, /corrupt|verified|cached on disk \d/);
-  assert.match(wordsOf(featureCacheSection(data())), /^No frozen layer/);
+  assert.match(wordsOf(featureCacheSection(data())), /^This run cached no/);
 });
 
 test("forgetting is shown with the job's retention rule", () => {
@@ -274,7 +274,7 @@ test('the cache section shows corrupt and mismatching entries, and nothing for a
   const words = wordsOf(featureCacheSection(data({ featureCache })));
   assert.match(words, /memory 7 \w+ .*cached on disk 9 \w+ .*corrupt 5 /);
   assert.match(words, /conv recomputed: not bitwise .* – 1\.00 ms 2$/);
-  assert.match(wordsOf(featureCacheSection(data({ featureCache: undefined } as never))), /^No frozen layer/);
+  assert.match(wordsOf(featureCacheSection(data({ featureCache: undefined } as never))), /^This run cached no/);
 });
 
 test('a near-duplicate check that compared nothing counts as not run', () => {
@@ -332,14 +332,30 @@ test('the header shows correct predictions, time, steps and trainers', () => {
     words,
     / test accuracy 57\.0 % 57 of 100 correct .* time 30\.0 s 24\.0 s of it training steps 16 in 4 epochs trainers 2 cpu /,
   );
-  assert.match(words, / 47\.2 % to 66\.3 %/);
 });
 
-test('more than ten classes get the whole width, and of more than twenty the thirty most confused pairs are listed', () => {
+test('the header shows concerns first, and the confidence interval or that there is none', () => {
+  const concerns = [{ kind: 'withinNoise', reason: 'too close' }] as const;
+  const words = (units: number, intervals = {}) =>
+    wordsOf({
+      id: '',
+      title: '',
+      body: summaryHeader(data({ concerns }, { uncertainty: { level: 0.95, method: 'wilson', units, intervals } })),
+    });
+  assert.match(words(100, { accuracy: [0.472, 0.663] }), /too close.* test accuracy .* 47\.2 % to 66\.3 %/);
+  assert.match(words(1), /cannot be estimated from 1 sample/);
+});
+
+test("a detector's test has a precision-recall curve that marks its threshold", () => {
+  const point = { threshold: 0.31, precision: 0.8, recall: 0.5 };
+  const operatingPoint = { ...point, isTuned: true, labeled: 8, predicted: 5, correct: 4 };
+  const words = wordsOf(testResultsSection(data({}, { operatingPoint, precisionRecall: [point] })));
+  assert.match(words, /precision 80\.0 %, recall 50\.0 %.* marks confidence 0\.31.* validation set/);
+});
+
+test('with more than twenty classes, the thirty most confused pairs are listed', () => {
   const section = (classes: number, changes = {}) =>
     testResultsSection(data({}, { ...someTest(Array.from({ length: classes }, (_, i) => `c${i}`)), ...changes }));
-  const layouts = [10, 11, 21].map((classes) => /stack|halves/.exec(JSON.stringify(section(classes).body))?.[0]);
-  assert.deepEqual(layouts, ['halves', 'stack', 'halves']);
   assert.match(wordsOf(section(31)), / 31 classes .* 30 most .* of 31;/);
   assert.match(wordsOf(section(21, { confusedPairs: [] })), /No misclassifications/);
 });

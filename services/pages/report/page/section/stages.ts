@@ -73,7 +73,7 @@ function gainMarkup(data: PageData, stage: Stage, index: number): Markup {
   const before = metricsBefore(data, index)?.[metric];
   const name = `validation ${metricTitle(metric)}`;
   if (before === undefined) {
-    return markup`<p class="stat"><b>${text(after)}</b> <span>${name}, starting from an untrained head</span></p>`;
+    return markup`<p class="stat"><b>${text(after)}</b> <span>${name} after the best epoch</span></p>`;
   }
   const isShare = metricRules.get(metric)?.shown === 'percent';
   const isBetter = isLowerBetter(metric) ? after < before : after > before;

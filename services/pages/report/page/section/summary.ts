@@ -1,7 +1,8 @@
 // The report's header: the model, its completion time and its headline metrics.
 
 import { servingText } from '@thaw/common/repeat/serving.ts';
-import { namedMetricsIn } from '@thaw/common/results/metric-text.ts';
+import { uncertaintyText } from '@thaw/common/results/concerns.ts';
+import { metricTitle, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import type { Report, TestReport } from '@thaw/common/results/report.ts';
 import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { modelDescription, nounOf } from '@thaw/common/tasks.ts';
@@ -27,6 +28,7 @@ const lossTitles: Readonly<Record<string, string>> = {
   mae: 'mean absolute error',
   huber: 'Huber loss',
   nextToken: 'cross-entropy per token, in nats',
+  focalMoments: 'focal classification loss plus segment loss',
   focalBoxes: 'focal classification loss plus box loss',
 };
 
@@ -36,6 +38,7 @@ export function summaryHeader({ report, origin, endedAt, history }: PageData): M
   const reused = stepsReused > 0 ? `, ${groupedText(stepsReused)} of them reused` : '';
   const tiles: Tile[] = [
     ...metricTiles(report, test),
+    ...operatingPointTiles(test),
     ['test loss', scoreText(test.loss), lossTitles[loss.kind] ?? loss.kind],
     ['time', secondsText(seconds.total), `${secondsText(seconds.training)} of it training`],
     ['steps', groupedText(steps), `in ${countText(history.epochs.length + history.epochsMissing, 'epoch')}${reused}`],
@@ -44,9 +47,10 @@ export function summaryHeader({ report, origin, endedAt, history }: PageData): M
   return markup`<header><p class="kind">Thaw training report</p><h1>${report.name}</h1>
 <p class="lead">${modelDescription(report.task, test.classes)}, fine-tuned in ${countText(retainedStageCount(report), 'stage')}; finished <time datetime="${new Date(endedAt).toISOString()}">${dateText(endedAt)}</time>.</p>
 <p class="lead">Pretrained model: ${origin}.</p>
-${(report.warnings ?? []).map((warning) => markup`<p class="note">Warning: ${warning}.</p>`)}
+${(report.concerns ?? []).map(({ reason }) => markup`<p class="concern"><b>Warning:</b> ${reason}.</p>`)}
 <dl class="tiles">${tiles.map(([term, value, about]) => markup`<div><dt>${term}</dt><dd><b>${value}</b><span>${about}</span></dd></div>`)}</dl>
-<p class="note">${intervalNote(test)}</p>${servingNote(report)}${adviceNote(report)}</header>`;
+<p class="note">${intervalNote(report)}${baselineNote(test)}</p>${servingNote(report)}${adviceNote(report)}
+${(report.warnings ?? []).map((warning) => markup`<p class="note">Warning: ${warning}.</p>`)}</header>`;
 }
 
 function servingNote({ serving }: Report): Markup | null {
@@ -77,20 +81,24 @@ function correctCount({ accuracy = 0, count }: Pick<TestReport, 'accuracy' | 'co
   return count === 0 ? 0 : Math.round(accuracy * count);
 }
 
-function intervalNote({ accuracy, count }: TestReport): string {
-  if (count === 0) return 'No test sample could be read.';
-  if (accuracy === undefined) return '';
-  const [low, high] = wilsonInterval(correctCount({ accuracy, count }), count);
-  return `With ${countText(count, 'test sample')}, the 95 % confidence interval (Wilson) of the accuracy is ${percentText(low)} to ${percentText(high)}.`;
+function operatingPointTiles({ operatingPoint }: TestReport): Tile[] {
+  if (!operatingPoint) return [];
+  const { precision, recall, threshold, labeled, predicted, correct } = operatingPoint;
+  const about = (all: number): string => `${groupedText(correct)} of ${groupedText(all)} at confidence ${threshold}`;
+  return [
+    ['precision', percentText(precision ?? Number.NaN), about(predicted)],
+    ['recall', percentText(recall ?? Number.NaN), about(labeled)],
+  ];
 }
 
-/** Wilson's confidence interval (1927) of a proportion at 95 %, without continuity correction. */
-export function wilsonInterval(correct: number, count: number): [number, number] {
-  if (count === 0) return [0, 1];
-  const z = 1.959964;
-  const share = correct / count;
-  const middle = share + (z * z) / (2 * count);
-  const half = z * Math.sqrt((share * (1 - share)) / count + (z * z) / (4 * count * count));
-  const scale = 1 + (z * z) / count;
-  return [(middle - half) / scale, (middle + half) / scale];
+function intervalNote(report: Report): string {
+  if (report.test.count === 0) return 'No test sample could be read.';
+  const text = uncertaintyText(report);
+  return text === null ? '' : `Uncertainty: ${text}.`;
+}
+
+function baselineNote({ trivialBaseline }: TestReport): string {
+  if (!trivialBaseline || trivialBaseline.value === 0) return '';
+  const { predictor, metric, value } = trivialBaseline;
+  return ` Baseline: ${predictor} gives ${metricTitle(metric)} ${measuredText(metric, value)}.`;
 }

@@ -6,14 +6,13 @@ import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undef
 import { type ClassifierTest, classifierTest, type MetricTable, type TestReport } from '@thaw/common/results/report.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import { heatTable } from '../../../chart/heat-table.ts';
+import { precisionRecallChart } from '../../../chart/precision-recall-chart.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';
 import { countText, groupedText, percentText, scoreText } from '../../../number-text.ts';
-import { note, type Section, scrolled, tableMarkup } from '../../../parts.ts';
+import { collapsible, note, type Section, scrolled, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 
 export const matrixClassesMax = 20;
-/** A matrix with more classes than this gets the full page width. */
-const narrowMatrixClassesMax = 10;
 const pairsMax = 30;
 
 type Test = Omit<ClassifierTest, 'epoch' | 'badSamples'>;
@@ -24,15 +23,32 @@ export function testResultsSection({ report }: PageData): Section {
 
 /** Renders the test's detail tables, including the confusion matrix and per-class metrics of a classifier. */
 export function testTables(test: Omit<TestReport, 'epoch' | 'badSamples'>): Markup[] {
+  if (test.precisionRecall?.length) {
+    const [perClass = null, ...others] = metricTables(test);
+    const chart = precisionRecallChart(test.precisionRecall, test.operatingPoint);
+    return [
+      markup`<div class="halves"><figure><figcaption>Precision-recall curve</figcaption>${chart}</figure><div>${perClass}${thresholdNote(test)}${collapsible('More tables', markup`${others}`)}</div></div>`,
+    ];
+  }
   const classification = classifierTest(test);
   return [...(classification ? [classTables(classification)] : []), ...metricTables(test)];
 }
 
+function thresholdNote({ operatingPoint }: Pick<TestReport, 'operatingPoint'>): Markup | null {
+  if (!operatingPoint) return null;
+  const { threshold, isTuned } = operatingPoint;
+  const origin = isTuned
+    ? 'was chosen on the validation set'
+    : 'is the fallback, because no validation detection was correct';
+  return note(
+    `Precision and recall describe the output of thaw predict. Its confidence threshold of ${threshold} ${origin}; --score sets another.`,
+  );
+}
+
 function classTables(test: Test): Markup {
   const isMatrix = test.classes.length <= matrixClassesMax;
-  const isWide = isMatrix && test.classes.length > narrowMatrixClassesMax;
   const confusion = isMatrix ? matrix(test) : pairs(test);
-  return markup`<div class="${isWide ? 'stack' : 'halves'}"><div><h3>Confusion matrix</h3>${confusion}</div><div><h3>Per-class metrics</h3>${classTable(test)}</div></div>`;
+  return markup`<div class="fitted"><div><h3>Confusion matrix</h3>${confusion}</div><div><h3>Per-class metrics</h3>${classTable(test)}</div></div>`;
 }
 
 function testSummaryNote({ test: { epoch, count, badSamples }, testViews }: PageData['report']): Markup {
@@ -49,7 +65,7 @@ function metricTables({ tables = [] }: Pick<TestReport, 'tables'>): Markup[] {
       rows,
       columns: columns.map((name, i) => ({
         title: name,
-        isNumber: rows.every((row) => typeof row[i] === 'number'),
+        isNumber: rows.every((row) => typeof row[i] === 'number' || row[i] === none),
         cell: (row: MetricTable['rows'][number]) => String(row[i] ?? ''),
       })),
     }),

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Label, tagSet } from '../objectives/label.ts';
+import { multiLabel } from '../objectives/multi-label/multi-label.ts';
+import { type Objective, unscaled } from '../objectives/objective.ts';
+import { regression } from '../objectives/regression/regression.ts';
+import { evaluated } from '../objectives/testing/evaluated.ts';
+import { keyedStream } from '../random/stream.ts';
+import { uncertaintyOf, wilsonInterval } from './confidence-intervals.ts';
+import { sumEvaluated } from './evaluation-sums.ts';
+import { jackknifeTally } from './jackknife.ts';
+
+const model = { outputs: 1, scale: unscaled, thresholds: [0.5] };
+type Sample = { readonly label: Label; readonly outputs: readonly number[] };
+
+function estimate(objective: Objective, all: readonly Sample[], members = 1, videos?: { rows: number[] }[]) {
+  const request = { ...model, temperatures: [], isTest: false, samples: all.length, videos };
+  const tallies = Array.from({ length: members }, () =>
+    jackknifeTally(request, () => objective.evaluation.accumulator(request)),
+  );
+  for (const [sample, { label, outputs }] of all.entries())
+    tallies[sample % members]?.add({ sample, label, loss: 0, outputs: Float32Array.from(outputs) });
+  const groups = sumEvaluated(tallies.map((one) => ({ parts: [], counts: {}, jackknife: one.totals() })));
+  return uncertaintyOf(objective, { ...groups, ...evaluated(objective, model, all).sums }, model) ?? assert.fail();
+}
+
+/** Exponential errors with mean 1. */
+function errors(seed: number, length: number): Sample[] {
+  const stream = keyedStream(seed, 'example');
+  return Array.from({ length }, (_, i) => ({ label: i % 9, outputs: [(i % 9) - Math.log(1 - stream.uniform())] }));
+}
+
+/** Half are positives, and a fifth of the predictions are wrong, so F1 is 0.8. */
+function tagged(seed: number, length: number, errorRate = 0.2): Sample[] {
+  const stream = keyedStream(seed, 'example');
+  return Array.from({ length }, () => {
+    const [isPositive, isWrong] = [stream.uniform() < 0.5, stream.uniform() < errorRate];
+    return { label: tagSet(isPositive ? [0] : []), outputs: [isPositive === isWrong ? 0.25 : 0.75] };
+  });
+}
+
+test('about 95 % of the intervals from 20 samples contain the true value', (context) => {
+  for (const [objective, draw, metric, truth] of [
+    [regression, errors, 'mae', 1],
+    [multiLabel, tagged, 'microF1', 0.8],
+  ] as const) {
+    const covered = Array.from(
+      { length: 200 },
+      (_, seed) => estimate(objective, draw(seed, 20)).intervals[metric],
+    ).filter((one) => one && one[0] <= truth && truth <= one[1]).length;
+    context.diagnostic(`${metric}: ${covered} of 200`);
+    assert.ok(covered >= 180 && covered < 200);
+  }
+});
+
+test('the intervals are identical for any number of trainers', () => {
+  assert.deepEqual(estimate(multiLabel, tagged(1, 100), 3), estimate(multiLabel, tagged(1, 100)));
+});
+
+test('the variance of a subset is scaled to the whole split', () => {
+  const [low = 0, high = 0] = estimate(regression, errors(1, 10_000)).intervals.mae ?? [];
+  assert.ok(Math.abs(high - low - 0.04) < 0.012, `${low} to ${high}`);
+});
+
+test('a perfect score on few samples is uncertain', () => {
+  assert.deepEqual(
+    estimate(multiLabel, tagged(1, 20, 0)).intervals.microF1?.map((end) => end.toFixed(3)),
+    ['0.839', '1.000'],
+  );
+});
+
+test('the chunks of one video give no interval', () => {
+  const { units, intervals } = estimate(multiLabel, tagged(1, 4), 2, [{ rows: [0, 1, 2, 3] }]);
+  assert.deepEqual([units, intervals], [1, {}]);
+});
+
+test("Wilson's interval of 81 in 263 matches the published value", () => {
+  assert.deepEqual(
+    wilsonInterval(81 / 263, 263).map((end) => end.toFixed(4)),
+    ['0.2553', '0.3662'],
+  );
+});

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { classification } from '../objectives/classification/classification.ts';
+import { type Label, tagSet } from '../objectives/label.ts';
+import { multiLabel } from '../objectives/multi-label/multi-label.ts';
+import { objectDetection } from '../objectives/object-detection/object-detection.ts';
+import { type Objective, unscaled } from '../objectives/objective.ts';
+import { regression } from '../objectives/regression/regression.ts';
+import { semanticSegmentation } from '../objectives/semantic-segmentation/semantic-segmentation.ts';
+import { evaluated } from '../objectives/testing/evaluated.ts';
+import { assertNear } from '../testing/assert-near.ts';
+import { concernsOf } from './concerns.ts';
+
+const empty = { loss: 0.5, count: 20, epoch: 0, badSamples: 0, worstMistakes: [] };
+const kindsOf = (metrics: object, more: object = {}) =>
+  concernsOf({ test: { ...empty, ...metrics }, ...more }).map(({ kind }) => kind);
+
+test('a constant model scores exactly the trivial baseline, and is flagged', () => {
+  const size = { width: 2, height: 2 };
+  const cases: [Objective, number[], Label[]][] = [
+    [classification, [0.25, 0.75], [0, 1, 1]],
+    [regression, [2], [1, 2, 3]],
+    [multiLabel, [0.5, 0.5], [tagSet([0]), tagSet([0, 1]), tagSet([])]],
+    [semanticSegmentation, [0.25, 0.75], [{ kind: 'mask', ...size, classes: Uint8Array.of(0, 1, 1, 1) }]],
+    [
+      objectDetection,
+      Array(6).fill(-30),
+      [{ kind: 'boxes', ...size, boxes: [{ label: 0, isIgnored: false, edges: [0, 0, 1, 1] }] }],
+    ],
+  ];
+  for (const [objective, outputs, labels] of cases) {
+    const model = {
+      outputs: outputs.length,
+      scale: unscaled,
+      grid: { width: 1, height: 1 },
+      names: ['a', 'b'],
+      ids: [],
+    };
+    const { sums, metrics } = evaluated(
+      objective,
+      model,
+      labels.map((label) => ({ label, outputs })),
+    );
+    const trivialBaseline = objective.evaluation.trivialBaseline?.(sums, model) ?? assert.fail();
+    assertNear([metrics[trivialBaseline.metric]], [trivialBaseline.value]);
+    assert.deepEqual(kindsOf({ ...metrics, trivialBaseline }), ['noBetterThanBaseline']);
+  }
+});
+
+test('a gain is within the noise if its interval includes the baseline', () => {
+  const from = (low: number) =>
+    kindsOf({
+      accuracy: 0.75,
+      trivialBaseline: { metric: 'accuracy', value: 0.5 },
+      uncertainty: { intervals: { accuracy: [low, 0.9] } },
+    });
+  assert.deepEqual([from(0.41), from(0.6)], [['withinNoise'], []]);
+});
+
+test('a loss above that of uniform probabilities is flagged', () => {
+  const chanceLoss = classification.evaluation.chanceLoss?.({ kind: 'crossEntropy' }, { outputs: 2, scale: unscaled });
+  assert.deepEqual(
+    [0.7, 0.69].map((loss) => kindsOf({ loss, chanceLoss })),
+    [['lossWorseThanChance'], []],
+  );
+});
+
+test('a language model must beat the pretrained one', () => {
+  assert.deepEqual(
+    [5, 4].map((perplexity) => kindsOf({ perplexity }, { baseline: { perplexity: 4.5 } })),
+    [['noBetterThanBaseline'], []],
+  );
+});
