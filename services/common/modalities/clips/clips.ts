@@ -58,7 +58,7 @@ export const clipModality = {
   open: async (samples) => (await import('./open-reader.ts')).openClipReader(samples),
   openCheck: async (input) => (await import('./open-reader.ts')).clipCheck(input),
   warnings: async (...args) => (await import('./previews.ts')).clipWarnings(...args),
-  thumbnail: async (...sample) => (await import('./previews.ts')).clipThumbnail(...sample),
+  thumbnail: async (bytes, stretch?) => (await import('./previews.ts')).clipThumbnail(bytes, stretch),
   preview: async (row, settings) => (await import('./previews.ts')).clipPreview(row, settings),
   openFingerprints: async () => (await import('./previews.ts')).clipFingerprints,
 } satisfies Modality<ClipTypes>;

@@ -14,6 +14,8 @@ import { openImage } from './decoding/open-image.ts';
 const opacity = 0.55;
 /** Maximum caption length. A longer caption would cover the image. */
 const captionCharactersMax = 40;
+/** The approximate width of a character, relative to the font size. */
+const characterWidth = 0.58;
 
 /** Returns the annotated image as an upright PNG at its original size. Throws BadSample. */
 export async function drawAnnotations(
@@ -58,7 +60,9 @@ function boxLayer(overlay: Overlay, { width, height }: Size, names: readonly str
     const size = 6 * lineWidth + 6;
     const name = escaped((captions?.[i] ?? names[label] ?? '').slice(0, captionCharactersMax));
     const caption = score === undefined ? name : `${name} ${score.toFixed(2)}`;
-    const text = `x="${left + 2 * lineWidth}" y="${Math.max(size, top - 2 * lineWidth)}" font-family="sans-serif" font-size="${size}"`;
+    // A score ends the caption, so the caption must not run past the right edge.
+    const leftMax = score === undefined ? width : Math.max(0, width - characterWidth * size * caption.length);
+    const text = `x="${Math.min(leftMax, left + 2 * lineWidth)}" y="${Math.max(size, top - 2 * lineWidth)}" font-family="sans-serif" font-size="${size}"`;
     return (
       `<rect ${position} fill="none" stroke="${color}" stroke-width="${lineWidth}"/>` +
       `<text ${text} fill="${color}" stroke="#000" stroke-width="${lineWidth / 2}" paint-order="stroke">${caption}</text>`

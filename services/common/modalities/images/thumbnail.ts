@@ -9,14 +9,15 @@ const thumbnailBytesMax = 24 * 1024;
 const qualities = [85, 60, 30] as const;
 
 /** Returns a thumbnail without EXIF metadata, never larger than the image. Throws if none can be created. */
-export async function imageThumbnail(bytes: Uint8Array): Promise<Thumbnail> {
+export async function imageThumbnail(bytes: Uint8Array, scale = 1): Promise<Thumbnail> {
+  const bytesMax = scale ** 2 * thumbnailBytesMax;
   for (const quality of qualities) {
     const image = await openImage(bytes);
     const { data, info } = await image
-      .resize(sideMax, sideMax, { fit: 'inside', withoutEnlargement: true })
+      .resize(scale * sideMax, scale * sideMax, { fit: 'inside', withoutEnlargement: true })
       .jpeg({ quality, chromaSubsampling: '4:4:4' })
       .toBuffer({ resolveWithObject: true });
-    if (data.length <= thumbnailBytesMax) return { jpeg: data, width: info.width, height: info.height };
+    if (data.length <= bytesMax) return { jpeg: data, width: info.width, height: info.height };
   }
-  throw new Error(`more than ${thumbnailBytesMax} bytes at the lowest quality`);
+  throw new Error(`more than ${bytesMax} bytes at the lowest quality`);
 }

@@ -72,7 +72,9 @@ async function makeThumbnail(shown: ShownFile, options: ThumbnailOptions): Promi
     if (size > viewedBytesMax) return none(`its file has ${size} bytes; the limit is ${viewedBytesMax}`);
     const bytes = await readSampleFile(sample);
     const image = shown.marked ? await modality.drawOverlays?.(bytes, shown.marked, options.names ?? []) : bytes;
-    return { kind: 'made', ...(await modality.thumbnail(image ?? bytes, shown.stretch)) };
+    // Captions are illegible at the usual size.
+    const scale = shown.marked ? 2 : 1;
+    return { kind: 'made', ...(await modality.thumbnail(image ?? bytes, shown.stretch, scale)) };
   } catch (thrown) {
     const { code, message } = thrown as NodeJS.ErrnoException;
     return none(code === 'ENOENT' ? 'its file no longer exists' : (message.split('\n')[0] ?? 'unreadable'));
