@@ -52,6 +52,7 @@ export function modelTable(): string {
     abilities.set(key, about);
     rows.set(about, [...(rows.get(about) ?? []), name]);
   }
+  rows.set('transformers | `objectDetection` | `safetensors`, `onnx`, `savedModel`', [linked('DETR', 'detr')]);
   const header = ['models', 'source', 'supported `task` values', 'export formats'];
   return tableOf(header, [...rows].map(([about, names]) => [names.join(', '), about])); // biome-ignore format: one line
 }

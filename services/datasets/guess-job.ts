@@ -32,6 +32,10 @@ export interface GuessedJob {
   readonly task: TaskName;
   /** A small model that can be trained for the task on a laptop. */
   readonly model: string;
+  /** The input size, if the default is too small for the dataset's objects. */
+  readonly input?: { readonly width: number; readonly height: number };
+  /** The reason for the model, as a sentence, if it was chosen from the data. */
+  readonly choice?: string;
   /** A description of the dataset, as a phrase to follow "found". */
   readonly found: string;
   /** The micro-batch size, if the dataset is too small for the default. */

@@ -35,6 +35,7 @@ export function checkStatistics(measured: MeasuredStage): string[] {
       `found ${stage.batchNorm} for ${statisticCount / 2} channels, too many to exchange in one message; expected fewer`,
     );
   }
+  if (isOfDenseHead(statistics)) return [];
   const fewest = fewestSamples(measured);
   if (fewest < 2) {
     const fix = stage.batchNorm === 'train' ? 'a larger microBatch, or fewer shards' : 'fewer shards';
@@ -49,6 +50,13 @@ export function checkStatistics(measured: MeasuredStage): string[] {
       `micro-batch); for stable statistics use ${samplesAdvised} or more: raise microBatch, lower data.shards, ` +
       'or keep batchNorm: frozen',
   ];
+}
+
+/** Whether only a convolutional head is normalized. Its statistics are taken over all grid cells of each image. */
+function isOfDenseHead({ moved: { entries } }: StageStatistics): boolean {
+  return (
+    entries.length > 0 && entries.every(({ path, valuesPerSample }) => path.startsWith('head/') && valuesPerSample > 1)
+  );
 }
 
 /** The smallest batch that any nonempty shard normalizes. */

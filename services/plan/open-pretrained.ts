@@ -14,6 +14,7 @@ import { inflateForClips } from '@thaw/models/sources/inflate-for-clips.ts';
 import type { ModelSource, OpenOptions } from '@thaw/models/sources/model-source.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { withGrid } from '@thaw/models/sources/with-grid.ts';
+import { keepsDetector } from './detection-defaults.ts';
 import { locateModelField, withJobLocation } from './error-locations.ts';
 
 export interface Pretrained {
@@ -52,8 +53,10 @@ export async function openPretrained(
     weights,
     seed: spec.train.seed,
   };
-  const opened = await withJobLocation(parsed, () => openModelSource(name, openOptions), locateModelField);
-  const isGrid = grid && !modality.windows;
+  const loaded = await withJobLocation(parsed, () => openModelSource(name, openOptions), locateModelField);
+  const isDetector = keepsDetector(spec, loaded);
+  const opened = isDetector ? { ...loaded, usualHead: [] } : { ...loaded, detectorClasses: undefined };
+  const isGrid = grid && !modality.windows && !isDetector;
   const taskModel = isGrid ? await withJobLocation(parsed, () => withGrid(opened, grid), locateModelField) : opened;
   const samples = modality.resolve(sampleSettingsOf(spec), {
     source: name,

@@ -31,6 +31,7 @@ import { inspectUnlessPassed, sampleWarnings } from '@thaw/datasets/sample-warni
 import { withAdapterWeights } from '@thaw/models/adapted-model.ts';
 import { defaultFormats } from '@thaw/models/require-formats.ts';
 import { buildTrainableModel, type TrainableModel } from './build-model.ts';
+import { withDetectionDefaults } from './detection-defaults.ts';
 import { locateDataField, locateRetentionField, withJobLocation } from './error-locations.ts';
 import { jobWarnings } from './job-warnings.ts';
 import { openPretrained, type Pretrained } from './open-pretrained.ts';
@@ -108,7 +109,11 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
       ),
     locateDataField,
   );
-  const job = resolveJob(parsed, { ...factsOf(spec, pretrained, cut), hasTensorflow }, overrides);
+  const completed = withDetectionDefaults(parsed, {
+    isDetector: pretrained.source.detectorClasses !== undefined,
+    trainSamples: sampleCounts(cut.data.manifest).train,
+  });
+  const job = resolveJob(completed, { ...factsOf(spec, pretrained, cut), hasTensorflow }, overrides);
   const model = await buildTrainableModel(
     { parsed, job, pretrained },
     { classes: cut.data.manifest.classes, baseDirectory: baseDir },

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { taskNames } from '@thaw/common/task-names.ts';
 import { aGpuJob, trainOnGpu } from './train-workload.ts';
-import { imageWorkloads, taskWorkload, transformerWorkloads } from './workloads.ts';
+import { detrWorkload, imageWorkloads, taskWorkload, transformerWorkloads } from './workloads.ts';
 
 const concurrency = 2;
 
@@ -15,7 +15,7 @@ describe('tasks', { concurrency }, () => {
 });
 
 describe('model families', { concurrency }, () => {
-  for (const [name, workload] of Object.entries({ ...transformerWorkloads, ...imageWorkloads })) {
+  for (const [name, workload] of Object.entries({ ...transformerWorkloads, ...imageWorkloads, DETR: detrWorkload })) {
     it(name, async (context) => void (await trainOnGpu(await aGpuJob(context, workload))));
   }
 });

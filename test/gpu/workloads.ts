@@ -10,6 +10,7 @@ import { writeDiscs } from '../support/fixtures/discs.ts';
 import { writeVideo } from '../support/fixtures/small-video.ts';
 import { writeSpots } from '../support/fixtures/spots.ts';
 import { ofTimm, syntheticFamilies, writeSyntheticModel } from '../support/fixtures/synthetic-family.ts';
+import { writeTinyDetr } from '../support/fixtures/tiny-detr.ts';
 import { tinyDecoder, tinyGemma, writeTinyDecoder } from '../support/fixtures/tiny-gemma.ts';
 import { writeImages } from '../support/fixtures/tiny-images.ts';
 import type { Fields } from '../support/fixtures/tiny-job.ts';
@@ -179,6 +180,13 @@ export const transformerWorkloads = {
   vjepa2: videoModel('V-JEPA 2'),
   videomae: videoModel('VideoMAE'),
 } satisfies Record<string, Workload>;
+
+export const detrWorkload: Workload = {
+  task: 'objectDetection',
+  model: inFolder('model', writeTinyDetr, { input: { width: 96, height: 64 }, dropout: { source: {} } }),
+  data: shapes,
+  stages: [head, { name: 'decoder', trainable: ['head/**', 'block(decoder)'], steps: 2 }, all],
+};
 
 /** The config.json of at least one model of each image family of timm. */
 export const imageConfigs = { ...syntheticFamilies, ResNet: ofTimm('resnet18'), VGG: ofTimm('vgg11', 224) };

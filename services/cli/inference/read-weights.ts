@@ -9,11 +9,12 @@ import { kerasName } from '@thaw/common/model/keras-name.ts';
 import { readJsonFile, readResultFile } from '@thaw/common/results/read-json-file.ts';
 import type { ResultFiles } from '@thaw/common/results/result-files.ts';
 import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
+import { detrConfig } from '@thaw/models/detr/detr-config.ts';
+import { readDetrWeights } from '@thaw/models/detr/detr-files.ts';
 import { readKerasWeights } from '@thaw/models/keras/keras-file.ts';
 import { decodeWeights } from '@thaw/models/keras/weights-manifest.ts';
 import { weightsFileName } from '@thaw/models/keras/write-layers-model.ts';
 import { transformerFacts } from '@thaw/models/transformers/families.ts';
-import type { TransformerFacts } from '@thaw/models/transformers/family.ts';
 import { transformerWeights } from '@thaw/models/transformers/read-weights.ts';
 import { z } from 'zod';
 
@@ -40,8 +41,8 @@ export interface ReadWeights {
 
 /** Reads the weights. Throws SourceNotFound or ModelInvalid. */
 export async function readWeights(files: ResultFiles, graph: Graph): Promise<ReadWeights> {
-  const facts = (await exists(files.safetensors)) ? await originOf(files) : null;
-  if (facts) return { weights: readOriginWeights(files, graph, facts), file: files.safetensors };
+  const weights = await readOriginWeights(files, graph);
+  if (weights) return { weights, file: files.safetensors };
   if (await exists(files.safetensors)) {
     const tensors = openSafetensors(files.safetensors, files.safetensors);
     return { weights: inGraphOrder(graph, tensors, (name) => name, files.safetensors), file: files.safetensors };
@@ -58,14 +59,15 @@ export async function readWeights(files: ResultFiles, graph: Graph): Promise<Rea
   );
 }
 
-/** Reads the transformers config. Returns null if the weights use Thaw's own names. */
-async function originOf({ transformersConfig: file }: ResultFiles): Promise<TransformerFacts | null> {
-  return (await exists(file)) ? transformerFacts(await readJsonFile(file, z.looseObject({})), file) : null;
-}
-
-/** Reads weights stored under their transformers names. */
-function readOriginWeights({ safetensors: what }: ResultFiles, graph: Graph, facts: TransformerFacts): Weights {
-  return transformerWeights(graph, { facts, tensors: openSafetensors(what, what), what });
+/** Reads weights stored under their transformers names. Returns null if they use Thaw's own names. */
+async function readOriginWeights(files: ResultFiles, graph: Graph): Promise<Weights | null> {
+  const { safetensors: what, transformersConfig: file } = files;
+  if (!(await exists(what)) || !(await exists(file))) return null;
+  const config = await readJsonFile(file, z.looseObject({}));
+  const detr = detrConfig(config, file);
+  if (detr) return readDetrWeights(what, graph, detr);
+  const facts = transformerFacts(config, file);
+  return facts && transformerWeights(graph, { facts, tensors: openSafetensors(what, what), what });
 }
 
 async function readLayersModelWeights(files: ResultFiles, graph: Graph): Promise<ReadWeights> {

@@ -34,7 +34,7 @@ export function withDropout(graph: Graph, rates: DropoutRates): Graph {
   const dropoutOf = (layer: Layer): Layer['dropout'] => {
     if (layer === embedded) return { rate: rates.embedded ?? 0 };
     if (layer.kind === 'Attention') return { rate: rates.attention ?? 0 };
-    const [, part] = /\/block_\d+_(output|mlp2)$/.exec(layer.path) ?? [];
+    const [, part] = /\/(?:block|encoder|decoder)_\d+_(?:self_|cross_)?(output|mlp2)$/.exec(layer.path) ?? [];
     if (!part) return undefined;
     if (rates.branches) return { rate: rates.branches, isWhole: true };
     return { rate: (part === 'output' ? rates.attended : rates.mixed) ?? 0 };

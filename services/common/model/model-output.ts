@@ -14,12 +14,13 @@ export function outputLayer({ layers, output }: Pick<Graph, 'layers' | 'output'>
  */
 export function modelOutput(graph: Pick<Graph, 'layers' | 'output'>): OutputSpec {
   const { kind, config = {}, outputShape = [] } = outputLayer(graph) ?? {};
-  const { scale, offset = 0 } = config;
+  const { scale, offset = 0, decoding } = config;
+  const hasDecoding = decoding === 'queries' || decoding === 'voting';
   const isScaled = kind === 'Rescaling' && typeof scale === 'number' && typeof offset === 'number';
   const skeleton = config.skeleton === undefined ? undefined : skeletonSchema.safeParse(config.skeleton).data;
   return {
     outputs: outputShape.at(-1) ?? 0,
-    ...(outputShape.length > 1 && { grid: gridOf(outputShape) }),
+    ...(outputShape.length > 1 && { grid: { ...gridOf(outputShape), ...(hasDecoding && { decoding }) } }),
     scale: isScaled ? { scale, offset } : unscaled,
     ...(skeleton && { skeleton }),
   };

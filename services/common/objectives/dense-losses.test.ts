@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
+import '@tensorflow/tfjs-layers';
 import { keyedStream } from '../random/stream.ts';
 import { type Boxes, ignoreIndex, type Mask } from './label.ts';
 import { objectDetection } from './object-detection/object-detection.ts';
@@ -79,4 +80,29 @@ test('the box loss is focal loss plus GIoU, normalized by the positive cells', a
     expected += 1 - 1 / ((left + right) * (top + bottom));
   }
   assert.ok(Math.abs(lossOf(learning, outputs, { target, channels }) - expected) < 1e-4);
+});
+
+test('the quality loss trains scores toward the IoU, and passes no gradient through that target', async () => {
+  await tf.setBackend('cpu');
+  const targets = tf.tensor([[1, 2, 2, 2, 2, 1, 1]]);
+  // The score is 0.5, and the box is twice as wide and high as the true one.
+  const outputs = tf.tensor([4, 0, 0, 0, 0], [1, 1, 1, 5]);
+  const lossWith = (giou: number) => (x: tf.Tensor) =>
+    objectDetection.learning.losses(tf, { outputs: x, targets }, { kind: 'qualityBoxes', giou });
+  const [loss = 0] = lossWith(2)(outputs).dataSync();
+  assert.ok(Math.abs(loss - (Math.LN2 * (0.5 - 0.25) ** 2 + 2 * 0.75)) < 1e-5);
+  assert.deepEqual([...tf.grad(lossWith(0))(outputs).dataSync()].map(Boolean), [true, false, false, false, false]);
+});
+
+test('the quality loss gives small and large objects the same weight', () => {
+  const target = new Float32Array(12 * 7);
+  const boxes = (
+    [
+      [0, 0, 1, 1],
+      [2, 1, 4, 3],
+    ] as const
+  ).map((edges) => ({ label: 0, edges, isIgnored: false }));
+  const part = { share: 1, scale: unscaled, grid, loss: { kind: 'qualityBoxes' } };
+  objectDetection.learning.addTarget?.(target, { kind: 'boxes', ...grid, boxes }, part);
+  assert.deepEqual([...target.filter((weight, i) => i % 7 === 5 && weight > 0)], [0.5, 0.125, 0.125, 0.125, 0.125]);
 });

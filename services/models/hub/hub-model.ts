@@ -6,6 +6,7 @@ import type { PretrainedFiles } from '@thaw/common/results/report.ts';
 import type { SnapshotFile } from '@thaw/fetching/hub/fetch-hub-file.ts';
 import { parseHubName } from '@thaw/fetching/hub/hub-name.ts';
 import { openSnapshot, type Snapshot } from '@thaw/fetching/hub/open-snapshot.ts';
+import { detrConfig } from '../detr/detr-config.ts';
 import { readModelJson } from '../sources/model-file.ts';
 import type { ModelSource, OpenOptions } from '../sources/model-source.ts';
 import { openTorchModel } from '../torch/open-torch-model.ts';
@@ -59,7 +60,7 @@ export async function requireKnownModel(source: string, options: Parameters<type
   // An ONNX graph cannot be checked without downloading its weights.
   if (parseHubName(source).file !== undefined) return;
   const config = await readModelJson((await required(snapshot, configName, source)).file);
-  if (!transformerFacts(config, source)) readTorchConfig(config, source);
+  if (!transformerFacts(config, source) && !detrConfig(config, source)) readTorchConfig(config, source);
 }
 
 async function required(snapshot: Snapshot, name: string, what: string): Promise<SnapshotFile> {

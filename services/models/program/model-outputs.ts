@@ -33,7 +33,7 @@ export function modelOutputs(
       return { start_logits: logitsAt(0), end_logits: logitsAt(1) };
     }
     case 'boxes':
-      return decodeBoxes(ops, output);
+      return modelOutput(graph).grid?.decoding === 'queries' ? decodeQueries(ops, output) : decodeBoxes(ops, output);
     case 'points':
       return { ...decodeBoxes(ops, output, keypointChannels(modelOutput(graph).skeleton).outputs), output };
     case 'outlines':
@@ -75,5 +75,20 @@ function decodeBoxes(ops: RecordingOps, output: Value, extraChannels = 0): Progr
   return {
     scores: ops.sigmoid(ops.sub(part(0, classes), priorBias)),
     boxes: ops.clipByValue(ops.add(distances, ops.tensor2d(centers.flat(), [cells, 4])), 0, 1),
+  };
+}
+
+/** Returns `scores` and `boxes` as for a grid, with one row per object query, and the two outputs of transformers. */
+function decodeQueries(ops: RecordingOps, output: Value): Program['outputs'] {
+  const part = (of: Value, first: number, count: number): Value =>
+    ops.slice(of, [0, 0, first], of.shape.with(2, count));
+  const classes = (output.shape[2] as number) - 5;
+  const [logits, boxes] = [part(output, 0, classes + 1), part(output, classes + 1, 4)];
+  const [center, half] = [part(boxes, 0, 2), ops.mul(part(boxes, 2, 2), 0.5)];
+  return {
+    scores: part(ops.softmax(logits), 0, classes),
+    boxes: ops.clipByValue(ops.concat([ops.sub(center, half), ops.add(center, half)], 2), 0, 1),
+    logits,
+    pred_boxes: boxes,
   };
 }

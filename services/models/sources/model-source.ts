@@ -46,6 +46,8 @@ export interface ModelSource {
   readonly usualRate?: number;
   /** The pretrained per-token head, if the model was trained for NER or question answering. */
   readonly ownHead?: PretrainedHead;
+  /** Class names of a pretrained detector with object queries. Absent if the job does not keep its heads. */
+  readonly detectorClasses?: readonly string[] | undefined;
   /** Set if an image model was inflated to take clips. Layers after the cut are dropped. */
   readonly isInflated?: true;
   /** Warnings for the user, one sentence each. */

@@ -1,9 +1,10 @@
 // Continues training a pretrained head if the job has the same task: NER with entity labels that the head already has,
-// or question answering.
+// question answering, or object detection.
 
 import { digestOf, digestOfJson } from '@thaw/common/data/digest.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
+import { withDetectorHeads } from '../detr/detector-heads.ts';
 import type { ModelSource } from './model-source.ts';
 
 interface HeadTask {
@@ -20,6 +21,7 @@ interface HeadTask {
  * lacks one of the classes.
  */
 export function withPretrainedHead(source: ModelSource, { labels, classes, hasOwnLayers }: HeadTask): ModelSource {
+  if (source.detectorClasses) return withDetectorHeads(source, classes);
   const { ownHead, weights, digest } = source;
   if (!ownHead || ownHead.kind !== labels || hasOwnLayers) return source;
   const outputs = classes.length > 0 ? classes.map((name) => ownHead.labels.indexOf(name)) : [0, 1];

@@ -71,7 +71,7 @@ function timmSuggestions(architecture: string): string {
 
 function transformersSuggestions(): string {
   const titles = torchFamilies.flatMap(({ title, transformers }) => (transformers ? [title] : []));
-  return `one of transformers' ${titles.join(', ')}, ${transformerFamilies}`;
+  return `one of transformers' ${titles.join(', ')}, DETR, ${transformerFamilies}`;
 }
 
 function timmSettings(kind: string, config: unknown, what: string): Pick<TorchConfig, 'classes' | 'processor'> {

@@ -6,6 +6,8 @@ import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
+import { detrConfig } from '../detr/detr-config.ts';
+import { openDetr } from '../detr/open-detr.ts';
 import { interpolationWarnings, readImageProcessor } from '../hub/image-processor.ts';
 import { lastName } from '../keras/stored-layer.ts';
 import { digestOfModel } from '../sources/model-digest.ts';
@@ -34,7 +36,7 @@ type Found<File> = ModelSource & { readonly files: readonly File[] };
 
 const defaultSequenceLength = 128;
 
-/** Opens the model; returns null if its family is not in families.ts. Throws NotSupported or ModelInvalid. */
+/** Opens the model; returns null unless it is DETR or in families.ts. Throws NotSupported or ModelInvalid. */
 export async function openTransformer<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
   options: TransformerOptions,
@@ -42,6 +44,11 @@ export async function openTransformer<File extends { readonly file: string }>(
   const { what } = options;
   const config = await fetch('config.json');
   const configJson = config && (await readModelJson(config.file));
+  const detr = config && detrConfig(configJson, what);
+  if (detr) {
+    const model = await openDetr(fetch, detr, options);
+    return { ...model, transformersConfig: configJson as object, files: [config, ...model.files] };
+  }
   const facts = config && transformerFacts(configJson, what);
   if (!facts) return null;
   const { files, ...model } = await openFamily(fetch, facts, options);

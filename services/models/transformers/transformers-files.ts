@@ -2,9 +2,11 @@
 // config.json and, for image models, the preprocessing.
 
 import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
+import type { Weights } from '@thaw/common/model/graph.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeFileAtomic, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
+import { detrForm } from '../detr/detr-files.ts';
 import type { ExportableModel } from '../exportable-model.ts';
 import { imageProcessor } from '../image-processor.ts';
 import { type ExportedConfig, exportedConfig } from './exported-config.ts';
@@ -13,7 +15,9 @@ import { originTensors } from './write-weights.ts';
 
 const doing = 'writing the model';
 
-interface TransformersForm extends ExportedConfig {
+interface TransformersForm extends Pick<ExportedConfig, 'config'> {
+  /** Returns the weights under their transformers names. */
+  tensors(): Weights;
   /** The content of preprocessor_config.json, for image models. */
   readonly processor?: object;
 }
@@ -22,10 +26,12 @@ interface TransformersForm extends ExportedConfig {
 export function transformersForm(model: ExportableModel): TransformersForm | null {
   const { graph, transformersConfig: source, classes, preprocessing } = model;
   const exported = source && exportedConfig(graph, source, classes);
-  if (!exported || !isImageTransformer(exported.facts)) return exported || null;
+  if (!exported) return detrForm(model);
+  const form = { config: exported.config, tensors: () => originTensors(graph, model.weights, exported.facts) };
+  if (!isImageTransformer(exported.facts)) return form;
   const settings = preprocessing as ImageSettings;
   const processor = settings.channelOrder === 'rgb' ? imageProcessor(settings) : null;
-  return processor && { ...exported, processor };
+  return processor && { ...form, processor };
 }
 
 /**
@@ -35,7 +41,7 @@ export function transformersForm(model: ExportableModel): TransformersForm | nul
  */
 export async function writeConfig(file: string, config: object): Promise<void> {
   const floats =
-    /^( {2}"(?:\w+_)?(?:prob|pdrop|rate|range|value|eps|epsilon|dropout|factor|softcapping)": -?\d+)(?=,?$)/gm;
+    /^( {2}"(?:\w+_)?(?:prob|pdrop|rate|range|value|eps|epsilon|dropout|factor|softcapping|layerdrop|std)": -?\d+)(?=,?$)/gm;
   await writeFileAtomic(file, `${JSON.stringify(config, null, 2).replace(floats, '$1.0')}\n`, doing);
 }
 
@@ -43,10 +49,9 @@ export async function writeConfig(file: string, config: object): Promise<void> {
 export async function writeForTransformers(out: string, model: ExportableModel): Promise<boolean> {
   const form = transformersForm(model);
   if (!form) return false;
-  const { config, facts, processor } = form;
+  const { config, tensors, processor } = form;
   const files = resultFiles(out);
-  const tensors = originTensors(model.graph, model.weights, facts);
-  await writeSafetensorsFile(files.safetensors, tensors, { format: 'pt' });
+  await writeSafetensorsFile(files.safetensors, tensors(), { format: 'pt' });
   if (processor) await writeJsonAtomic(files.preprocessorConfig, processor, doing);
   await writeConfig(files.transformersConfig, config);
   return true;

@@ -201,11 +201,11 @@ const fewTexts = 1000;
 /** Minimum number of held-out samples for a perfect score to be credible. Even then the error rate may be up to 3%. */
 const perfectMin = 100;
 
-function unfreezingAdvice({ job, stage, best }: Finished, { test, samples }: RunMetrics): Advice | null {
+function unfreezingAdvice({ job, hasPreset, best }: Finished, { test, samples }: RunMetrics): Advice | null {
   const isPerfect = [best.validation, test].every(isPerfectScore);
   // A backbone that processes long videos in windows stays frozen.
   const canUnfreeze = !modalityOf(job.task).windows;
-  const isHeadOnly = canUnfreeze && job.stages.length === 1 && trainsOnlyHead(stage);
+  const isHeadOnly = canUnfreeze && (hasPreset || job.stages.length === 1) && job.stages.every(trainsOnlyHead);
   const { train = 0, validation = 0, test: tested = 0 } = samples;
   const heldOut = validation + tested;
   if (!isHeadOnly || (isPerfect && heldOut >= perfectMin)) return null;

@@ -34,7 +34,8 @@ export function modelCard(
   const test = definedTest(report.test);
   const metrics = namedMetricsIn(test).filter(({ name }) => name !== 'loss');
   const { perClass } = report.test;
-  const { predictions } = objectiveOf(job.task);
+  const format = objectiveOf(job.task).predictions;
+  const predictions = { ...format, ...format.byLoss?.[job.train.loss.kind] };
   return [
     `# ${markdownText(report.name)}`,
     '',

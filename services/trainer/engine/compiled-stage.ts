@@ -12,7 +12,7 @@ import { partitionFor } from '@thaw/common/model/stages/partition.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import { type TensorLayout, tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { LabelColumn } from '@thaw/common/objectives/label.ts';
-import type { Learning, LossPositions, OutputSpec } from '@thaw/common/objectives/objective.ts';
+import type { Learning, LossPositions, OutputSpec, TargetMatcher } from '@thaw/common/objectives/objective.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { isAffine, type Values } from '../model/affine.ts';
 import { compile, type Operation, type RunLayer, type RunOptions } from '../model/execute.ts';
@@ -46,6 +46,8 @@ export interface Program {
   readonly outputSpec: OutputSpec;
   /** The training side of the task's objective: its targets and losses. */
   readonly learning: Learning;
+  /** Set if the loss's targets depend on the model's outputs. */
+  readonly matcher: TargetMatcher | null;
 }
 
 export function compileStage(options: ProgramOptions): Program {
@@ -61,6 +63,8 @@ export function compileStage(options: ProgramOptions): Program {
   const constants = foldWeights(suffix, { ...options, changing: fed });
   const output = outputLayer(graph);
   invariant(output !== undefined, 'the model has an output layer');
+  const { learning } = objectiveOf(options.task);
+  const outputSpec = modelOutput(graph);
   return {
     options,
     partition,
@@ -71,8 +75,9 @@ export function compileStage(options: ProgramOptions): Program {
     constants,
     fed,
     output,
-    outputSpec: modelOutput(graph),
-    learning: objectiveOf(options.task).learning,
+    outputSpec,
+    learning,
+    matcher: learning.matcher?.(options.loss, outputSpec) ?? null,
   };
 }
 
@@ -166,7 +171,7 @@ export function asRows(x: tf.Tensor): tf.Tensor {
 
 /** Builds targets from labels: [samples, targetSize]. */
 export function targetsOf(
-  { learning, outputSpec }: Program,
+  { learning, outputSpec, options: { loss } }: Program,
   { labels, mixed }: Pick<MicroBatch, 'labels' | 'mixed'>,
 ): tf.Tensor {
   const { scale, grid, skeleton } = outputSpec;
@@ -176,7 +181,13 @@ export function targetsOf(
     const share = Math.fround(part);
     let row = 0;
     for (const label of of) {
-      learning.addTarget?.(targets.subarray(row * size, (row + 1) * size), label, { share, scale, grid, skeleton });
+      learning.addTarget?.(targets.subarray(row * size, (row + 1) * size), label, {
+        share,
+        scale,
+        grid,
+        skeleton,
+        loss,
+      });
       row += 1;
     }
   };

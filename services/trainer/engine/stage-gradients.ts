@@ -26,6 +26,7 @@ import { fusedBatchNorm, hasLeadingSamples, isFusable } from './device/fused-bat
 import { entriesOf, paddedLayout, paddedLength, rowElements, unpad } from './device/padded-layout.ts';
 import type { DeviceGradient, LossSums, MicroBatch, MicroBatchGradient, StageProgram } from './engine.ts';
 import { withTrainingRemedies } from './gpu-memory-error.ts';
+import { matchedTargets } from './matched-targets.ts';
 import type { MeasuredMoments } from './measured-moments.ts';
 import { measureMoments } from './measured-moments.ts';
 import type { StagePrefix } from './stage-prefix.ts';
@@ -33,6 +34,8 @@ import type { DeviceTrace, Feed, TensorFunction } from './tensor-function.ts';
 
 type StageGradients = Pick<StageProgram, 'gradients' | 'gradientsOnDevice' | 'dispose'>;
 type Outputs<T> = [gradient: T, losses: T, logits: T, moments?: T];
+/** A micro-batch with the outputs of a previous forward pass, which are empty unless the loss has a matcher. */
+type PredictedBatch = MicroBatch & { readonly outputs: Float32Array };
 
 export function stageGradients(program: Program, prefix: StagePrefix): StageGradients {
   const {
@@ -42,11 +45,16 @@ export function stageGradients(program: Program, prefix: StagePrefix): StageGrad
   } = program;
   const general = compileGradients(program, prefix, { isFused: false });
   const fused = statistics.entries.some(isFusable) ? compileGradients(program, prefix, { isFused: true }) : null;
+  const forward = program.matcher && compileForward(program, prefix);
+  const predicted = (batch: MicroBatch): PredictedBatch => ({
+    ...batch,
+    outputs: forward?.run(batch)[0] ?? new Float32Array(0),
+  });
 
   const gradientsOnDevice = (batch: MicroBatch): DeviceGradient => {
     invariant(!!residency, 'this engine has no device');
     const pass = fused && hasLeadingSamples(batch) ? fused : general;
-    const tensors = withTrainingRemedies(microBatch, () => pass.call(batch));
+    const tensors = withTrainingRemedies(microBatch, () => pass.call(predicted(batch)));
     const [gradient, losses, logits, moments] = tensors as Outputs<tf.Tensor>;
     return {
       gradient: residency.of(gradient),
@@ -61,12 +69,12 @@ export function stageGradients(program: Program, prefix: StagePrefix): StageGrad
     gradientsOnDevice,
     gradients(batch, gradient = new Float32Array(layout.length)) {
       if (residency) return download(residency.device, gradientsOnDevice(batch), layout, gradient);
-      const [, losses, outputs, moments = new Float32Array(0)] = general.run(batch, [
+      const [, losses, outputs, moments = new Float32Array(0)] = general.run(predicted(batch), [
         gradient,
       ]) as Outputs<Float32Array>;
       return { gradient, ...lossSums(program, batch, { losses, outputs }), moments };
     },
-    dispose: () => disposeAll([general, fused]),
+    dispose: () => disposeAll([general, fused, forward]),
   };
 }
 
@@ -94,15 +102,17 @@ function compileGradients(
   program: Program,
   prefix: StagePrefix,
   { isFused }: { readonly isFused: boolean },
-): TensorFunction<MicroBatch> {
-  const { options, layout, suffix, constants, partition } = program;
+): TensorFunction<PredictedBatch> {
+  const { options, layout, suffix, constants, partition, matcher } = program;
   const { graph, microBatch } = options;
   return options.compile((feed, _rowByRow, trace) => {
     const logitsOf = requireLogits(program);
     const measured = measureMoments(program.statistics, feed);
     const rows = feed(({ features }) => prefix.tensorOf(features, microBatch)) as tf.Tensor2D;
     const inputs = splitBoundary(graph, partition, rows);
-    const targets = targetsFrom(program, inputs, () => feed((batch) => targetsOf(program, batch)));
+    const targets = targetsFrom(program, inputs, () =>
+      feed((batch) => (matcher ? matchedTargets(matcher, batch) : targetsOf(program, batch))),
+    );
     const asked = feedLossPositions(program, microBatch, feed);
     const weights = feed((batch) => tf.tensor1d(batch.weights));
     const layers = suffix.map(({ layer }) => layer);
@@ -134,6 +144,22 @@ function compileGradients(
     const { grads } = tf.valueAndGrads(lossOf)(names.map(value));
     const flat = grads.map((gradient) => tf.reshape(gradient, [-1]));
     return [trace ? paddedRows(flat) : tf.concat(flat), ...extraOutputs, ...measured.take()];
+  });
+}
+
+/** Computes the outputs in training mode, with the same dropout masks and batch statistics as compileGradients(). */
+function compileForward(program: Program, prefix: StagePrefix): TensorFunction<MicroBatch> {
+  const { options, suffix, constants, partition } = program;
+  const { graph, microBatch } = options;
+  return options.compile((feed, _rowByRow, trace) => {
+    const measured = measureMoments(program.statistics, feed);
+    const rows = feed(({ features }) => prefix.tensorOf(features, microBatch)) as tf.Tensor2D;
+    const layers = suffix.map(({ layer }) => layer);
+    const mask = trace ? deviceDropout(trace, { ...options, layers }) : dropoutMasksFrom(options, feed);
+    const run = { value: valuesFrom(program, feed), mask, moments: measured.of, constants };
+    const outputs = execute(suffix, splitBoundary(graph, partition, rows), run);
+    tf.dispose(measured.take());
+    return [outputs.get(graph.output) as tf.Tensor];
   });
 }
 

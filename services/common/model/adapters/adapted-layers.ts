@@ -21,6 +21,8 @@ const suggestionsMax = 3;
  * layer.
  */
 export function defaultAdaptedLayers({ layers }: Pick<Graph, 'layers'>): readonly string[] {
+  if (layers.some(({ path }) => path === 'backbone/decoder_queries'))
+    return ['backbone/*coder_*_query', 'backbone/*coder_*_value'];
   const isTransformer = layers.some(({ kind }) => kind === 'Attention' || kind === 'WindowAttention');
   return isTransformer ? ['backbone/block_*_query', 'backbone/block_*_value'] : ['backbone/**'];
 }

@@ -58,6 +58,18 @@ export function addBoxTargets(row: Float32Array, label: Boxes, grid: GridSize): 
   return new Map(Array.from(positives, ([cell, { box }]) => [cell, box]));
 }
 
+/** Like addBoxTargets(), but all objects have the same weight, although a small one has fewer positive cells. */
+export function addBalancedBoxTargets(row: Float32Array, label: Boxes, grid: GridSize): void {
+  const positives = addBoxTargets(row, label, grid);
+  const channels = row.length / (grid.height * grid.width);
+  const cellCounts = new Map<LabeledBox, number>();
+  for (const box of positives.values()) cellCounts.set(box, (cellCounts.get(box) ?? 0) + 1);
+  for (const [cell, box] of positives) {
+    const end = (cell + 1) * channels;
+    row.fill(1 / (cellCounts.size * (cellCounts.get(box) as number)), end - 2, end);
+  }
+}
+
 interface Edges {
   readonly left: number;
   readonly top: number;
@@ -93,7 +105,10 @@ export interface CellDetection extends DetectedObject {
 }
 
 const scoreMin = 0.02;
-const detectionsMax = 100;
+/** Maximum detections per image, by decoding. */
+const detectionsMax = { plain: 100, voting: 300 };
+/** The IoU with a detection above which a box votes on its edges. */
+const votingIouThreshold = 0.6;
 /** The IoU threshold for NMS. */
 const nmsIouThreshold = 0.4;
 
@@ -103,7 +118,7 @@ const nmsIouThreshold = 0.4;
  */
 export function decodeObjects(
   output: Float32Array,
-  { width, height }: GridSize,
+  { width, height, decoding }: GridSize,
   isClassAgnostic = false,
 ): CellDetection[] {
   const channels = output.length / (height * width);
@@ -128,7 +143,7 @@ export function decodeObjects(
   }
   const kept: CellDetection[] = [];
   for (const one of all.sort((a, b) => b.score - a.score)) {
-    if (kept.length === detectionsMax) break;
+    if (kept.length === detectionsMax[decoding === 'voting' ? decoding : 'plain']) break;
     if (
       !kept.some(
         (other) => (isClassAgnostic || other.label === one.label) && boxIou(other.box, one.box) > nmsIouThreshold,
@@ -136,7 +151,17 @@ export function decodeObjects(
     )
       kept.push(one);
   }
-  return kept;
+  return decoding === 'voting' ? kept.map((one) => ({ ...one, box: votedBox(one, all) })) : kept;
+}
+
+/** Box voting (Gidaris and Komodakis, ICCV 2015): the mean of an object's boxes, weighted by their squared scores. */
+function votedBox({ label, box }: DetectedObject, candidates: readonly DetectedObject[]): Box {
+  const voters = candidates.filter((one) => one.label === label && boxIou(one.box, box) > votingIouThreshold);
+  if (voters.length < 2) return box;
+  const total = voters.reduce((sum, { score }) => sum + score * score, 0);
+  const mean = (i: 0 | 1 | 2 | 3): number =>
+    voters.reduce((sum, one) => sum + one.score * one.score * one.box[i], 0) / total;
+  return [mean(0), mean(1), mean(2), mean(3)];
 }
 
 /** Converts an output to a confidence from 0 to 1. */

@@ -31,6 +31,33 @@ export function detectionLosses(ops: Ops, { outputs, targets: flat }: Batch, gam
   return ops.sum(ops.add(classLoss, ops.mul(errors, sliceChannels(targets, classes + 4, 1))), [1, 2, 3]);
 }
 
+export const qualityBoxes = z
+  .strictObject({ giou: notNegative('Weight of the generalized IoU (GIoU) loss.').default(2) })
+  .describe("Quality focal loss, which trains each grid cell's score to predict its box's IoU, plus GIoU loss.");
+
+/**
+ * Quality focal loss (Li et al., NeurIPS 2020) plus GIoU loss. The score of a positive cell learns the IoU of its box,
+ * so NMS keeps the tightest box of an object.
+ */
+export function qualityLosses(ops: Ops, { outputs, targets: flat }: Batch, giouWeight: number): tf.Tensor {
+  const [samples = 0, height = 0, width = 0, channels = 0] = outputs.shape;
+  const classes = channels - 4;
+  type Pair = [tf.Tensor, tf.Tensor];
+  const targets = ops.reshape(flat, [samples, height, width, classes + 6]);
+  const [isClass, wanted, boxWeight, classWeight] = ops.split(targets, [classes, 4, 1, 1], 3) as [...Pair, ...Pair];
+  const [classOutputs, boxOutputs] = ops.split(outputs, [classes, 4], 3) as Pair;
+  const { iou, errors } = compareBoxes(ops, boxOutputs, wanted);
+  const quality = ops.mul(isClass, stopGradient(ops, iou));
+  const logits = ops.sub(classOutputs, priorBias);
+  const bce = ops.sub(ops.softplus(logits), ops.mul(logits, quality));
+  const focal = ops.sum(ops.mul(bce, ops.square(ops.sub(ops.sigmoid(logits), quality))), -1, true);
+  return ops.sum(ops.add(ops.mul(focal, classWeight), ops.mul(errors, ops.mul(boxWeight, giouWeight))), [1, 2, 3]);
+}
+
+function stopGradient(ops: Ops, x: tf.Tensor): tf.Tensor {
+  return ops.customGrad(() => ({ value: ops.mul(x, 1), gradFunc: (dy: tf.Tensor) => ops.zerosLike(dy) }))(x);
+}
+
 interface FocalInputs {
   readonly outputs: tf.Tensor;
   /** 1 for positives, 0 for negatives. */
@@ -53,6 +80,10 @@ export function focalLosses(ops: Ops, { outputs, wanted, gamma }: FocalInputs): 
  * edges, and `wanted` has the true distances: [samples, height, width, 4].
  */
 export function giouLosses(ops: Ops, outputs: tf.Tensor, wanted: tf.Tensor): tf.Tensor {
+  return compareBoxes(ops, outputs, wanted).errors;
+}
+
+function compareBoxes(ops: Ops, outputs: tf.Tensor, wanted: tf.Tensor): Record<'iou' | 'errors', tf.Tensor> {
   const predicted = ops.mul(baseDistance, ops.exp(ops.clipByValue(outputs, -6, 6)));
   const [samples = 0, height = 0, width = 0] = predicted.shape;
   const areaOf = (distances: tf.Tensor): tf.Tensor => {
@@ -64,5 +95,6 @@ export function giouLosses(ops: Ops, outputs: tf.Tensor, wanted: tf.Tensor): tf.
   const intersection = areaOf(ops.minimum(predicted, wanted));
   const union = ops.sub(ops.add(areaOf(predicted), areaOf(wanted)), intersection);
   const hull = areaOf(ops.maximum(predicted, wanted));
-  return ops.add(ops.sub(1, ops.div(intersection, union)), ops.div(ops.sub(hull, union), hull));
+  const iou = ops.div(intersection, union);
+  return { iou, errors: ops.add(ops.sub(1, iou), ops.div(ops.sub(hull, union), hull)) };
 }

@@ -5,39 +5,65 @@ import { gridOf } from '../grid-of.ts';
 import type { Boxes } from '../label.ts';
 import type { GridSize, Objective, PredictionContext } from '../objective.ts';
 import { boxMetrics } from './average-precision.ts';
+import { decodeDetections } from './decode-detections.ts';
 import { boxIouMatching } from './detection-task.ts';
 import { detectionEvaluation } from './evaluation.ts';
-import { addBoxTargets, decodeObjects, targetChannels } from './fcos.ts';
-import { detectionLosses, focalBoxes } from './losses.ts';
+import { addBalancedBoxTargets, addBoxTargets, targetChannels } from './fcos.ts';
+import { detectionLosses, focalBoxes, qualityBoxes, qualityLosses } from './losses.ts';
 import { iouThresholds } from './match-boxes.ts';
 import { decodeBoxes, defaultConfidenceThreshold, objectPredictions } from './predictions.ts';
-import { boxPythonCode } from './python-code.ts';
+import { boxPythonCode, queryPythonCode, votingPythonCode } from './python-code.ts';
+import { setLosses, setPrediction, writeSetTargets } from './set-prediction/set-loss.ts';
 import { suggestBoxes } from './suggest-boxes.ts';
 
 export const objectDetection: Objective<Boxes> = {
   labels: 'boxes',
-  losses: { focalBoxes },
+  losses: { focalBoxes, qualityBoxes, setPrediction },
   metrics: {
     map50: { title: 'mAP50', better: 'more', shown: 'percent' },
     map: { title: 'mAP', better: 'more', shown: 'percent' },
   },
-  output: ({ names }) => [{ kind: 'convolution', filters: names.length + 4, size: 1, activation: 'linear' }],
+  output({ names }, { kind }) {
+    if (kind === 'setPrediction') return [{ kind: 'queryHeads', classes: names.length }];
+    const layer = { kind: 'convolution', filters: names.length + 4, size: 1, activation: 'linear' } as const;
+    // Distances are exponentials of the outputs, so large initial weights would give boxes with almost no gradient.
+    return [kind === 'qualityBoxes' ? { ...layer, deviation: 0.01, decoding: 'voting' } : layer];
+  },
   grid: { stride: 16, microBatch: 2, layers: spatialHeadLayers, head: () => threeConvolutions },
   learning: {
     outputActivation: () => 'linear',
     targetSize: ({ outputs, grid }) => targetChannels(outputs - 4) * gridOf(grid).height * gridOf(grid).width,
-    addTarget: (row, label, { grid }) => void addBoxTargets(row, label, grid as GridSize),
-    losses: (ops, batch, { gamma = 2 }) => detectionLosses(ops, batch, Number(gamma)),
+    addTarget(row, label, { grid, loss }) {
+      const add = loss?.kind === 'qualityBoxes' ? addBalancedBoxTargets : addBoxTargets;
+      add(row, label, grid as GridSize);
+    },
+    matcher(loss, { outputs, grid }) {
+      if (loss.kind !== 'setPrediction') return null;
+      const queries = gridOf(grid).width;
+      return { targetSize: queries * (outputs + 1), write: (samples) => writeSetTargets(samples, queries, loss) };
+    },
+    losses(ops, batch, loss) {
+      if (loss.kind === 'setPrediction') return setLosses(ops, batch, loss);
+      if (loss.kind === 'qualityBoxes') return qualityLosses(ops, batch, Number(loss.giou));
+      return detectionLosses(ops, batch, Number(loss.gamma ?? 2));
+    },
   },
   evaluation: detectionEvaluation({
     noun: 'object',
-    ...boxIouMatching({ edges: 4, decode: decodeObjects, iouThresholds }),
+    ...boxIouMatching({ edges: 4, decode: decodeDetections, iouThresholds }),
     defaultConfidenceThreshold,
     metrics: boxMetrics,
   }),
   predictions: {
     output: 'a grid over the image. Each cell has the class logits and the distances to the four box edges',
     code: boxPythonCode,
+    byLoss: {
+      qualityBoxes: { code: votingPythonCode },
+      setPrediction: {
+        output: 'one row per object query: the class logits, a "no object" logit, and the center and size of a box',
+        code: queryPythonCode,
+      },
+    },
     ...objectPredictions(decodeBoxes),
     suggest: (outputs, names, context) => suggestBoxes(outputs, names, context as PredictionContext),
   },

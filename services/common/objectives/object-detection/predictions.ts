@@ -5,7 +5,8 @@ import { boxToOriginal } from '../../modalities/transform-annotations.ts';
 import { gridOf } from '../grid-of.ts';
 import type { LabeledBox } from '../label.ts';
 import type { PredictionContext, PredictionFormat } from '../objective.ts';
-import { type DetectedObject, decodeObjects } from './fcos.ts';
+import { decodeDetections } from './decode-detections.ts';
+import type { DetectedObject } from './fcos.ts';
 import type { Box } from './match-boxes.ts';
 
 /** The confidence threshold of a model that stores none. */
@@ -18,7 +19,7 @@ export interface PredictedBox extends LabeledBox {
 
 /** Returns the detections with at least `scoreMin`, in descending confidence. */
 export function decodeBoxes(outputs: Float32Array, context: PredictionContext, scoreMin: number): PredictedBox[] {
-  return decodeObjects(outputs, gridOf(context.grid), true)
+  return decodeDetections(outputs, gridOf(context.grid), true)
     .filter(({ score }) => score >= scoreMin)
     .map((object) => toOriginalImage(object, context));
 }

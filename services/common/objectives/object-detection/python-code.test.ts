@@ -11,7 +11,7 @@ import { decodeKeypoints } from '../keypoints/decode-keypoints.ts';
 import { keypointPythonCode } from '../keypoints/python-code.ts';
 import type { PredictionContext } from '../objective.ts';
 import { decodeBoxes, type ObjectDecoder } from './predictions.ts';
-import { boxPythonCode } from './python-code.ts';
+import { boxPythonCode, queryPythonCode, votingPythonCode } from './python-code.ts';
 
 const hasNumpy = (() => {
   try {
@@ -74,6 +74,16 @@ function assertNear(found: readonly number[], expected: readonly number[], toler
 
 describe('the Python of the model card', { skip: !hasNumpy && 'python3 has no numpy' }, () => {
   it('finds the same boxes', () => void askBoth(boxPythonCode, { find: decodeBoxes }));
+
+  it('finds the same boxes with box voting', () => {
+    const voting = { ...seen, grid: { ...grid, decoding: 'voting' } } as const;
+    askBoth(votingPythonCode, { find: (output, _, scoreMin) => decodeBoxes(output, voting, scoreMin) });
+  });
+
+  it('finds the same boxes in object queries', () => {
+    const queries = { ...seen, grid: { height: 1, width: grid.height * grid.width, decoding: 'queries' } } as const;
+    askBoth(queryPythonCode, { find: (output, _, scoreMin) => decodeBoxes(output, queries, scoreMin), more: 1 });
+  });
 
   it('finds the same keypoints', () => {
     for (const { object, rest } of askBoth(keypointPythonCode, { find: decodeKeypoints, more: 10 })) {

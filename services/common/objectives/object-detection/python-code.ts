@@ -35,3 +35,28 @@ def objects(output, names, score_min=0.4):
     """Returns (class, score, box) for one image, best first. Boxes are normalized (left, top, right, bottom)."""
     return [(name, score, box) for name, score, box, _ in detected(output, names, score_min)]
 `;
+
+export const votingPythonCode = `${detectorPythonCode}
+
+def objects(output, names, score_min=0.4):
+    """Returns (class, score, box) for one image, best first. Boxes are normalized (left, top, right, bottom)."""
+    boxes, found = boxes_of(output[..., -4:]), []
+    for name, score, box, _ in detected(output, names, score_min):
+        scores = 1 / (1 + np.exp(4 - output[..., names.index(name)]))
+        votes = scores**2 * (scores >= 0.02) * (iou(boxes, box) > 0.6)
+        found.append((name, score, np.tensordot(votes, boxes) / votes.sum() if votes.any() else box))
+    return found
+`;
+
+export const queryPythonCode = `import numpy as np
+
+
+def objects(output, names, score_min=0.4):
+    """Returns (class, score, box) for one image, best first. Boxes are normalized (left, top, right, bottom)."""
+    logits, center, size = np.split(output.reshape(-1, len(names) + 5), [-4, -2], -1)
+    odds = np.exp(logits - logits.max(-1, keepdims=True))
+    scores = (odds / odds.sum(-1, keepdims=True))[:, :-1]
+    boxes = np.concatenate([center - size / 2, center + size / 2], -1).clip(0, 1)
+    found = [(names[row.argmax()], float(row.max()), box) for row, box in zip(scores, boxes) if row.max() >= score_min]
+    return sorted(found, key=lambda one: -one[1])
+`;

@@ -132,7 +132,7 @@ const inTransformers: readonly Renaming[] = [
   [/\.bn\./, '.normalization.'],
 ];
 
-const config = z
+export const resnetConfig = z
   .object({
     num_channels: z.literal(3).default(3),
     embedding_size: count.default(64),
@@ -181,7 +181,7 @@ export const resnet: TorchFamily = {
       type: 'resnet',
       className: 'ResNet',
       prefix: 'resnet.',
-      config,
+      config: resnetConfig,
       configsOf(graph) {
         const stages = stagesOf(graph, 'Add');
         return ['basic', 'bottleneck'].map((type) => ({

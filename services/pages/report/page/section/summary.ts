@@ -29,6 +29,8 @@ const lossTitles: Readonly<Record<string, string>> = {
   huber: 'Huber loss',
   nextToken: 'cross-entropy per token, in nats',
   focalMoments: 'focal classification loss plus segment loss',
+  qualityBoxes: 'quality focal loss plus box loss',
+  setPrediction: 'cross-entropy plus box loss after Hungarian matching',
   focalBoxes: 'focal classification loss plus box loss',
 };
 

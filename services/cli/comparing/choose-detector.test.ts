@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { describe, it } from 'node:test';
+import type { LabeledBox } from '@thaw/common/objectives/label.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { averageRecall, choiceByLabels, chooseDetector } from './choose-detector.ts';
+
+const size = { width: 400, height: 400 };
+const square = (side: number, label = 0): LabeledBox => ({ label, edges: [0, 0, side, side], isIgnored: false });
+const images = (side: number, objects: number) => Array(10).fill({ ...size, boxes: Array(objects).fill(square(side)) });
+
+describe('choosing a detector', () => {
+  it('tries the pretrained one unless objects are tiny or crowded', () => {
+    assert.equal(choiceByLabels(images(50, 20), size), null);
+    assert.deepEqual(Object.keys(choiceByLabels(images(50, 120), size) ?? {}), ['choice']);
+    assert.deepEqual(choiceByLabels(images(16, 2), size)?.input, { width: 608, height: 608 });
+    assert.deepEqual(choiceByLabels(images(2, 2), size)?.input, { width: 800, height: 800 });
+  });
+
+  it('counts each confident proposal once, and weights classes equally', () => {
+    const recall = (boxes: LabeledBox[], scores = [0.4, 0.4]) =>
+      averageRecall([{ ...size, boxes, queries: [{ scores, box: [0, 0, 0.5, 0.5] }] }]);
+    assert.equal(recall([square(200)]), 1);
+    assert.equal(recall([square(200)], [0.01, 0.01]), 0);
+    assert.equal(recall([square(170)]), 0.5);
+    assert.equal(recall([square(200), square(200)]), 0.5);
+    assert.equal(recall([square(200), square(9, 1), square(9, 1)]), 0.5);
+  });
+
+  it('keeps the default model and gives the reason if the detector is unavailable', async (context) => {
+    const cwd = await temporaryFolder(context);
+    await writeShapes(cwd, 20);
+    const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
+    const { model, choice = '' } = await chooseDetector(world, path.join(cwd, 'shapes'), 'file:absent');
+    assert.equal(model, undefined);
+    assert.match(choice, /file:absent does not exist/);
+  });
+});

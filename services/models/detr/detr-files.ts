@@ -1,0 +1,46 @@
+// Exports a fine-tuned DETR as a DetrForObjectDetection of transformers, and reads those weights back.
+
+import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
+import type { Graph, Weights } from '@thaw/common/model/graph.ts';
+import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import { modelOutput } from '@thaw/common/model/model-output.ts';
+import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
+import type { ExportableModel } from '../exportable-model.ts';
+import { imageProcessor } from '../image-processor.ts';
+import type { TorchGraph } from '../torch/torch-architecture.ts';
+import { readTorchWeights, torchTensors } from '../torch/torch-weights.ts';
+import { type DetrConfig, detrConfig } from './detr-config.ts';
+import { detrGraph } from './detr-graph.ts';
+
+/** Returns the content of the exported files; null for other models, or if no transformers processor matches. */
+export function detrForm({ graph, weights, classes, preprocessing, transformersConfig }: ExportableModel) {
+  if (modelOutput(graph).grid?.decoding !== 'queries') return null;
+  const config = {
+    ...transformersConfig,
+    architectures: ['DetrForObjectDetection'],
+    dtype: 'float32',
+    torch_dtype: 'float32',
+    // transformers 4 would otherwise download ImageNet weights and then overwrite them.
+    use_pretrained_backbone: false,
+    id2label: Object.fromEntries(classes.entries()),
+    label2id: Object.fromEntries(classes.map((label, id) => [label, id])),
+  };
+  const parsed = detrConfig(config, 'the trained model');
+  const settings = preprocessing as ImageSettings;
+  if (!parsed || settings.channelOrder !== 'rgb' || settings.resize !== 'squash') return null;
+  return {
+    config,
+    processor: { ...imageProcessor(settings, 'DetrImageProcessor') },
+    tensors: () => torchTensors(rebuilt(graph, parsed), weights),
+  };
+}
+
+/** Reads the exported weights of `graph`. Throws ModelInvalid. */
+export function readDetrWeights(file: string, graph: Graph, config: DetrConfig): Weights {
+  return readTorchWeights(rebuilt(graph, config), openSafetensors(file, file), file);
+}
+
+function rebuilt(graph: Graph, config: DetrConfig): TorchGraph {
+  const [height = 0, width = 0] = inputShapeOf(graph);
+  return detrGraph(config, { height, width }, 'head');
+}

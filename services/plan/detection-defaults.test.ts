@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { it } from 'node:test';
+import { partitionFor } from '@thaw/common/model/stages/partition.ts';
+import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
+import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { writeTinyDetr } from '../../test/support/fixtures/tiny-detr.ts';
+import { writeShapes } from '../../test/support/fixtures/tiny-shapes.ts';
+import { prepareJob } from './prepare-job.ts';
+
+it('object detection defaults', async (context) => {
+  const baseDir = await temporaryFolder(context);
+  await writeShapes(baseDir, 20);
+  await writeTinyDetr(path.join(baseDir, 'detr'));
+  const jobText = JSON.stringify({ task: 'objectDetection', model: { source: 'file:detr' }, data: 'shapes' });
+  const prepare = (...set: string[]) =>
+    prepareJob({ jobText, fileName: 'job.yaml', baseDir, cacheDirectory: path.join(baseDir, 'cache'), set });
+  const asBackbone = 'model.cut=conv4_block1_out';
+
+  await context.test('DETR keeps its box head, "no object" and the classes that it knows by name', async () => {
+    const { job, weights, manifest } = await prepare();
+    const source = await openModelSource('file:detr', { baseDirectory: baseDir });
+    assert.deepEqual([job.train.loss.kind, manifest.classes], ['setPrediction', ['disc', 'square']]);
+    assert.deepEqual(weights.get('head/box_3/kernel')?.data, source.weights.get('backbone/box_3/kernel')?.data);
+    const [, disc, , none] = source.weights.get('backbone/classes/bias')?.data ?? [];
+    assert.deepEqual([...(weights.get('head/classes/bias')?.data ?? [])].toSpliced(1, 1), [disc, none]);
+  });
+
+  await context.test('DETR unfreezes its decoder on cached encoder outputs, then the rest', async () => {
+    const { job, graph } = await prepare('train.schedule={preset: lp-ft}');
+    const boundaries = job.stages.slice(1).map(({ select }) => {
+      return partitionFor(
+        graph,
+        selectTrainable(graph, select).tensors.map(({ name }) => name),
+      ).boundary;
+    });
+    assert.deepEqual(boundaries, [
+      ['backbone/decoder_norm'],
+      ['backbone/encoder_1_mlp_norm', 'backbone/memory_positions'],
+      [graph.input],
+    ]);
+  });
+
+  await context.test('DETR takes adapters in all attention layers', async () => {
+    assert.equal((await prepare('model.adapters={rank: 2}')).graph.adapters?.length, 12);
+  });
+
+  await context.test('the built-in head has its earlier loss, layers and schedule in version 1', async () => {
+    const [{ job }, { job: first }] = [await prepare(asBackbone), await prepare(asBackbone, 'defaults=1')];
+    assert.deepEqual([job.train.loss.kind, job.stages[0]?.curve], ['qualityBoxes', 'cosine']);
+    assert.deepEqual([job.model.head[1]?.kind, first.model.head[1]?.kind], ['batchNormalization', 'convolution']);
+    assert.deepEqual([first.train.loss, first.stages[0]?.curve], [{ kind: 'focalBoxes', gamma: 2 }, 'constant']);
+    assert.deepEqual(first.model.head.at(-1), { kind: 'convolution', filters: 6, size: 1, activation: 'linear' });
+  });
+
+  await context.test('the set loss is rejected without object queries', async () => {
+    await assert.rejects(prepare(asBackbone, 'train.loss={setPrediction: {}}'), {
+      code: 'JobInvalid',
+      message: /spec\.train\.loss/,
+    });
+  });
+});
