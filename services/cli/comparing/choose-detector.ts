@@ -30,7 +30,7 @@ const [imagesMax, imagesMin] = [24, 8];
 /** DETR has 100 queries, and misses many objects beyond 50 per image (Carion et al., ECCV 2020). */
 const objectsMax = 50;
 /** The average recall from which the detector is chosen. A new head reaches an mAP of about this value. */
-const recallMin = 0.5;
+const recallMin = 0.4;
 /** The minimum probability that a query is an object of any class. */
 const objectnessMin = 0.1;
 
