@@ -6,6 +6,8 @@ export interface BenchmarkOptions {
   /** Image sizes (height and width). */
   readonly sizes?: readonly number[] | undefined;
   readonly networks?: readonly string[] | undefined;
+  readonly datasets?: readonly string[] | undefined;
+  readonly methods?: readonly string[] | undefined;
   /** Epochs of the first stage; later stages have half as many. */
   readonly epochs?: number | undefined;
   readonly steps?: number | undefined;

@@ -16,6 +16,8 @@
 //   large-set       --images 1000000
 //   outage          --passes 5
 //   products        --networks mobilenetV2,resnet50,distilbert,vjepa2 --passes 5
+//   quality         --datasets banking,raccoons (default: all) --passes 3 (seeds) --baseline COMMIT (none by default)
+//                   --methods thaw,recipe,baseline,hf:OWNER/NAME (logistic regression on that model's features)
 //   scaling         as root: --members 1,2,4,8 --megabits 40 --steps 7 --baseline COMMIT (none by default)
 //   serving         --networks resnet18,mobilenetV2 --seconds 3 --passes 3
 //   start           --networks mobilenetV2,resnet50,vjepa2,distilbert,distilgpt2 --passes 3
@@ -24,11 +26,8 @@
 //   step            --networks vgg16,mobilenetV2 --sizes 96,224 --steps 10
 //   texts           --networks 'the last 2 blocks,all blocks,adapters' (trained layers) --steps 10 --passes 2 --epochs 3 (0: steps only)
 
-import { mkdir, writeFile } from 'node:fs/promises';
-import os from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { benchAllreduce } from './allreduce.ts';
 import { benchAllreduceLinks } from './allreduce-links.ts';
 import type { BenchmarkOptions, Print } from './benchmark.ts';
@@ -44,6 +43,8 @@ import { benchGpu } from './gpu.ts';
 import { benchLargeSet } from './large-set.ts';
 import { benchOutage } from './outage.ts';
 import { benchProducts } from './products.ts';
+import { benchQuality } from './quality/quality.ts';
+import { writeResults } from './result-file.ts';
 import { benchScaling } from './scaling.ts';
 import { benchServing } from './serving.ts';
 import { benchStart } from './start.ts';
@@ -73,6 +74,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ['large-set', benchLargeSet],
   ['outage', benchOutage],
   ['products', benchProducts],
+  ['quality', benchQuality],
   ['scaling', benchScaling],
   ['serving', benchServing],
   ['start', benchStart],
@@ -88,6 +90,8 @@ const { values, positionals } = parseArgs({
   options: {
     ...{ members: text, megabits: text, megabytes: text, seconds: text, passes: text, baseline: text, tflops: text },
     ...{ images: text, sizes: text, networks: text, epochs: text, steps: text, workers: text },
+    datasets: text,
+    methods: text,
   },
 });
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -100,11 +104,7 @@ if (!run) {
 } else {
   const options = optionsGiven();
   const results = await run(options, print);
-  const directory = path.join(repositoryRoot, 'bench', 'results');
-  await mkdir(directory, { recursive: true });
-  const machine = { cpu: os.cpus()[0]?.model ?? 'unknown', cores: os.availableParallelism(), node: process.version };
-  const file = path.join(directory, `${name}${variantOf(options)}.json`);
-  await writeFile(file, `${JSON.stringify({ benchmark: name, machine, options, results }, null, 2)}\n`);
+  const file = await writeResults(`${name}${variantOf(options)}`, { benchmark: name, options, results });
   print(`written to ${path.relative(process.cwd(), file)}`);
 }
 
@@ -123,6 +123,8 @@ function optionsGiven(): BenchmarkOptions {
     ...{ members: list(values.members)?.map(Number), megabytes: list(values.megabytes)?.map(Number) },
     ...{ seconds: number(values.seconds), passes: number(values.passes) },
     megabits: number(values.megabits),
+    datasets: list(values.datasets),
+    methods: list(values.methods),
     baseline: values.baseline,
     tflops: number(values.tflops),
   };

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { runThaw } from '../support/thaw-process.ts';
+import { runThaw, type ThawOptions } from '../support/thaw-process.ts';
 
 export interface ThawRun {
   /** Wall time of the whole command. */
@@ -28,9 +28,7 @@ interface Event {
 export async function timedRun(folder: string): Promise<ThawRun> {
   const began = Date.now();
   const args = ['run', 'job.yaml', '--trainers', '2', '--out', 'out', '--overwrite'];
-  const counted = path.join(folder, 'processor-time');
-  const { status, stderr, seconds } = await runThaw(args, { cwd: folder, through: [...counting, counted] });
-  if (status !== 0) throw new Error(`thaw run exited with ${status}:\n${stderr}`);
+  const { seconds, processorSeconds } = await timedCommand(args, { cwd: folder });
   const files = resultFiles(path.join(folder, 'out'));
   const lines = (await readFile(files.events, 'utf8')).trim().split('\n');
   const events = lines.map((line) => JSON.parse(line) as Event);
@@ -38,12 +36,23 @@ export async function timedRun(folder: string): Promise<ThawRun> {
   const first = events.find(({ kind }) => kind === 'stageStarted');
   return {
     seconds,
-    processorSeconds: processorSecondsIn(await readFile(counted, 'utf8')),
+    processorSeconds,
     epochSeconds: epochSeconds(events),
     startSeconds: (Date.parse(first?.at ?? '') - began) / 1000,
     accuracy: report.test.accuracy ?? Number.NaN,
     report,
   };
+}
+
+/** Runs a `thaw` command, and throws if it fails. */
+export async function timedCommand(
+  args: readonly string[],
+  options: ThawOptions,
+): Promise<Pick<ThawRun, 'seconds' | 'processorSeconds'>> {
+  const counted = path.join(options.cwd, 'processor-time');
+  const { status, stderr, seconds } = await runThaw(args, { ...options, through: [...counting, counted] });
+  if (status !== 0) throw new Error(`thaw ${args[0]} exited with ${status}:\n${stderr}`);
+  return { seconds, processorSeconds: processorSecondsIn(await readFile(counted, 'utf8')) };
 }
 
 /** Runs a command, then writes the output of bash's `times` to a file. */

@@ -52,6 +52,11 @@ export function tuningPython(): Promise<Python | string> {
   return pythonWith(textPackages, [...optuna, 'timm==1.0.32', 'torchvision==0.29.2', 'pillow==12.0.0']);
 }
 
+/** The packages of the quality benchmark's recipes. */
+export function qualityPython(): Promise<Python | string> {
+  return pythonWith(textPackages, ['timm==1.0.32', 'torchvision==0.29.2', 'pillow==12.0.0', 'pycocotools==2.0.11']);
+}
+
 /** PyTorch with what ActionFormer's code imports. */
 export function actionFormerPython(): Promise<Python | string> {
   return pythonWith(textPackages, ['pandas==3.1.1', 'python-dateutil==4.0.0', 'h5py==3.16.0']);

@@ -1,0 +1,157 @@
+"""Arranges a subset of a public dataset, with fixed splits, in a format that Thaw reads."""
+import collections, csv, hashlib, json, pathlib, random, re, shutil, sys
+import numpy as np
+from PIL import Image
+
+options = json.load(open(sys.argv[1]))
+source, out = pathlib.Path(options['source']), pathlib.Path(options['out'])
+
+
+def shuffled(items):
+    items = list(items)
+    random.Random(0).shuffle(items)
+    return items
+
+
+def divide(items, **counts):
+    """Yields (split, item): consecutive items for each split, in the order of the arguments."""
+    return zip((split for split, count in counts.items() for _ in range(count)), items)
+
+
+def by_label(pairs):
+    groups = collections.defaultdict(list)
+    for item, label in pairs:
+        groups[label].append(item)
+    return groups.items()
+
+
+def target(*parts):
+    file = out.joinpath('data', *parts)
+    file.parent.mkdir(parents=True, exist_ok=True)
+    return file
+
+
+def write_table(header, rows):
+    with open(out / 'data.csv', 'w', newline='') as file:
+        csv.writer(file).writerows([header, *rows])
+
+
+def write_texts(rows):
+    write_table(('text', 'label', 'split'), sorted(rows, key=lambda row: ('train', 'valid', 'test').index(row[2])))
+
+
+def write_voc(images, annotations):
+    for split, image in images:
+        for file in (image, source / annotations / f'{image.stem}.xml'):
+            shutil.copy(file, target(split, file.name))
+
+
+def distinct_photos():
+    files = sorted(source.glob('images/*.jpg'))
+    return shuffled(sorted({hashlib.sha256(file.read_bytes()).digest(): file for file in files}.values()))
+
+
+def banking():
+    def sample(name, **counts):
+        rows = csv.DictReader(open(source / 'banking_data' / name, newline=''))
+        for label, texts in by_label((row['text'].strip(), row['category']) for row in rows):
+            yield from ((text, label, split) for split, text in divide(shuffled(texts), **counts))
+    write_texts([*sample('train.csv', train=10, valid=2), *sample('test.csv', test=10)])
+
+
+def clinc():
+    data = json.load(open(source / 'data/data_small.json'))
+    parts = (('train', 'train', 5), ('val', 'valid', 1), ('test', 'test', 4))
+    write_texts((text, label, split) for key, split, count in parts
+                for label, texts in by_label(data[key]) for text in shuffled(texts)[:count])
+
+
+def tweets():
+    texts, labels = ((source / f'datasets/sentiment/val_{part}.txt').read_text().split('\n') for part in ('text', 'labels'))
+    rows = shuffled((text.strip(), ('negative', 'neutral', 'positive')[int(label)]) for text, label in zip(texts, labels) if label)
+    write_texts((*row, split) for split, row in divide(rows, train=600, valid=75, test=500))
+
+
+def wikigold():
+    articles = shuffled((source / 'data/wikigold/CONLL-format/data/wikigold.conll.txt').read_text().split('-DOCSTART- O'))
+    with open(out / 'data.jsonl', 'w') as file:
+        for split, count in (('train', 400), ('valid', 60), ('test', 250)):
+            sentences = []
+            while len(sentences) < count:
+                sentences += [text for text in articles.pop().strip().split('\n\n') if text][:10]
+            for sentence in sentences[:count]:
+                tokens, tags = zip(*(line.split(' ') for line in sentence.split('\n')))
+                # The source has no B- tags.
+                tags = [tag if tag in ('O', before) else 'B' + tag[1:] for before, tag in zip(('O', *tags), tags)]
+                print(json.dumps(dict(tokens=tokens, tags=tags, split=split)), file=file)
+
+
+def groceries():
+    for part, counts in (('train', dict(train=10, valid=2)), ('test', dict(test=10))):
+        for kind in sorted((source / 'dataset' / part / 'Fruit').iterdir()):
+            for split, image in divide(shuffled(sorted(kind.rglob('*.jpg'))), **counts):
+                shutil.copy(image, target(split, kind.name, image.name))
+
+
+def tiles():
+    # Each tile has several exposures with consecutive numbers, which stay in one split.
+    for kind in ('Blowhole', 'Break', 'Crack', 'Uneven'):
+        images = sorted(source.glob(f'MT_{kind}/Imgs/*.jpg'), key=lambda file: int(file.stem.split('_')[-1]))
+        exposures = [int(file.stem[3]) for file in images]
+        tile_numbers = np.cumsum([0, *(np.diff(exposures) <= 0)])
+        for image, number in zip(images, tile_numbers):
+            split = 'test' if number % 3 == 0 else 'valid' if number % 9 == 1 else 'train'
+            shutil.copy(image, target(split, kind, image.name))
+
+
+def solar():
+    folder = source / 'src/elpv_dataset/data'
+    rows = [line.split() for line in (folder / 'labels.csv').read_text().splitlines()]
+    for label, images in by_label((folder / name, 'defective' if float(p) > 0.5 else 'functional') for name, p, _ in rows):
+        for split, image in divide(shuffled(images), train=100, valid=12, test=100):
+            shutil.copy(image, target(split, label, image.name))
+
+
+def fights():
+    # Source videos are assigned to three quotas per class; cross-validation then uses all selected clips.
+    quotas, used, rows = (50, 8, 40), collections.Counter(), []
+    for part in shuffled((source / 'videos.txt').read_text().split('http')):
+        names = re.findall(r'^(?:no)?fi\d+', part, re.M)
+        clips = [clip for name in names for clip in source.glob(f'*/{name}.mp4')]
+        quota = max(quotas, key=lambda size: (sum(used[size, clip.parent] < size for clip in clips), -size))
+        for clip in clips:
+            if used[quota, clip.parent] < quota:
+                used[quota, clip.parent] += 1
+                shutil.copy(clip, target(clip.name))
+                rows.append((f'data/{clip.name}', clip.parent.name, f'source-{names[0]}'))
+    write_table(('path', 'label', 'group'), rows)
+
+
+def raccoons():
+    write_voc(divide(distinct_photos(), test=50, valid=20, train=126), 'annotations')
+
+
+def kangaroos():
+    write_voc(divide(distinct_photos(), test=40, valid=15, train=80), 'annots')
+
+
+def cells():
+    for name, counts in (('train', dict(train=100)), ('val', dict(valid=20)), ('test', dict(test=50))):
+        stems = sorted((source / f'BCCD/ImageSets/Main/{name}.txt').read_text().split())
+        write_voc(divide((source / f'BCCD/JPEGImages/{stem}.jpg' for stem in stems), **counts), 'BCCD/Annotations')
+
+
+def crops():
+    size = (384, 288)
+    for split, number in divide(shuffled(range(1, 61)), train=34, valid=6, test=20):
+        name = f'{number:03}.png'
+        Image.open(source / f'images/{number:03}_image.png').resize(size, Image.BICUBIC).save(target(split, 'images', name))
+        colors = np.array(Image.open(source / f'annotations/{number:03}_annotation.png').convert('RGB').resize(size, Image.NEAREST))
+        mask = np.select([colors[..., 1] > 127, colors[..., 0] > 127], [1, 2])
+        Image.fromarray(mask.astype('uint8')).save(target(split, 'masks', name))
+    target('classes.txt').write_text('background\ncrop\nweed\n')
+
+
+out.mkdir(parents=True)
+globals()[options['layout']]()
+print('{}')
