@@ -13,6 +13,8 @@ spec:
     source: hf:facebook/vjepa2-vitl-fpc64-256
     # The clips last one second, but the default input covers two: 8 frames at 4 frames per second.
     input: {framesPerSecond: 7.5}
+    # Attention pooling suits motion. On a dataset this small, the default is a linear probe on the mean feature.
+    head: [{attentivePooling: {}}]
   data:
     source: example:camera-moves
     split: {train: 0.5, validation: 0.1, test: 0.4, group: scene}

@@ -1,10 +1,10 @@
 // Infers the task from a dataset's files and proposes a minimal job for it. No sample is decoded.
 
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { manualPage } from '@thaw/common/environment/manual-page.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { defaultMicroBatch } from '@thaw/common/job/resolve.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import { defaultSequenceLength } from '@thaw/common/modalities/texts/text-settings.ts';
@@ -38,8 +38,6 @@ export interface GuessedJob {
   readonly choice?: string;
   /** A description of the dataset, as a phrase to follow "found". */
   readonly found: string;
-  /** The micro-batch size, if the dataset is too small for the default. */
-  readonly microBatch?: number | undefined;
   /** The number of shards, if a small dataset needs a smaller global batch than the default. */
   readonly shards?: number;
   /** The table's column names, if they are not the defaults. */
@@ -160,16 +158,7 @@ async function classificationJob(dataPath: DataPath, task: (typeof classTasks)[n
   const { samples } = await (await findData(dataPath, { of })).read();
   requireClasses(samples.labels, samples, dataPath.location);
   const found = `${plural(samples.length, of.noun)} in ${samples.labels.length} classes`;
-  return { task, model: modelFor(task), found, microBatch: microBatchFor(samples.length) };
-}
-
-/** The minimum number of steps per epoch, the default number of shards, and the default training fraction. */
-const [stepsMin, shards, trainFraction] = [10, 8, 0.8];
-
-/** Reduces the micro-batch size for a small dataset, whose epochs would otherwise have only one or two steps. */
-function microBatchFor(samples: number): number | undefined {
-  const most = Math.max(2, Math.floor((trainFraction * samples) / (shards * stepsMin)));
-  return most < defaultMicroBatch ? most : undefined;
+  return { task, model: modelFor(task), found };
 }
 
 /** Proposes a job for a BORIS export; null for other tables. */
@@ -197,7 +186,7 @@ async function tableJob(location: string): Promise<GuessedJob> {
     if (thrown instanceof ThawError) return {};
     throw thrown;
   });
-  return { task, model: modelFor(task), found, columns, microBatch: microBatchFor(samples), ...grouping };
+  return { task, model: modelFor(task, arePairs), found, columns, ...grouping };
 }
 
 /** Proposes a job for a JSON file of labeled rows; null for other files. */
@@ -209,8 +198,13 @@ async function jsonTableJob(location: string): Promise<GuessedJob | null> {
   });
 }
 
-function modelFor(task: TaskName): string {
-  return modalityOf(task).canBeInline ? 'hf:distilbert/distilbert-base-uncased' : imageModel;
+/** The best frozen models for their CPU time in `npm run bench -- quality`. */
+function modelFor(task: TaskName, arePairs = false): string {
+  const modality = modalityOf(task);
+  if (modality === clipModality) return 'hf:facebook/vjepa2-vitl-fpc64-256';
+  if (!modality.canBeInline) return 'hf:timm/efficientnet_b0.ra_in1k';
+  // A sentence encoder is not trained on two texts in one sequence.
+  return arePairs ? 'hf:distilbert/distilbert-base-uncased' : 'hf:sentence-transformers/all-MiniLM-L6-v2';
 }
 
 function plainFileJob(location: string): GuessedJob {
@@ -307,5 +301,6 @@ async function chatJob(dataPath: DataPath): Promise<GuessedJob> {
 const [sequenceCharacters, turnCharacters] = [4 * defaultSequenceLength, 120];
 /** The default number of sequences per step for a generative model, and the minimum number of steps per epoch. */
 const [defaultStepSequences, chatStepsMin] = [16, 30];
+const trainFraction = 0.8;
 /** Number of shards for a dataset that would have fewer steps per epoch. */
 const fewShards = 4;

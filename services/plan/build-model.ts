@@ -10,6 +10,7 @@ import { withDropout } from '@thaw/common/model/dropout.ts';
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import { outputShapeOf } from '@thaw/common/model/grid.ts';
 import { initialHeadWeights, replaceHead } from '@thaw/common/model/head.ts';
+import { withoutStandardization } from '@thaw/common/model/standardization.ts';
 import { modalityOf, objectiveOf, withTargets } from '@thaw/common/tasks.ts';
 import { type AdaptedModel, adaptedModel, withAdapterWeights } from '@thaw/models/adapted-model.ts';
 import { requireFormats } from '@thaw/models/require-formats.ts';
@@ -89,7 +90,7 @@ async function withHead({ parsed, job, pretrained: { source, cut } }: BuildInput
     await withJobLocation(parsed, () => requirePooledOutput(headed, modality), locateHeadField);
   const graph = withDropout(withTargets(headed, job.task), dropout);
   const { tokenizer, transformersConfig } = source;
-  const model = { graph, task: job.task, preprocessing, tokenizer, transformersConfig };
+  const model = { graph: withoutStandardization(graph), task: job.task, preprocessing, tokenizer, transformersConfig };
   await withJobLocation(parsed, () => requireFormats(model, job.output.formats));
   return graph;
 }

@@ -2,6 +2,7 @@
 
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { sampleSettingsOf } from '@thaw/common/job/cross-checks.ts';
+import { allowsLinearProbe } from '@thaw/common/job/linear-probe.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import type { ResolvedSamples } from '@thaw/common/modalities/modality.ts';
@@ -47,6 +48,7 @@ export async function openPretrained(
     ...options,
     commit: begunWith?.source === name ? begunWith.commit : undefined,
     arePairs: arePairs || (labels === 'answers' && !isReadBy(3, dataRules)),
+    poolsMean: !grid && spec.model.cut === undefined && allowsLinearProbe(spec),
     isChat: labels === 'replies',
     inputShape: modality.wantedShape(input),
     frames: (input as { readonly frames?: number }).frames,

@@ -30,10 +30,12 @@ import type { IndexOptions } from '@thaw/datasets/locate-source.ts';
 import { inspectUnlessPassed, sampleWarnings } from '@thaw/datasets/sample-warnings.ts';
 import { withAdapterWeights } from '@thaw/models/adapted-model.ts';
 import { defaultFormats } from '@thaw/models/require-formats.ts';
+import { pretrainedOutputs } from '@thaw/models/sources/pretrained-head.ts';
 import { buildTrainableModel, type TrainableModel } from './build-model.ts';
 import { withDetectionDefaults } from './detection-defaults.ts';
 import { locateDataField, locateRetentionField, withJobLocation } from './error-locations.ts';
 import { jobWarnings } from './job-warnings.ts';
+import { isTransformer, learningRateWarnings } from './learning-rate-warnings.ts';
 import { openPretrained, type Pretrained } from './open-pretrained.ts';
 import { planJob, sampleCounts } from './plan-job.ts';
 import { prepareStages } from './prepare-stages.ts';
@@ -148,7 +150,7 @@ function withGridInput(spec: JobSpec, { sets }: DataManifest): JobSpec {
 
 /** Collects the defaults that come from the model and the dataset. */
 function factsOf(
-  { model }: JobSpec,
+  { model, task }: JobSpec,
   { source, trunk }: Pretrained,
   { data: { manifest, format }, samples }: ChunkedData,
 ): Omit<JobFacts, 'hasTensorflow'> {
@@ -164,6 +166,9 @@ function factsOf(
     dropout: source.dropout,
     blocks: rankableBlocks(trunk).length,
     microBatchMax: microBatchMaxOf(trunk),
+    isTransformer: isTransformer(trunk),
+    hasPretrainedHead:
+      pretrainedOutputs(source, { labels: objectiveOf(task).labels, classes: manifest.classes }) !== null,
     format,
     samples,
   };
@@ -206,6 +211,7 @@ async function assemble(
       sampleWarnings(inspector, { sets: manifest.sets, root, remote }),
     )),
     ...jobWarnings(parsed, job, { graph, trainSamples: sampleCounts(manifest).train }),
+    ...learningRateWarnings(parsed.job.spec, graph, stages),
     ...stages.flatMap((stage) => stage.warnings),
   ];
   const { pretrained, tokenizer, transformersConfig, torchModules } = source;

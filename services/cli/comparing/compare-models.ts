@@ -5,6 +5,7 @@ import path from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
+import { standardizationOf } from '@thaw/common/model/standardization.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
 import { spreadOf } from '@thaw/common/sweep/tested-metrics.ts';
@@ -53,7 +54,7 @@ export async function compareModels(world: World, job: string, options: CompareM
     warned.add(warning);
   };
   const measured: MeasuredModel[] = [];
-  for (const candidate of await openCandidates(world, job, candidates)) {
+  for (const candidate of await openCandidates(world, parsed, candidates)) {
     const { source } = candidate;
     const model = await withModelInErrors(source, () =>
       measure(world, candidate, { ...options, foldOf, metric, warn }),
@@ -100,6 +101,9 @@ interface MeasureOptions extends Omit<ExtractionOptions, 'progress'> {
   readonly warn: (warning: string) => void;
 }
 
+const otherHeadWarning =
+  'these scores are for the default linear probe, but this job trains its head differently, so `thaw run` may score lower';
+
 async function measure(
   world: World,
   { source, take }: OpenedCandidate,
@@ -109,6 +113,7 @@ async function measure(
   const prepared = await take();
   const { job, graph, manifest, plan } = prepared;
   for (const warning of plan.warnings ?? []) warn(warning);
+  if (!standardizationOf(graph)) warn(otherHeadWarning);
   await ensureEngine(job.trainers, world.env);
   ending.throwIfAborted();
   const line = progressLine(world.stderr, systemClock);

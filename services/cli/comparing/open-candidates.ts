@@ -2,6 +2,9 @@
 // seconds and before weights are downloaded.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { allowsLinearProbe } from '@thaw/common/job/linear-probe.ts';
+import type { ParsedJob } from '@thaw/common/job/parse.ts';
+import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
 import { requireKnownModel } from '@thaw/models/hub/hub-model.ts';
@@ -16,12 +19,12 @@ export interface OpenedCandidate extends Candidate {
   take(): Promise<PreparedJob>;
 }
 
-/** Overrides that reduce any job to one frozen pass without augmentation. */
-const frozenPass = [
-  'train.schedule={stages: [{name: head, trainable: [head/**], epochs: 1, microBatch: 2}]}',
-  'data.augment=[]',
-  'data.views=1',
-];
+/** Overrides that reduce a job to one frozen pass without augmentation, over the features that its own head gets. */
+function frozenPass(spec: JobSpec): string[] {
+  const stages = '{stages: [{name: head, trainable: [head/**], epochs: 1, microBatch: 2}]}';
+  const schedule = allowsLinearProbe(spec) ? '{preset: linear-probe}' : stages;
+  return [`train.schedule=${schedule}`, 'train.microBatch=2', 'data.augment=[]', 'data.views=1'];
+}
 
 /** Maximum number of parameters kept in memory. Further models are reloaded when their turn comes. */
 const inMemoryParametersMax = 250e6;
@@ -29,7 +32,7 @@ const inMemoryParametersMax = 250e6;
 /** Opens the candidates in the order that finds errors soonest. Errors are prefixed with the model's name. */
 export async function openCandidates(
   world: World,
-  job: string,
+  { fileName: job, job: { spec } }: ParsedJob,
   candidates: readonly Candidate[],
 ): Promise<OpenedCandidate[]> {
   const hubCandidates = candidates.filter(({ source }) => isHubSource(source));
@@ -41,7 +44,9 @@ export async function openCandidates(
   let parameters = 0;
   for (const candidate of [...candidates.filter((one) => !hubCandidates.includes(one)), ...hubCandidates]) {
     const prepare = (): Promise<PreparedJob> =>
-      withModelInErrors(candidate.source, () => prepareFile(world, job, { set: [...candidate.set, ...frozenPass] }));
+      withModelInErrors(candidate.source, () =>
+        prepareFile(world, job, { set: [...candidate.set, ...frozenPass(spec)] }),
+      );
     const inMemory = [await prepare()];
     for (const prepared of inMemory) {
       requireLocalData(job, prepared, 'models are compared');

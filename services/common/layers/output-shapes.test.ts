@@ -227,7 +227,10 @@ test('layer kinds declare whether they are custom, axis-dependent, random or joi
   const ofTexts = ['Positions', 'TokenTypes', 'Rotary', 'Attention', 'TakeRow', 'TakeToken', 'TiedDense'];
   const ofMaps = ['AttentivePooling', 'JoinWindows', 'WindowAttention', 'Scale', 'ResponseNormalization', 'Roll'];
   for (const [trait, kinds] of [
-    ['isCustom', [...ofAxes, ...ofTexts, ...ofMaps, 'RMSNormalization', 'Pointwise', 'Clip']],
+    [
+      'isCustom',
+      [...ofAxes, ...ofTexts, ...ofMaps, 'MeanTokens', 'Standardization', 'RMSNormalization', 'Pointwise', 'Clip'],
+    ],
     ['countsAxes', ofAxes],
     ['takesList', ['Add', 'Multiply', 'Concatenate']],
     ['random', ['Dropout']],

@@ -8,6 +8,7 @@ import { withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/common/model/adapters/merge-adapters.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
 import { withoutPackedAttention } from '@thaw/common/model/packed-attention.ts';
+import { foldStandardization, withoutStandardization } from '@thaw/common/model/standardization.ts';
 import {
   type StoredCalibration,
   storedCalibrationVersion,
@@ -83,7 +84,7 @@ export function resultExporter(options: ExportOptions): ResultExporter {
 
 async function writeResult(state: JobState, trained: Weights, options: ExportOptions) {
   const { out, prepared, blobs, clock, lookalikes } = options;
-  const weights = mergeAdapters(prepared.graph, trained);
+  const weights = foldStandardization(prepared.graph, mergeAdapters(prepared.graph, trained));
   const nearDuplicates = await lookalikes?.conclude();
   const facts = {
     weightsDigest: weightsDigest(weights),
@@ -106,7 +107,7 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   const { labelForm } = prepared;
   const datasetFields = { ...(columns && { columns }), ...(labelForm !== undefined && { labelForm }) };
   const report = { ...baseReport, ...(testViews && { testViews }), ...datasetFields, ...(advice && { advice }) };
-  const plain = withoutPackedAttention(withoutAdapters(prepared.graph));
+  const plain = withoutPackedAttention(withoutAdapters(withoutStandardization(prepared.graph)));
   const { job, manifest, tokenizer, transformersConfig } = prepared;
   const model: ExportableModel = {
     ...{ graph: plain, weights, weightsDigest: facts.weightsDigest, classes: manifest.classes },

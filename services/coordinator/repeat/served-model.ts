@@ -85,7 +85,11 @@ async function openServed(folder: string, prepared: PreparedJob) {
 
 /** The settings that must match for the tensors of two runs to be interchangeable. */
 function architectureOf({ task, model: { source: _source, weights: _weights, head, ...model } }: ResolvedJob): object {
-  return { task, model: { ...model, head: head.filter(({ kind }) => kind !== 'rescaling') } };
+  // A standardization without stored statistics is the identity, and initializers do not matter after training.
+  const layers = head
+    .filter(({ kind }) => kind !== 'rescaling' && kind !== 'standardization')
+    .map((layer) => ({ ...layer, deviation: undefined }));
+  return { task, model: { ...model, head: layers } };
 }
 
 function describeClassChange(before: readonly string[], now: readonly string[]): string {

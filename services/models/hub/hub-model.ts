@@ -32,7 +32,14 @@ export const hubModelFiles: readonly string[] = [
 /** Throws JobInvalid, SettingInvalid, SourceNotFound, NotSupported, ModelInvalid or StorageFailed. */
 export async function openHubModel(
   source: string,
-  { inputShape = [], frames, arePairs, isChat, ...options }: OpenOptions & { readonly cacheDirectory: string },
+  {
+    inputShape = [],
+    frames,
+    arePairs,
+    poolsMean,
+    isChat,
+    ...options
+  }: OpenOptions & { readonly cacheDirectory: string },
 ): Promise<ModelSource> {
   const snapshot = await openSnapshot(source, options);
   const { repository, warning } = snapshot;
@@ -45,7 +52,7 @@ export async function openHubModel(
   const config = await required(snapshot, configName, what);
   const fetch = (name: string) => snapshot.fetch(name);
   const { cacheDirectory, keepsDigests } = options;
-  const openOptions = { what, inputShape, frames, arePairs, isChat, cacheDirectory, keepsDigests };
+  const openOptions = { what, inputShape, frames, arePairs, poolsMean, isChat, cacheDirectory, keepsDigests };
   const transformer = await openTransformer(fetch, openOptions);
   const opened = transformer ? { ...transformer, kind: undefined } : await openTorchModel(config, fetch, openOptions);
   const { kind, files, warnings: modelWarnings = [], ...model } = opened;

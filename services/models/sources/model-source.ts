@@ -69,6 +69,8 @@ export interface OpenOptions extends WithDownloadListener, HubOptions {
   readonly frames?: number | undefined;
   /** Whether samples are text pairs, as in question answering. Some models distinguish the two by token type IDs. */
   readonly arePairs?: boolean | undefined;
+  /** Whether a text encoder without a trained classifier averages its tokens, instead of using the first. */
+  readonly poolsMean?: boolean | undefined;
   /** Whether the model is used for chat, which needs additional files. */
   readonly isChat?: boolean | undefined;
   /** Weights for a builtin, which has none of its own. */

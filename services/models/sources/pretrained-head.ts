@@ -23,9 +23,8 @@ interface HeadTask {
 export function withPretrainedHead(source: ModelSource, { labels, classes, hasOwnLayers }: HeadTask): ModelSource {
   if (source.detectorClasses) return withDetectorHeads(source, classes);
   const { ownHead, weights, digest } = source;
-  if (!ownHead || ownHead.kind !== labels || hasOwnLayers) return source;
-  const outputs = classes.length > 0 ? classes.map((name) => ownHead.labels.indexOf(name)) : [0, 1];
-  if (outputs.includes(-1)) return source;
+  const outputs = pretrainedOutputs(source, { labels, classes });
+  if (!ownHead || !outputs || hasOwnLayers) return source;
   const kernel = columnsOf(ownHead.kernel, outputs);
   const bias = columnsOf(ownHead.bias, outputs);
   const head = new Map([...weights, ['head/output/kernel', kernel], ['head/output/bias', bias]]);
@@ -35,6 +34,16 @@ export function withPretrainedHead(source: ModelSource, { labels, classes, hasOw
     weights: head,
     digest: digestOfJson([digest, ...[kernel, bias].map(({ data }) => digestOf(new Uint8Array(data.buffer)))]),
   };
+}
+
+/** The pretrained head's output for each of the job's outputs; null if the head does not fit the job. */
+export function pretrainedOutputs(
+  { ownHead }: ModelSource,
+  { labels, classes }: Omit<HeadTask, 'hasOwnLayers'>,
+): number[] | null {
+  if (ownHead?.kind !== labels) return null;
+  const outputs = classes.length > 0 ? classes.map((name) => ownHead.labels.indexOf(name)) : [0, 1];
+  return outputs.includes(-1) ? null : outputs;
 }
 
 /** Returns the initial weights: pretrained where the source has them, random otherwise. */

@@ -12,6 +12,7 @@ import {
   type TransformerFacts,
 } from './family.ts';
 import { imageGraph } from './image-graph.ts';
+import { configWithoutPooling, hasMeanPooling } from './pooling-block.ts';
 import { separatorIn } from './separator.ts';
 import { textGraph } from './text-graph.ts';
 
@@ -36,7 +37,7 @@ export function exportedConfig(graph: Graph, source: object, labels: readonly st
     : textClassSuffix(sourceFacts.family, graph, labels);
   const names = suffix === 'ForQuestionAnswering' ? ['LABEL_0', 'LABEL_1'] : labels;
   const config = {
-    ...source,
+    ...configWithoutPooling(source).config,
     architectures: [`${sourceFacts.family.className}${suffix}`],
     dtype: 'float32',
     torch_dtype: 'float32',
@@ -55,6 +56,7 @@ export function exportedConfig(graph: Graph, source: object, labels: readonly st
         {
           sequenceLength: height,
           isPooled: true,
+          poolsMean: hasMeanPooling(graph),
           hasTokenHead: true,
           separator: separatorIn(graph),
         },

@@ -20,6 +20,7 @@ import { vit } from './families/vit.ts';
 import { vjepa2 } from './families/vjepa2.ts';
 import { xlmRoberta } from './families/xlm-roberta.ts';
 import type { Family, TransformerFacts } from './family.ts';
+import { configWithoutPooling } from './pooling-block.ts';
 
 export const families: readonly Family[] = [
   llama,
@@ -58,8 +59,9 @@ export function transformerFacts(config: unknown, what: string): TransformerFact
     rejectUnknownCausalLm(config, what);
     return null;
   }
-  const { success, data, error } = family.config.safeParse(config);
-  if (success) return { family, ...data } as TransformerFacts;
+  const { config: encoder, bias } = configWithoutPooling(config as object);
+  const { success, data, error } = family.config.safeParse(encoder);
+  if (success) return { family, ...data, ...(bias && { meanPoolingBias: bias }) } as TransformerFacts;
   const [issue] = error.issues;
   throw new ThawError('NotSupported', `${what}: config.json: ${issue?.path.join('.')}: ${issue?.message}`);
 }

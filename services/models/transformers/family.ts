@@ -72,6 +72,8 @@ export interface TextBuildOptions {
   readonly text: string;
   /** Whether the weights include the pooler, the layer between the first token and the classifier. */
   readonly isPooled: boolean;
+  /** Whether mean pooling replaces the first token and the pooler. */
+  readonly poolsMean?: boolean | undefined;
   /** Whether to add the per-token head, if the config describes one. */
   readonly hasTokenHead?: boolean | undefined;
   /** ID of the separator token in a text pair; absent for single texts. Models without token types ignore it. */
@@ -112,6 +114,8 @@ export interface TextFacts extends CommonFacts {
   readonly types?: number;
   /** Set if the second text of a pair has its own token type. */
   readonly hasSecondType?: boolean;
+  /** The classifier's bias, if the model was exported with a pooling block (pooling-block.ts). */
+  readonly meanPoolingBias?: readonly number[];
 }
 
 export interface ImageFacts extends CommonFacts {

@@ -7,7 +7,10 @@ import type { OpenOptions } from '../sources/model-source.ts';
 export type FetchFile<File> = (name: string) => Promise<File | null>;
 
 export interface TransformerOptions
-  extends Pick<OpenOptions, 'inputShape' | 'frames' | 'arePairs' | 'isChat' | 'cacheDirectory' | 'keepsDigests'> {
+  extends Pick<
+    OpenOptions,
+    'inputShape' | 'frames' | 'arePairs' | 'poolsMean' | 'isChat' | 'cacheDirectory' | 'keepsDigests'
+  > {
   /** Name of the model in error messages. */
   readonly what: string;
 }

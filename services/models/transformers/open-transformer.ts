@@ -102,13 +102,16 @@ async function openForTexts<File extends { readonly file: string }>(
   const isPooled = hasPooler(facts, tensors.keys());
   const separator = arePairs && facts.hasSecondType ? await separatorOf(tokenizer) : undefined;
   const sequenceLength = inputShape[0] ?? Math.min(defaultSequenceLength, facts.places);
-  const graph = textGraph(facts, { sequenceLength, isPooled, separator });
+  const poolsMean = facts.meanPoolingBias !== undefined || (options.poolsMean && facts.labels.length === 0);
+  const graph = textGraph(facts, { sequenceLength, isPooled, poolsMean, separator });
   const { pooling: activation } = facts.family;
   return {
     ...modelOf(graph, { facts, tensors, what }, options),
     ...tokenHeadOf(facts, tensors),
     preprocessing: { tokens: inputShapeOf(graph)[0] },
-    ...(activation && !isPooled && { usualHead: [{ dense: { units: facts.width, activation, useBias: true } }] }),
+    ...(activation &&
+      !isPooled &&
+      !poolsMean && { usualHead: [{ dense: { units: facts.width, activation, useBias: true } }] }),
     tokenizer,
     files: [...ofTokenizer, ...files],
   };

@@ -4,6 +4,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor, WeightSpec, Weights } from '@thaw/common/model/graph.ts';
 import { channelsLast, transposed } from '@thaw/common/tensors/layouts.ts';
 import type { Family, Tensors, TransformerFacts } from './family.ts';
+import { restoreClassifier } from './pooling-block.ts';
 import { canonicalName, originName } from './tensor-names.ts';
 
 /** A weights file in the transformers format. */
@@ -18,6 +19,7 @@ export interface OriginFile {
 /** Builds the weights. Throws ModelInvalid if a tensor is missing or has another shape. */
 export function transformerWeights(graph: Graph, { facts, tensors, what }: OriginFile): Weights {
   const tensorsByName: Tensors = new Map([...tensors].map(([name, tensor]) => [canonicalName(facts, name), tensor]));
+  if ('meanPoolingBias' in facts) restoreClassifier(tensorsByName, facts, what);
   facts.family.fold?.(tensorsByName, facts, graph);
   const specs = graph.layers.flatMap(({ weights }) => weights);
   return new Map(

@@ -11,6 +11,7 @@ import type { ExportableModel } from '../exportable-model.ts';
 import { imageProcessor } from '../image-processor.ts';
 import { type ExportedConfig, exportedConfig } from './exported-config.ts';
 import { isImageTransformer } from './family.ts';
+import { configWithPooling, hasMeanPooling } from './pooling-block.ts';
 import { originTensors } from './write-weights.ts';
 
 const doing = 'writing the model';
@@ -27,7 +28,9 @@ export function transformersForm(model: ExportableModel): TransformersForm | nul
   const { graph, transformersConfig: source, classes, preprocessing } = model;
   const exported = source && exportedConfig(graph, source, classes);
   if (!exported) return detrForm(model);
-  const form = { config: exported.config, tensors: () => originTensors(graph, model.weights, exported.facts) };
+  const bias = hasMeanPooling(graph) && model.weights.get(`${graph.output}/bias`);
+  const config = bias ? configWithPooling(exported.config, bias) : exported.config;
+  const form = { config, tensors: () => originTensors(graph, model.weights, exported.facts) };
   if (!isImageTransformer(exported.facts)) return form;
   const settings = preprocessing as ImageSettings;
   const processor = settings.channelOrder === 'rgb' ? imageProcessor(settings) : null;

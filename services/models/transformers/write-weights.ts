@@ -3,8 +3,9 @@
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
-import type { Family, Tensors, TransformerFacts } from './family.ts';
+import type { Family, Tensors, TextFacts, TransformerFacts } from './family.ts';
 import { channelsFirst } from './layouts.ts';
+import { addPoolingBlock, hasMeanPooling } from './pooling-block.ts';
 import { originName } from './tensor-names.ts';
 
 /** Returns the tensors for the weights file. */
@@ -16,6 +17,7 @@ export function originTensors(graph: Graph, weights: Weights, facts: Transformer
     tensors.set(stored, originLayout(facts.family, name, tensor));
   }
   facts.family.unfold?.(tensors, facts);
+  if (hasMeanPooling(graph)) addPoolingBlock(tensors, facts as TextFacts);
   return tensors;
 }
 

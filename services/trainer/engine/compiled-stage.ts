@@ -9,6 +9,7 @@ import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { modelOutput, outputLayer } from '@thaw/common/model/model-output.ts';
 import { noStatistics, type StatisticsLayout, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
 import { partitionFor } from '@thaw/common/model/stages/partition.ts';
+import { standardizationWeights } from '@thaw/common/model/standardization.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import { type TensorLayout, tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { LabelColumn } from '@thaw/common/objectives/label.ts';
@@ -59,7 +60,7 @@ export function compileStage(options: ProgramOptions): Program {
   const prefix = compile(graph, partition.prefix, partition.boundary);
   const unfolded = new Set(statistics.entries.map(({ path }) => path));
   const suffix = compile(graph, partition.suffix, [graph.output], unfolded);
-  const fed = new Set([...changing, ...fedWeights(graph)]);
+  const fed = new Set([...changing, ...standardizationWeights, ...fedWeights(graph)]);
   const constants = foldWeights(suffix, { ...options, changing: fed });
   const output = outputLayer(graph);
   invariant(output !== undefined, 'the model has an output layer');

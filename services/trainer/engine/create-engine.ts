@@ -7,6 +7,7 @@ import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import type { ToInput } from '@thaw/common/modalities/modality.ts';
 import type { Graph, Layer, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { noStatistics, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
+import { standardizationWeights } from '@thaw/common/model/standardization.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { smallFloatsMax, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { type Residency, residencyOf } from './device/residency.ts';
@@ -132,7 +133,7 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
       const changing = [...options.trainable, ...statisticsNames(options.statistics ?? noStatistics)];
       return programs.open({
         key: keyOf(graph, options),
-        folded: namesOf(graph.layers, changing),
+        folded: namesOf(graph.layers, [...changing, ...standardizationWeights]),
         make: () => createStageProgram({ ...options, ...modelOptions, graph, value }),
       });
     },

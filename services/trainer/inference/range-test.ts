@@ -13,7 +13,7 @@ import { type JobContext, sumBitsOf } from '../train/stage/job-context.ts';
 import { loadJobModel } from '../train/stage/load-job-model.ts';
 import { stageFeatures } from '../train/stage/stage-features.ts';
 import { createStages, type StageRuntime } from '../train/stage/stage-runtime.ts';
-import { adaptStatistics } from '../train/step/adapt-statistics.ts';
+import { beginStage } from '../train/step/begin-stage.ts';
 import { noCheckpoints } from '../train/step/checkpoints.ts';
 import { trainEpoch } from '../train/step/epoch.ts';
 import type { EpochWork } from '../train/step/epoch-work.ts';
@@ -54,10 +54,7 @@ export async function runRangeTest(subject: RangeSubject, notify: (notice: Notic
     applied: () => undefined,
   };
   try {
-    if (runtime.statistics.adapted.length > 0) {
-      const moments = await adaptStatistics({ ...work, model, runtime, directive: epochOf(runtime, 0) });
-      runtime = stages.adapt(moments);
-    }
+    runtime = await beginStage({ ...work, model, runtime, directive: epochOf(runtime, 0) }, stages);
     const ended = await trainThrough({ ...work, runtime: recorded(runtime, record, subject.range) }, record);
     return { points: record.points, ended, engineClass };
   } finally {

@@ -20,35 +20,21 @@ export const recipes = {
 } as const;
 
 export interface Dataset {
+  /** Also the function in layouts.py that arranges the files. */
   readonly name: string;
   readonly title: string;
   readonly repository: string;
   readonly commit: string;
   /** The files to extract, as Git pathspecs. */
   readonly paths: readonly string[];
-  /** The function in layouts.py that arranges them. Default: the dataset's name. */
-  readonly layout?: string;
   /** The argument of `thaw run`. */
   readonly data: string;
   readonly recipe: (typeof recipes)[keyof typeof recipes];
   /** Number of cross-validation folds, for a dataset without splits. */
   readonly folds?: number;
-  /** A model that replaces the default. */
-  readonly model?: string;
   /** Set if the dataset must not be used to tune defaults. */
   readonly isHeldOut?: true;
 }
-
-const fights: Dataset = {
-  name: 'fights',
-  title: 'Surveillance fights',
-  repository: 'seymanurakti/fight-detection-surv-dataset',
-  commit: 'ff83b7c521e5ca4eb67a212cc42dbc54f39d6290',
-  paths: ['videos.txt', 'fight', 'noFight'],
-  data: 'data.csv',
-  recipe: recipes.classes,
-  folds: 5,
-};
 
 export const datasets: readonly Dataset[] = [
   {
@@ -107,14 +93,16 @@ export const datasets: readonly Dataset[] = [
     recipe: recipes.classes,
     isHeldOut: true,
   },
-  fights,
-  {
-    ...fights,
-    name: 'fights-vjepa',
-    title: 'Surveillance fights, V-JEPA 2',
-    layout: 'fights',
-    model: 'hf:facebook/vjepa2-vitl-fpc64-256',
-  },
+{
+  name: 'fights',
+  title: 'Surveillance fights',
+  repository: 'seymanurakti/fight-detection-surv-dataset',
+  commit: 'ff83b7c521e5ca4eb67a212cc42dbc54f39d6290',
+  paths: ['videos.txt', 'fight', 'noFight'],
+  data: 'data.csv',
+  recipe: recipes.classes,
+  folds: 5,
+},
   {
     name: 'raccoons',
     title: 'Raccoons',
@@ -165,7 +153,7 @@ export const datasets: readonly Dataset[] = [
 
 /** Fetches and arranges a dataset unless it is cached. Returns the folder that contains its `data`. */
 export async function fetchDataset(dataset: Dataset, python: Python): Promise<string> {
-  const { repository, commit, paths, layout = dataset.name } = dataset;
+  const { repository, commit, paths, name: layout } = dataset;
   const root = path.join(cacheDirectory(process.env), 'quality');
   const folder = path.join(root, layout);
   if (existsSync(folder)) return folder;

@@ -1,6 +1,7 @@
 // Measures the test metrics of `thaw run DATA` on real datasets, next to a standard recipe on the same split. A full run
 // takes hours, so each result is saved when it is measured, and results that are not measured again are kept.
 
+import { metricsIn } from '@thaw/common/results/metric-text.ts';
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
@@ -59,7 +60,7 @@ export async function benchQuality(options: BenchmarkOptions, print: Print): Pro
         const given = { dataset, folder, cwd: await mkdtemp(path.join(scratch, `${dataset.name}-`)) };
         const measured = ['thaw', 'baseline'].includes(method)
           ? await runDefaults(given, passes, method === 'baseline' ? checkout : undefined)
-          : await runRecipe(given, python, method === 'recipe' ? dataset.model : method);
+          : await runRecipe(given, python, method === 'recipe' ? undefined : method);
         print(`${dataset.name}, ${method}: ${JSON.stringify(measured)}`);
         await save({ dataset: dataset.name, method, ...measured }, options);
       }
@@ -92,18 +93,18 @@ async function runDefaults({ dataset, folder, cwd }: Case, seeds: number, checko
   for (let seed = 1; seed <= seeds; seed++) {
     const tests: Report['test'][] = [];
     for (const fold of folds) {
-      const set = [`train.seed=${seed}`, ...fold, ...(dataset.model ? [`model=${dataset.model}`] : [])];
+      const set = [`train.seed=${seed}`, ...fold];
       const out = path.join(cwd, `out-${times.length}`);
       const run = ['run', path.join(folder, dataset.data), '--trainers', '1', '--out', out];
       times.push((await timedCommand([...run, ...set.flatMap((field) => ['--set', field])], where)).processorSeconds);
       tests.push((JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report).test);
     }
     const total = tests.reduce((sum, { count }) => sum + count, 0);
-    const mean = (name: string) => tests.reduce((sum, test) => sum + (Number(test[name]) * test.count) / total, 0);
+    const mean = (name: string) => tests.reduce((sum, test) => sum + (Number(metricsIn(test)[name]) * test.count) / total, 0);
     runs.push(Object.fromEntries(dataset.recipe.metrics.map((name) => [name, mean(name)])));
   }
   const { job } = parseJobFile(await readFile(path.join(cwd, 'data.yaml'), 'utf8'), 'data.yaml');
-  return { model: dataset.model ?? job.spec.model.source, runs, cpuSeconds: Math.round(times[0] ?? 0) };
+  return { model: job.spec.model.source, runs, cpuSeconds: Math.round(times[0] ?? 0) };
 }
 
 async function runRecipe(given: Case, python: Python, wanted?: string): Promise<Measurement> {

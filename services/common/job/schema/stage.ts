@@ -44,6 +44,9 @@ export const stageSchema = z
           .describe('Whether to minimize or maximize the metric. Default: min if lower is better, as for loss.'),
         patience: count('Number of epochs without improvement after which the stage ends.').default(3),
         minDelta: notNegative('Minimum change that counts as an improvement.').default(0),
+        minEpochs: count(
+          'Number of epochs to train before comparing them. No earlier epoch is selected as the best. Default: 1.',
+        ).optional(),
       })
       .optional()
       .describe('Early stopping: ends the stage when a validation metric stops improving.'),

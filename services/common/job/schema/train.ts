@@ -113,14 +113,15 @@ export const trainSchema = z
       .describe(
         'Batch size per shard. The global batch size is data.shards x microBatch. Default: 16; as low as 2 for ' +
           'video transformers, depending on their patch count; 2 or 4 for dense prediction tasks such as ' +
-          'detection; 2 for language and chat models.',
+          'detection; 2 for language and chat models. Presets for classification, regression and NER lower it on ' +
+          'small datasets, so that an epoch has 10 steps.',
       ),
     loss: lossSchema.optional(),
     optimizer: optimizerSchema
       .optional()
       .describe(
-        "The optimizer: exactly one key. Default: adam with a learning rate of 1e-3, or the model's own default " +
-          '(1e-4 for V-JEPA 2).',
+        'The optimizer: exactly one key. Default: adam. A preset then fits the learning rate of each stage to the ' +
+          'model and dataset; a list of stages uses 1e-3 (1e-4 for V-JEPA 2).',
       ),
     gradientClip: z
       .strictObject({ norm: positive('Maximum global gradient norm.') })

@@ -7,6 +7,7 @@ import { invariant } from '../../errors/thaw-error.ts';
 import { kindOf } from '../../layers/layers.ts';
 import { adapterKernels } from '../adapters/adapters.ts';
 import type { Graph, Layer, Partition } from '../graph.ts';
+import { standardizationPath } from '../standardization.ts';
 import { storesFeatures } from '../stored-features.ts';
 import { cutPointsOf } from './blocks.ts';
 import { requireGradients } from './differentiable.ts';
@@ -22,7 +23,7 @@ export function partitionFor(graph: Graph, trainable: readonly string[]): Partit
   const suffix = new Set<string>();
   const stored = graph.layers.find(storesFeatures)?.path;
   for (const layer of graph.layers) {
-    const trains = layer.weights.some(({ name }) => names.has(name));
+    const trains = layer.path === standardizationPath || layer.weights.some(({ name }) => names.has(name));
     const isOfSuffix = trains || isStochastic(layer) || kindOf(layer).joinsSamples === true;
     if (isOfSuffix || layer.inputs.some((input) => input === stored || suffix.has(input))) suffix.add(layer.path);
   }

@@ -29,6 +29,7 @@ export const classification: Objective<number> = {
   output: ({ names }, loss) => [
     { kind: 'dense', units: names.length, activation: classActivation(loss as ClassLoss), useBias: true },
   ],
+  linearProbe: {},
   learning: {
     outputActivation: classActivation,
     addTarget(row, label, { share }) {

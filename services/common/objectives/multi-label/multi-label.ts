@@ -23,6 +23,7 @@ export const multiLabel: Objective<Tags> = {
     macroF1: { title: 'macro-F1', about: 'mean over the classes', better: 'more', shown: 'number' },
   },
   output: ({ names }) => [{ kind: 'dense', units: names.length, activation: 'sigmoid', useBias: true }],
+  linearProbe: {},
   learning: {
     outputActivation: () => 'sigmoid',
     addTarget(row, { tags }, { share }) {

@@ -19,6 +19,7 @@ export const regression: Objective<number> = {
     { kind: 'dense', units: 1, activation: 'linear', useBias: true },
     { kind: 'rescaling', ...scaleOf(labels) },
   ],
+  linearProbe: {},
   learning: {
     outputActivation: () => 'Rescaling',
     addTarget(row, label, { share, scale: { scale, offset } }) {

@@ -28,6 +28,7 @@ export const tokenClassification: Objective<Mask> = {
   },
   output: ({ names }) => [{ kind: 'dense', units: names.length, activation: 'softmax', useBias: true, deviation }],
   grid: { stride: 1, microBatch: 4, layers: ['dense', 'dropout', 'activation'], head: () => [] },
+  linearProbe: { labeledPositions: ({ classes }) => [...classes.keys()].filter((at) => classes[at] !== ignoreIndex) },
   learning: {
     outputActivation: () => 'softmax',
     targetSize: ({ outputs, grid }) => gridOf(grid).width * outputs,

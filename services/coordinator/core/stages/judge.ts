@@ -29,12 +29,13 @@ export function judgeEpoch(plan: StagePlan, stage: StageRecord, evaluated: Evalu
   const { epoch, epochInStage, validation } = evaluated;
   const value = measured(validation, plan.metric);
   const forgotten = forgottenTooMuch(evaluated);
+  const isTooEarly = epochInStage < (plan.advanceOn?.minEpochs ?? 0);
   const improves =
-    stage.best === null || better(isLowerBetter(plan.metric) ? 'min' : 'max', value, stage.best.value, 0);
+    stage.best === null || isTooEarly || better(isLowerBetter(plan.metric) ? 'min' : 'max', value, stage.best.value, 0);
   const isBest = improves && (stage.best === null || forgotten === null);
   const best = isBest ? { epoch, value, stored: null } : (stage.best as NonNullable<StageRecord['best']>);
   const plateau = plan.advanceOn
-    ? nextPlateau(plan.advanceOn, stage.plateau, measured(validation, plan.advanceOn.metric))
+    ? nextPlateau(plan.advanceOn, isTooEarly ? null : stage.plateau, measured(validation, plan.advanceOn.metric))
     : null;
   const ended = forgotten ?? endOf(plan, epochInStage, plateau);
   return { isBest, best, plateau, ended };

@@ -5,6 +5,7 @@ import { addBlocks } from '../add-blocks.ts';
 import { count, encoder, encoderFacts } from '../config-fields.ts';
 import type { TextFacts, TextFamily } from '../family.ts';
 import { negativeZeros } from '../layouts.ts';
+import { residualShare } from '../pooling-block.ts';
 import { separatorIn } from '../separator.ts';
 
 export const bertConfig = z.object({
@@ -46,7 +47,7 @@ export const bert: TextFamily = {
   },
   pooling: 'tanh',
 
-  build(add, tokens, facts, { text, isPooled, hasTokenHead, separator }) {
+  build(add, tokens, facts, { text, isPooled, poolsMean, hasTokenHead, separator }) {
     const { family, width, epsilon, labels, ofTokens, firstPosition: offset, types: input_dim } = facts;
     const positioned = add('places', 'Positions', [tokens], { input_dim: facts.places, ...(offset && { offset }) });
     const hasTypes = facts.hasSecondType && separator !== undefined;
@@ -57,11 +58,14 @@ export const bert: TextFamily = {
       const [units, activation] = ofTokens.kind === 'answers' ? [2, 'linear'] : [ofTokens.labels.length, 'softmax'];
       return add('predictions', 'Dense', [encoded], { units, activation });
     }
+    const classify = (pooled: string): string =>
+      labels.length === 0
+        ? pooled
+        : add('predictions', 'Dense', [pooled], { units: labels.length, activation: 'softmax' });
+    if (poolsMean) return classify(add('mean_tokens', 'MeanTokens', [encoded, text], { residual: residualShare }));
     const first = add('first_token', 'TakeToken', [encoded]);
     if (!isPooled) return first;
-    const pooled = add('pooler', 'Dense', [first], { units: width, activation: family.pooling, alike: true });
-    if (labels.length === 0) return pooled;
-    return add('predictions', 'Dense', [pooled], { units: labels.length, activation: 'softmax' });
+    return classify(add('pooler', 'Dense', [first], { units: width, activation: family.pooling, alike: true }));
   },
 
   /**

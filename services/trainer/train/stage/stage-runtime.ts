@@ -3,6 +3,7 @@
 
 import { createHash } from 'node:crypto';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { probeBiasRate } from '@thaw/common/job/linear-probe.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { Tensor, WeightRole, Weights } from '@thaw/common/model/graph.ts';
 import { boundaryGrids, type Grid, inputGrids } from '@thaw/common/model/grid.ts';
@@ -10,6 +11,7 @@ import { type StageStatistics, stageStatistics, statisticsNames } from '@thaw/co
 import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
 import { withRanked } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { probeWeights, standardizationOf } from '@thaw/common/model/standardization.ts';
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
@@ -73,6 +75,8 @@ export interface Stages extends TransferredState {
   enter(index: number, options: { readonly resetOptimizer: boolean; readonly revision: number }): StageRuntime;
   /** Sets the statistics that the open stage adapts, in layout order, and reopens the stage with them. */
   adapt(moments: Float64Array): StageRuntime;
+  /** Sets the statistics of a linear probe's features. */
+  standardize(statistics: Weights): void;
   /** Replaces the state with an encoded one, whose bytes training then modifies in place. `what` names it in errors. */
   restore(bytes: Uint8Array, what: string): void;
   /** Resets to the source weights, as before any training. */
@@ -195,6 +199,11 @@ export function createStages(options: StagesOptions): Stages {
       updateRunningStatistics(state, adapted, { pooled, set: true });
       model.writeWeights(valuesOf(state, names));
       return open(index, false);
+    },
+    standardize(statistics) {
+      for (const name of statistics.keys()) synced().delete(name);
+      holdStatistics(state, [...statistics.keys()], statistics);
+      publish();
     },
     restore: (bytes, what) => replaceState(decodeState(bytes, what)),
     restoreSource() {
@@ -330,9 +339,13 @@ function updateRuleOf(
   const blocks = blocksOf(graph).reverse();
   const distance = (path: string): number => 1 + blocks.findIndex(({ layers }) => layers.includes(path));
   const entries = layout.entries.map(({ name }) => specs.get(name));
+  const probeWidth = standardizationOf(graph)?.outputShape.at(-1) ?? 1;
+  const [, probeBias] = index === 0 ? probeWeights(graph) : [];
   return {
     optimizer: stage.optimizer,
-    rateFactors: entries.map((entry) => stage.layerDecay ** distance(entry?.path ?? '')),
+    rateFactors: entries.map((entry) =>
+      entry?.spec.name === probeBias ? probeBiasRate(probeWidth) : stage.layerDecay ** distance(entry?.path ?? ''),
+    ),
     roles: entries.map((entry) => entry?.spec.role as WeightRole),
     l2: job.train.l2,
     l2sp: stage.l2sp,

@@ -6,6 +6,7 @@ import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
 import type { Tensor, WeightSpec, Weights } from '@thaw/common/model/graph.ts';
+import { standardizationWeights } from '@thaw/common/model/standardization.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
 import {
   floatsOf,
@@ -91,7 +92,7 @@ export function isEntered(
     requiredSlots.every((slot) => slots.has(slot)) &&
     (average?.stage ?? stage) === stage;
   return (
-    state.size === specs.length &&
+    state.size === specs.length + standardizationWeights.filter((name) => state.has(name)).length &&
     specs.every(({ name }) => {
       const existing = state.get(name);
       return existing !== undefined && isOfStage(existing);

@@ -1,0 +1,33 @@
+// Warns about stages whose learning rate is likely to destroy pretrained features.
+
+import { fineTuningRate } from '@thaw/common/job/fit-preset.ts';
+import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import { adapterLayers } from '@thaw/common/model/adapters/adapters.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
+import { shortText } from '@thaw/common/text/number-text.ts';
+import type { PreparedStage } from './prepared-job.ts';
+
+export function isTransformer({ layers }: Graph): boolean {
+  return layers.some(({ kind }) => kind === 'Attention' || kind === 'WindowAttention');
+}
+
+/**
+ * Only adaptive optimizers are checked, because their step size does not depend on the gradient's scale. Convolutional
+ * models tolerate a wider range, so they are checked only if a stage has fallen back to the rate meant for a new head.
+ */
+export function learningRateWarnings(spec: JobSpec, graph: Graph, stages: readonly PreparedStage[]): string[] {
+  if (spec.model.weights?.none) return [];
+  const usual = fineTuningRate(isTransformer(graph));
+  const adapters = new Set(graph.adapters?.flatMap(adapterLayers));
+  return stages.flatMap(({ stage: { name, optimizer, learningRate, layerDecay }, layers }, index) => {
+    const isAdaptive = optimizer.kind !== 'sgd' && optimizer.kind !== 'momentum';
+    const isChosen = spec.train.optimizer ?? spec.train.schedule?.stages?.[index]?.learningRate;
+    const isChecked = isAdaptive && (isTransformer(graph) || !isChosen);
+    const unfreezes = layers.some((path) => path.startsWith('backbone/') && !adapters.has(path));
+    if (!isChecked || !unfreezes || learningRate * layerDecay < 10 * usual) return [];
+    return [
+      `stage "${name}" trains pretrained layers with ${optimizer.kind} at a learning rate of ` +
+        `${shortText(learningRate)}, which can destroy their features; try ${shortText(usual)} with a warmup`,
+    ];
+  });
+}

@@ -1,0 +1,109 @@
+// Measures the mean and variance of a linear probe's features on cached training samples. Each shard sums its own
+// samples in a fixed order, and the shards' sums are all-reduced as integers, so the result does not depend on the
+// number of trainers.
+
+import { blockSizeOf } from '@thaw/common/data/block-size.ts';
+import { epochOrder } from '@thaw/common/data/epoch-order.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Layer, Weights } from '@thaw/common/model/graph.ts';
+import { standardizationWeights } from '@thaw/common/model/standardization.ts';
+import type { Label } from '@thaw/common/objectives/label.ts';
+import { objectiveOf } from '@thaw/common/tasks.ts';
+import { notANumber } from '@thaw/common/wire/frames/announcement.ts';
+import type { ShardContribution } from '../../collective/collective.ts';
+import { labelsOf } from '../../data/labels.ts';
+import { trainRefs } from '../stage/train-refs.ts';
+import { fillFeatures, hostedShards } from './epoch.ts';
+import type { EpochWork } from './epoch-work.ts';
+
+/** With this many samples, the error of a mean is 2% of the standard deviation. */
+const samplesMax = 2048;
+/** This fraction of the median variance is added to each variance, so that nearly constant features stay small. */
+const varianceFloor = 0.02;
+/** A sum is sent as its integer part and its fraction, each in this range. 4096 shards cannot overflow an int64. */
+const wordRange = 2 ** 50;
+
+/** Returns the weights of the standardization `layer`. The exchange counts as the step before the stage. */
+export async function measureFeatures(work: EpochWork, layer: Layer): Promise<Weights> {
+  const { directive, collective, link, runtime } = work;
+  await fillFeatures(work);
+  const shards: ShardContribution[] = [];
+  for (const shard of hostedShards(work)) {
+    const statistics = toWords(await sumShard(work, layer, shard));
+    shards.push({ shard, gradient: null, count: 0, weight: 0, loss: 0, statistics });
+  }
+  link.board.enter('exchange');
+  const exchange = collective.exchange({ step: directive.firstStep - 1, acknowledgedPlan: 0, shards });
+  const { statistics } = await link.interruptible(exchange);
+  if (!statistics.includes(notANumber)) return statisticsOf(statistics);
+  throw new ThawError(
+    'NonFinite',
+    `stage "${runtime.stage.name}": the features of ${layer.inputs[0]} are too large to standardize; check model.input`,
+    { data: { stage: directive.stage, step: directive.firstStep } },
+  );
+}
+
+/** Returns the sum of each feature, the sums of their squares, and the number of feature vectors. */
+async function sumShard(work: EpochWork, layer: Layer, shard: number): Promise<Float64Array> {
+  const { context, runtime, link, revision } = work;
+  const { job, shards, graph } = context;
+  const order = epochOrder({ seed: job.train.seed, epoch: 0, shard, rows: shards[shard] as Uint32Array });
+  const refs = trainRefs(context)(order.subarray(0, Math.ceil(samplesMax / shards.length)), 0);
+  const [width, blockSize] = [layer.outputShape.at(-1) as number, blockSizeOf(graph)];
+  const { labeledPositions } = objectiveOf(job.task).linearProbe ?? {};
+  const sums = new Float64Array(2 * width + 1);
+  for (let start = 0; start < refs.length; start += blockSize) {
+    const block = refs.slice(start, start + blockSize);
+    await runtime.features.prepare(block);
+    link.check(revision);
+    link.board.tick();
+    const labels = labelsOf(context, block);
+    for (const [index, ref] of block.entries()) {
+      const { features, present } = runtime.features.rows([ref], 1);
+      // The training step reports or skips NaN features, as `onNonFinite` specifies.
+      if (!present[0] || !features.every(Number.isFinite)) continue;
+      const positions = labeledPositions?.(labels[index] as Label);
+      for (const row of positions?.map((at) => features.subarray(at * width, (at + 1) * width)) ?? [features])
+        addPooled(sums, row);
+    }
+  }
+  return sums;
+}
+
+/** Adds one vector to the sums: the mean of `features`, [positions, width], as the head's pooling computes it. */
+export function addPooled(sums: Float64Array, features: Float32Array): void {
+  const width = (sums.length - 1) / 2;
+  for (let channel = 0; channel < width; channel++) {
+    let total = 0;
+    for (let i = channel; i < features.length; i += width) total += features[i] as number;
+    const value = total / (features.length / width);
+    sums[channel] = (sums[channel] as number) + value;
+    sums[width + channel] = (sums[width + channel] as number) + value * value;
+  }
+  sums[2 * width] = (sums[2 * width] as number) + 1;
+}
+
+export function toWords(sums: Float64Array): BigInt64Array {
+  return BigInt64Array.from(
+    [...sums].flatMap((sum) =>
+      Math.abs(sum) < wordRange ? [Math.trunc(sum), Math.round((sum % 1) * wordRange)].map(BigInt) : [notANumber, 0n],
+    ),
+  );
+}
+
+/** Converts the all-reduced words to the layer's weights. */
+export function statisticsOf(words: BigInt64Array): Weights {
+  const width = (words.length / 2 - 1) / 2;
+  const sumAt = (index: number): number => Number(words[2 * index]) + Number(words[2 * index + 1]) / wordRange;
+  const count = Math.max(1, sumAt(2 * width));
+  const means = Float64Array.from({ length: width }, (_, channel) => sumAt(channel) / count);
+  const variances = means.map((mean, channel) => {
+    const variance = sumAt(width + channel) / count - mean * mean;
+    // Anything smaller is the rounding error of a constant feature.
+    return variance > 1e-12 * mean * mean ? variance : 0;
+  });
+  const varying = variances.filter((variance) => variance > 0).sort();
+  const floor = varianceFloor * (varying[varying.length >> 1] ?? 1);
+  const values = [Float32Array.from(means), Float32Array.from(variances, (variance) => variance + floor)];
+  return new Map(values.map((data, index) => [standardizationWeights[index] as string, { shape: [width], data }]));
+}
