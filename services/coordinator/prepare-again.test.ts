@@ -174,3 +174,17 @@ test('a run continues with the commit that it was started with, whatever the bra
   const { pretrained } = await goneOnWith(path.join(folder, 'out'), options, begun);
   assert.equal(pretrained?.commit, 'a'.repeat(40));
 });
+
+test('a run resumes with the defaults that it started with', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyTexts(folder);
+  const jobText = aTinyJob({ spec: { ...textClassChanges, train: undefined } });
+  const options = { jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(folder, 'cache') };
+  const out = path.join(folder, 'out');
+  assert.equal((await goneOnWith(out, options, await prepareJob(options))).job.model.cut, 'mean_tokens');
+  await writeSavedJob(out, options, await prepareJob({ ...options, defaults: 1 }));
+  const { defaults: _unversioned, ...saved } = await readSavedJob(out);
+  const again = await prepareAgain(options, saved);
+  requireSameJob(saved, again);
+  assert.deepEqual([again.job.model.cut, again.job.stages[0]?.learningRate], ['first_token', 1e-3]);
+});

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { defaultMicroBatch } from '@thaw/common/job/resolve.ts';
 import sharp from 'sharp';
 import { tarFile } from '../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
@@ -232,19 +231,6 @@ test('a path without samples is rejected with its contents, and so is a broken J
     await assert.rejects(guessed(context, files, name), { code: 'DataInvalid', message });
 });
 
-test('a small dataset gets a micro-batch size that gives ten steps per epoch', async (context) => {
-  const folder = await temporaryFolder(context);
-  const microBatchOf = async (count: number) => {
-    const rows = Array.from({ length: count }, (_, i) => `This is text ${i},${i % 2}`);
-    await writeFiles(folder, { 'list.csv': ['text,label', ...rows].join('\n') });
-    return (await guessJob(path.join(folder, 'list.csv'))).microBatch;
-  };
-  assert.deepEqual(
-    [await microBatchOf(299), await microBatchOf(300), await microBatchOf(100 * defaultMicroBatch)],
-    [2, 3, undefined],
-  );
-});
-
 test('images with masks are identified by their folders', async (context) => {
   const mask = await sharp({ create: { width: 2, height: 2, channels: 3, background: 'white' } })
     .png()
@@ -253,14 +239,11 @@ test('images with masks are identified by their folders', async (context) => {
   assert.equal(found, 'semanticSegmentation: images with masks');
 });
 
-test('each task gets a suitable model, and a small dataset gets small batches', async (context) => {
+test('each task gets a suitable model', async (context) => {
   const outlined = `<annotation><object><name>cat</name><polygon>${'<x>1</x><y>1</y>'.repeat(3)}</polygon></object></annotation>`;
   for (const [files, expected] of [
-    [classes, { model: 'hf:timm/resnet18.a1_in1k', microBatch: 2 }],
-    [
-      { 'ham/a.txt': '', 'spam/b.txt': '' },
-      { model: 'hf:distilbert/distilbert-base-uncased', microBatch: 2 },
-    ],
+    [classes, { model: 'hf:timm/efficientnet_b0.ra_in1k' }],
+    [{ 'ham/a.txt': '', 'spam/b.txt': '' }, { model: 'hf:sentence-transformers/all-MiniLM-L6-v2' }],
     [{ 'a.txt': '' }, { model: 'hf:distilbert/distilgpt2' }],
     [{ 'a.jsonl': JSON.stringify(asked) }, { model: 'hf:distilbert/distilbert-base-cased-distilled-squad' }],
     [{ 'a.jsonl': '{"tokens": ["Ada"], "ner_tags": ["B-PER"]}' }, { model: 'hf:distilbert/distilbert-base-cased' }],

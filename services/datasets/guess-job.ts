@@ -1,11 +1,11 @@
 // Infers the task from a dataset's files and proposes a minimal job for it. No sample is decoded.
 
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { manualPage } from '@thaw/common/environment/manual-page.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import { defaultSequenceLength } from '@thaw/common/modalities/texts/text-settings.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';

@@ -19,7 +19,7 @@ async function aFolder(context: TestContext, files: Readonly<Record<string, stri
   return { world, init, read: (file: string) => readFile(path.join(cwd, file), 'utf8') };
 }
 
-const resnet = 'hf:timm/resnet18.a1_in1k';
+const imageModel = 'hf:timm/efficientnet_b0.ra_in1k';
 const pets = { 'My pets/cat/1.png': '', 'My pets/cat/2.png': '', 'My pets/dog/3.png': '' };
 const talks = { 'talks.jsonl': '{"prompt": "Who?", "completion": "Ada."}' };
 const chatModel = { source: 'hf:HuggingFaceTB/SmolLM2-135M-Instruct', adapters: { rank: 8 } };
@@ -29,8 +29,8 @@ for (const [data, files, file, job, offered] of [
     'My pets',
     pets,
     'my-pets.yaml',
-    { task: 'imageClassification', model: resnet, data: 'file:My pets', train: { microBatch: 2 } },
-    { microBatch: 2, schedule: { preset: 'last-blocks' }, seed: 1 },
+    { task: 'imageClassification', model: imageModel, data: 'file:My pets' },
+    { schedule: { preset: 'last-blocks' }, seed: 1 },
   ],
   [
     '.',
@@ -62,7 +62,7 @@ test('reports what it has found, replaces no file, and names a folder that may b
   await init('My pets');
   await assert.rejects(init('My pets'), { code: 'OutputConflict', message: /^my-pets\.yaml: .*exists/ });
   await assert.rejects(init('My pet'), { code: 'SourceNotFound', message: /^My pet: .*My pets/ });
-  assert.equal(world.stderrText(), `found 3 images in 2 classes: imageClassification with ${resnet}\n`);
+  assert.equal(world.stderrText(), `found 3 images in 2 classes: imageClassification with ${imageModel}\n`);
 });
 
 test('suggests keypoint and mask tasks if objects have those annotations, also in the file', async (context) => {

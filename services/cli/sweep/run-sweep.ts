@@ -5,6 +5,7 @@ import path from 'node:path';
 import { uncheckedFileSources } from '@thaw/common/cluster/job-sources.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { latestDefaults } from '@thaw/common/job/defaults-version.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { mapSources } from '@thaw/common/job/short-form.ts';
 import { metricsIn } from '@thaw/common/results/metric-text.ts';
@@ -67,7 +68,15 @@ async function startSweep(world: World, given: ReadSweep, { out, overwrite }: Sw
   const shape = await prepareSweep(world, given, parsed);
   const jobDigest = digestOfJson({ text: given.text, named: given.named?.text ?? null, set: given.set });
   await claimOutput(out, { uid: ulid(), name: parsed.sweep.metadata.name, jobDigest, overwrite });
-  const record = { version: 1 as const, ...given, shape, trials: [], seconds: 0, winner: null };
+  const record = {
+    version: 1 as const,
+    ...given,
+    defaults: latestDefaults,
+    shape,
+    trials: [],
+    seconds: 0,
+    winner: null,
+  };
   await writeSweepRecord(out, record);
   return record;
 }
@@ -96,7 +105,9 @@ async function resumeSweep(out: string): Promise<SweepRecord> {
     const sources = jobsOfValues(parsed).flatMap(uncheckedFileSources);
     const locations = sources.map(({ location }) => location);
     const baseDir = folderWith(locations, { baseDir: record.baseDir, out });
-    return { ...record, baseDir, trials: retryFailedTrials(record, sweep.spec.failuresMax) };
+    // Trials that have not started yet must be comparable with the others.
+    const pinned = record.defaults === undefined && { defaults: 1, set: [...record.set, 'defaults=1'] };
+    return { ...record, ...pinned, baseDir, trials: retryFailedTrials(record, sweep.spec.failuresMax) };
   }
   throw new ThawError('OutputConflict', `${out} contains no sweep to resume; start over with --overwrite`);
 }

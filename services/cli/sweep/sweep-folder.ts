@@ -18,6 +18,8 @@ export interface SweepRecord extends GivenSweep {
   readonly version: typeof sweepRecordVersion;
   /** Base folder for the job's relative sources. */
   readonly baseDir: string;
+  /** Version of the defaults that the sweep started with; absent for version 1. */
+  readonly defaults?: number;
   readonly shape: SweepShape;
   readonly trials: readonly Trial[];
   /** Seconds that the sweep has taken so far, over all its runs. */

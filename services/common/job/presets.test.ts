@@ -67,7 +67,7 @@ test('auto trains the head, then one ranked block more a stage, each from the be
   );
   for (const { learningRate, onEnter, advanceOn } of ranked) {
     assert.equal(learningRate, (head?.learningRate ?? 0) / 10);
-    assert.deepEqual([onEnter, advanceOn], ['restoreBest', head?.advanceOn]);
+    assert.deepEqual([onEnter, advanceOn?.metric, advanceOn?.patience], ['restoreBest', 'loss', 3]);
   }
 });
 

@@ -1,13 +1,13 @@
 // Measures the test metrics of `thaw run DATA` on real datasets, next to a standard recipe on the same split. A full run
 // takes hours, so each result is saved when it is measured, and results that are not measured again are kept.
 
-import { metricsIn } from '@thaw/common/results/metric-text.ts';
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { allFolds } from '@thaw/common/job/fold.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { metricsIn } from '@thaw/common/results/metric-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { guessJob } from '@thaw/datasets/guess-job.ts';
@@ -100,7 +100,8 @@ async function runDefaults({ dataset, folder, cwd }: Case, seeds: number, checko
       tests.push((JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report).test);
     }
     const total = tests.reduce((sum, { count }) => sum + count, 0);
-    const mean = (name: string) => tests.reduce((sum, test) => sum + (Number(metricsIn(test)[name]) * test.count) / total, 0);
+    const mean = (name: string) =>
+      tests.reduce((sum, test) => sum + (Number(metricsIn(test)[name]) * test.count) / total, 0);
     runs.push(Object.fromEntries(dataset.recipe.metrics.map((name) => [name, mean(name)])));
   }
   const { job } = parseJobFile(await readFile(path.join(cwd, 'data.yaml'), 'utf8'), 'data.yaml');

@@ -69,14 +69,14 @@ export async function checkout(terminal: Terminal): Promise<void> {
   await terminal.run('thaw run job.yaml --out out/digits');
 }
 
-/** Writes `reviews.csv`, and puts a tiny DistilBERT in the Hugging Face cache in place of the 270 MB model. */
+/** Writes `reviews.csv`, and puts a tiny DistilBERT in the Hugging Face cache in place of the default model. */
 export async function reviews({ folder, home, cache }: Terminal): Promise<void> {
   const rows = Array.from({ length: 40 }, (_, i) => (i % 2 === 0 ? `Good ${i}!,good` : `Bad ${i}.,bad`));
   await writeFile(path.join(folder, 'reviews.csv'), ['text,label', ...rows].join('\n'));
   await writeTinyTexts(home);
   // The machine's source cache may contain the real model.
   await unlink(path.join(cache, 'sources'));
-  const kept = path.join(home, 'hub', 'models--distilbert--distilbert-base-uncased');
+  const kept = path.join(home, 'hub', 'models--sentence-transformers--all-MiniLM-L6-v2');
   const commit = '1'.repeat(40);
   await writeFiles(kept, { 'refs/main': commit });
   await mkdir(path.join(kept, 'snapshots', commit), { recursive: true });

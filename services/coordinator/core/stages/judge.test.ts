@@ -199,3 +199,13 @@ describe('what a stage starts with', () => {
 function withMetric(metric: string, value: number): Validation {
   return { metrics: { loss: 1, accuracy: 0, macroF1: 0, auc: 0, count: 8, [metric]: value } };
 }
+
+it('an epoch before minEpochs neither stays the best nor uses up patience', () => {
+  const advanceOn = { metric: 'loss', mode: 'min', patience: 2, minDelta: 0, minEpochs: 3 } as const;
+  const epochs = [1, 2, 5, 4, 6, 7, 0].map((loss) => ({ metrics: { loss, count: 8 } }));
+  const judgments = judged(aStage({ stepsPerEpoch: 1, steps: 9, metric: 'loss', advanceOn }), epochs, false);
+  assert.deepEqual(
+    judgments.map(({ best }) => best.epoch),
+    [0, 1, 2, 3, 3, 3],
+  );
+});
