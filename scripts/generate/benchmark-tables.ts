@@ -1,6 +1,7 @@
 // Generates the benchmark tables of README.md and docs/benchmarks.md from the benchmark result files. In the latter,
 // each table is followed by the command that reproduces it and the machine it was measured on.
 
+import { qualityTables } from './quality-tables.ts';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { AllreduceResult } from '../../test/bench/allreduce.ts';
@@ -274,6 +275,8 @@ const tables = {
   ]),
 } satisfies Readonly<Record<string, Table<never>>>;
 
+const severalTables: Readonly<Record<string, (results: readonly never[]) => string>> = { gpu: gpuTables, quality: qualityTables };
+
 /** Returns every table with its marker name, such as `benchmark step`. */
 export async function benchmarkTables(root: string): Promise<[string, string][]> {
   const names = (await readdir(path.join(root, folder))).filter((name) => name.endsWith('.json'));
@@ -282,7 +285,7 @@ export async function benchmarkTables(root: string): Promise<[string, string][]>
       const { benchmark, machine, options, results } = await readResults(root, name);
       const key = path.basename(name, '.json');
       const table = tables[key as keyof typeof tables] as Table<never>;
-      const text = benchmark === 'gpu' ? gpuTables(results) : tableOf(table.header, table.rows(results));
+      const text = severalTables[benchmark]?.(results) ?? tableOf(table.header, table.rows(results));
       const command = ['npm run bench --', benchmark, ...Object.entries(options).map(optionText)].join(' ');
       return [
         `benchmark ${key}`,

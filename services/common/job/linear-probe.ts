@@ -1,6 +1,6 @@
 // The default head of classification, regression and NER: one linear layer on standardized features. It starts near zero
 // and grows by the same amount in every epoch, so the epochs pass from strong to weak regularization, and the validation
-// loss selects among them (ADR 24).
+// loss selects among them (ADR 25).
 
 import { standardizedFeaturesMax } from '../model/standardization.ts';
 import { objectiveOf } from '../tasks.ts';

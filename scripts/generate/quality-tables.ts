@@ -1,0 +1,49 @@
+// Tables of the quality benchmark.
+
+import { tableOf } from './markdown-table.ts';
+import path from 'node:path';
+import { datasets } from '../../test/bench/quality/datasets.ts';
+import type { QualityResult } from '../../test/bench/quality/quality.ts';
+
+/** The mean of each metric over the seeds, in percent. */
+function scoreText({ runs }: QualityResult): string {
+  const mean = (name: string): number => runs.reduce((sum, run) => sum + Number(run[name]), 0) / runs.length;
+  return Object.keys(runs[0] ?? {})
+    .map((name) => (100 * mean(name)).toFixed(1))
+    .join(' / ');
+}
+
+const tables = {
+  quality: {
+    header: ['dataset', 'Thaw 0.2.0', 'Thaw', 'seeds', 'recipe', 'CPU time (0.2.0, now)'],
+    rows: (results: readonly QualityResult[]) =>
+      datasets.map(({ name, title, repository, isHeldOut }) => {
+        const [before, now, recipe] = ['baseline', 'thaw', 'recipe'].map((wanted) =>
+          results.find(({ dataset, method }) => dataset === name && method === wanted),
+        );
+        const score = (result: QualityResult | undefined): string => (result ? scoreText(result) : 'not measured');
+        return [
+          `[${title}](https://github.com/${repository})${isHeldOut ? ', held out' : ''}`,
+          score(before),
+          score(now),
+          String(now?.runs.length ?? 0),
+          score(recipe),
+          [before, now].map((result) => (result ? `${result.cpuSeconds} s` : '–')).join(', '),
+        ];
+      }),
+  },
+  models: {
+    header: ['dataset', 'frozen model', 'accuracy', 'CPU time'],
+    rows: (results: readonly QualityResult[]) =>
+      datasets.flatMap(({ name, title }) =>
+        results
+          .filter(({ dataset, method, model }) => dataset === name && method === model)
+          .map((one) => [title, path.basename(one.method), scoreText(one), `${one.cpuSeconds} s`]),
+      ),
+  },
+};
+
+export function qualityTables(results: readonly QualityResult[]): string {
+  const [quality, models] = Object.values(tables).map(({ header, rows }) => tableOf(header, rows(results)));
+  return `${quality}\nThe default models were chosen by logistic regression on their features:\n\n${models}`;
+}
