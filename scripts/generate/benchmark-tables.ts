@@ -1,7 +1,6 @@
 // Generates the benchmark tables of README.md and docs/benchmarks.md from the benchmark result files. In the latter,
 // each table is followed by the command that reproduces it and the machine it was measured on.
 
-import { qualityTables } from './quality-tables.ts';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { AllreduceResult } from '../../test/bench/allreduce.ts';
@@ -28,6 +27,7 @@ import type { TimeToResult } from '../../test/bench/time-to-result.ts';
 import { gpuTables } from './gpu-tables.ts';
 import { type Row, tableOf } from './markdown-table.ts';
 import { networkTables } from './network-tables.ts';
+import { qualityTables } from './quality-tables.ts';
 
 interface BenchmarkFile {
   readonly benchmark: string;
@@ -275,7 +275,10 @@ const tables = {
   ]),
 } satisfies Readonly<Record<string, Table<never>>>;
 
-const severalTables: Readonly<Record<string, (results: readonly never[]) => string>> = { gpu: gpuTables, quality: qualityTables };
+const severalTables: Readonly<Record<string, (results: readonly never[]) => string>> = {
+  gpu: gpuTables,
+  quality: qualityTables,
+};
 
 /** Returns every table with its marker name, such as `benchmark step`. */
 export async function benchmarkTables(root: string): Promise<[string, string][]> {

@@ -1,9 +1,9 @@
 // Tables of the quality benchmark.
 
-import { tableOf } from './markdown-table.ts';
 import path from 'node:path';
 import { datasets } from '../../test/bench/quality/datasets.ts';
 import type { QualityResult } from '../../test/bench/quality/quality.ts';
+import { tableOf } from './markdown-table.ts';
 
 /** The mean of each metric over the seeds, in percent. */
 function scoreText({ runs }: QualityResult): string {

@@ -13,7 +13,7 @@ import { claimOutput, reclaimOutput, removeStates, requireJobMarker, writeJobMar
 import { type JobText, readSavedJob, requireSameJob, writeSavedJob } from './output/saved-job.ts';
 import { prepareAgain } from './prepare-again.ts';
 import { concludeRun } from './repeat/conclude-run.ts';
-import { withServed } from './repeat/served-model.ts';
+import { servedDefaults, withServed } from './repeat/served-model.ts';
 import { type NatsUrls, type RunOptions, runJob, type ShutdownHandle } from './run-job.ts';
 
 export interface ServeOptions
@@ -49,7 +49,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   const text = options.given ?? (savedJob && { ...savedJob, baseDir: jobFolder(savedJob, out) });
   invariant(text !== null, 'a new run must have a job file');
   const given = { ...options, ...text };
-  const preparing = savedJob ? prepareAgain(given, savedJob) : prepareJob(given);
+  const preparing = savedJob ? prepareAgain(given, savedJob) : prepareJob({ ...given, ...(await servedDefaults(out)) });
   const withServedModel = preparing.then((alone) => withServed(alone, out));
   const prepared = await Promise.race([withServedModel, early.asked]).catch((thrown: unknown) => {
     throw savedJob && !options.given ? withMovedHint(thrown, out) : thrown;

@@ -48,7 +48,7 @@ export async function openPretrained(
     ...options,
     commit: begunWith?.source === name ? begunWith.commit : undefined,
     arePairs: arePairs || (labels === 'answers' && !isReadBy(3, dataRules)),
-    poolsMean: !grid && spec.model.cut === undefined && allowsLinearProbe(spec),
+    poolsMean: !grid && (spec.model.cut?.endsWith('mean_tokens') ?? allowsLinearProbe(spec)),
     isChat: labels === 'replies',
     inputShape: modality.wantedShape(input),
     frames: (input as { readonly frames?: number }).frames,

@@ -54,7 +54,7 @@ export async function compareModels(world: World, job: string, options: CompareM
     warned.add(warning);
   };
   const measured: MeasuredModel[] = [];
-  for (const candidate of await openCandidates(world, parsed, candidates)) {
+  for (const candidate of await openCandidates(world, { job, text }, candidates)) {
     const { source } = candidate;
     const model = await withModelInErrors(source, () =>
       measure(world, candidate, { ...options, foldOf, metric, warn }),

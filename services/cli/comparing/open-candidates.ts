@@ -3,7 +3,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { allowsLinearProbe } from '@thaw/common/job/linear-probe.ts';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
+import { parseJobFile } from '@thaw/common/job/parse.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
@@ -32,7 +32,7 @@ const inMemoryParametersMax = 250e6;
 /** Opens the candidates in the order that finds errors soonest. Errors are prefixed with the model's name. */
 export async function openCandidates(
   world: World,
-  { fileName: job, job: { spec } }: ParsedJob,
+  { job, text }: { readonly job: string; readonly text: string },
   candidates: readonly Candidate[],
 ): Promise<OpenedCandidate[]> {
   const hubCandidates = candidates.filter(({ source }) => isHubSource(source));
@@ -43,6 +43,7 @@ export async function openCandidates(
   const opened: OpenedCandidate[] = [];
   let parameters = 0;
   for (const candidate of [...candidates.filter((one) => !hubCandidates.includes(one)), ...hubCandidates]) {
+    const { spec } = await withModelInErrors(candidate.source, async () => parseJobFile(text, job, candidate.set).job);
     const prepare = (): Promise<PreparedJob> =>
       withModelInErrors(candidate.source, () =>
         prepareFile(world, job, { set: [...candidate.set, ...frozenPass(spec)] }),

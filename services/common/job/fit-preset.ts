@@ -43,7 +43,12 @@ function headStage(stage: StageInput, { train, task }: JobSpec, { stepsPerEpoch,
   return {
     ...stage,
     epochs: train.schedule?.epochs ?? defaultEpochs,
-    advanceOn: { metric: 'loss', patience: Math.max(3, epochsFor(60)), minDelta: 0.001, minEpochs: epochsFor(100) },
+    advanceOn: {
+      metric: 'loss',
+      patience: Math.max(3, epochsFor(60)),
+      minDelta: 0.001,
+      ...(probeWidth && { minEpochs: epochsFor(100) }),
+    },
     ...(probeWidth && !train.optimizer && { learningRate: probeLearningRate(probeWidth, stepsPerEpoch) }),
   };
 }

@@ -40,7 +40,9 @@ const largerHeadSamplesMin = 2000;
 export function isLinearProbe(spec: JobSpec, facts: ProbeFacts): boolean {
   const { features, trainSamples, usualHead = [], hasPretrainedHead } = facts;
   if (!allowsLinearProbe(spec) || hasPretrainedHead || (features.at(-1) ?? 0) > standardizedFeaturesMax) return false;
-  return spec.model.cut !== undefined || usualHead.length === 0 || trainSamples < largerHeadSamplesMin;
+  // The runs of a recurring job are compared with each other, so its head must not change as the dataset grows.
+  const isSmall = spec.repeat !== undefined || trainSamples < largerHeadSamplesMin;
+  return isSmall || spec.model.cut !== undefined || usualHead.length === 0;
 }
 
 /** The initial weights are not exactly zero, so that the determinism check sees gradients in the backbone. */

@@ -9,7 +9,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { serveRun } from './served-link.ts';
-import { saveTrainedTensors, withServed } from './served-model.ts';
+import { saveTrainedTensors, servedDefaults, withServed } from './served-model.ts';
 import { nightly, once, runOf, writeRun } from './testing/some-runs.ts';
 
 const [kernel, bias] = ['head/output/kernel', 'head/output/bias'];
@@ -130,4 +130,10 @@ it("the saved tensors have the state's kind and version, and are marked as serve
   await saveTrainedTensors(out, writeSafetensors(new Map(), { kind: 'thaw-state', version: '3', step: '8' }));
   const { metadata } = readSafetensors(await readFile(resultFiles(out).trained), 'what was kept');
   assert.deepEqual(metadata, { kind: 'thaw-state', version: '3', of: 'served' });
+});
+
+it('a new run inherits the defaults of the served one', async (context) => {
+  const folder = path.dirname((await afterFirstRun(context, { ...nightly, defaults: 1 })).out);
+  assert.deepEqual(await servedDefaults(path.join(folder, runOf(2))), { defaults: 1 });
+  assert.deepEqual(await servedDefaults(path.join(folder, 'other')), {});
 });

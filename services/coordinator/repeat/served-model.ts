@@ -55,6 +55,15 @@ export async function withServed(prepared: PreparedJob, out: string): Promise<Pr
   }
 }
 
+/** The served run's defaults version. A new run inherits it, because another head could not be compared with that model. */
+export async function servedDefaults(out: string): Promise<{ readonly defaults?: number }> {
+  const link = jobOfRun(out);
+  if (link === null || (await servedRun(link)) === null) return {};
+  // withServed() reports a run that cannot be read.
+  const saved = await readSavedJob(link).catch(() => null);
+  return saved ? { defaults: saved.defaults ?? 1 } : {};
+}
+
 /** Loads the model in the folder. Throws if it cannot be tested in this run. */
 async function openServed(folder: string, prepared: PreparedJob) {
   const { graph, weights, manifest, plan } = prepared;

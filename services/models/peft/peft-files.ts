@@ -8,7 +8,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
 import { exportedConfig } from '../transformers/exported-config.ts';
-import { configWithoutPooling } from '../transformers/pooling-block.ts';
+import { configWithoutPooling, hasMeanPooling } from '../transformers/pooling-block.ts';
 import {
   type Origin,
   originByModules,
@@ -105,8 +105,8 @@ function sourceOf({ job, pretrained }: ModelWithAdapters): object {
 
 function originOf({ transformersConfig, torchModules, manifest }: ModelWithAdapters, plain: Graph): Origin | null {
   if (torchModules) return originByModules(torchModules);
-  // In PyTorch, such a base model has one more block than here.
-  if (transformersConfig && configWithoutPooling(transformersConfig).bias) return null;
+  // In PyTorch, mean pooling is an extra block, which an adapter can neither add nor remove.
+  if (hasMeanPooling(plain) || configWithoutPooling(transformersConfig ?? {}).bias) return null;
   const exported = transformersConfig && exportedConfig(plain, transformersConfig, manifest.classes);
   return exported ? transformersOrigin(exported.facts) : null;
 }

@@ -17,7 +17,11 @@ const everything = '{precision: float32}';
 const directions = ['--set', 'data.columns.label=move'];
 const job = {
   task: 'videoClassification',
-  model: { source: 'hf:facebook/vjepa2-vitl-fpc64-256', input: { frames: 16, framesPerSecond: 15, size: 112 }, head: [{ attentivePooling: {} }] },
+  model: {
+    source: 'hf:facebook/vjepa2-vitl-fpc64-256',
+    input: { frames: 16, framesPerSecond: 15, size: 112 },
+    head: [{ attentivePooling: {} }],
+  },
   data: { source: 'example:camera-moves', split: { group: 'scene' }, shards: 2 },
   train: { microBatch: 8, schedule: { preset: 'linear-probe', epochs: 10 } },
   trainers: { replicas: 1 },

@@ -3,6 +3,8 @@
 import { createHash } from 'node:crypto';
 import { copyFile, cp, mkdir, readdir, readFile, rename, symlink, unlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { guessJob } from '@thaw/datasets/guess-job.ts';
+import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import sharp from 'sharp';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
 import { ffmpeg } from '../fixtures/small-video.ts';
@@ -31,10 +33,13 @@ export function aJob(name: string, spec: Fields): string {
 }
 
 /** Writes `photos`, with a folder for each class, and `new.jpg`, which shows a circle. */
-export async function photos({ folder }: Terminal): Promise<void> {
+export async function photos({ folder, cache }: Terminal): Promise<void> {
   await writeImages(path.join(folder, 'photos'), { classes: ['circle', 'square'], perClass: 20 });
   await writeImages(path.join(folder, 'more-photos'), { classes: ['circle', 'square'], perClass: 3, seed: 2 });
   await sharp(path.join(folder, 'more-photos', 'circle', '000.png')).toFile(path.join(folder, 'new.jpg'));
+  // The commands run offline, so the default model must be in the cache.
+  const { model } = await guessJob(path.join(folder, 'photos'));
+  await openModelSource(model, { baseDirectory: folder, cacheDirectory: cache });
   for (const name of ['new', 'new-photos']) {
     await cp(path.join(folder, 'more-photos', 'circle'), path.join(folder, name), { recursive: true });
   }

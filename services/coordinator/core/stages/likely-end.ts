@@ -25,7 +25,8 @@ export type StepsOf = (stage: OpenStage) => number;
 export const likelySteps: StepsOf = ({ plan, left, isFirst, record }) => {
   const { advanceOn, stepsPerEpoch } = plan;
   if (!advanceOn) return left;
-  const soonest = record?.plateau ? Math.max(1, advanceOn.patience - record.plateau.stale) : advanceOn.patience + 1;
+  const waiting = record?.plateau ? Math.max(1, advanceOn.patience - record.plateau.stale) : advanceOn.patience + 1;
+  const soonest = waiting + Math.max(0, (advanceOn.minEpochs ?? 1) - (record?.epochsDone || 1));
   const lateness = latenessOf(record?.epochs ?? [], advanceOn) ?? (isFirst ? firstLateness : laterLateness);
   return Math.min(left, (soonest * stepsPerEpoch) ** (1 - lateness) * left ** lateness);
 };
