@@ -32,7 +32,7 @@ for (const [name, size] of Object.entries(sizes)) {
 
     const facts = factsOf({ ...exported, thaw_mean_pooling: undefined });
     const ordinary = textGraph(facts, { sequenceLength: 6, isPooled: true });
-    const weights = transformerWeights(ordinary, { facts, tensors, what });
+    const weights = new Map(transformerWeights(ordinary, { facts, tensors, what }));
     const [expected = []] = layerOutput({ name, kinds: [], graph }, values).values();
     const [found = []] = layerOutput({ name, kinds: [], graph: ordinary }, { ...values, weights }).values();
     assert.ok(
