@@ -104,7 +104,9 @@ if (!run) {
 } else {
   const options = optionsGiven();
   const results = await run(options, print);
-  const file = await writeResults(`${name}${variantOf(options)}`, { benchmark: name, options, results });
+  // The quality results accumulate over invocations, so the options of the last one do not describe them.
+  const contents = { benchmark: name, options: name === 'quality' ? {} : options, results };
+  const file = await writeResults(`${name}${variantOf(options)}`, contents);
   print(`written to ${path.relative(process.cwd(), file)}`);
 }
 

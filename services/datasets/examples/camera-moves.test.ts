@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { earlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { cameraMove } from './camera-move.ts';
 import { clipOptions, clipVersionFor } from './camera-moves.ts';
 
 test('a run that started with clips of moving footage resumes with them', () => {
-  for (const rules of earlierRules) assert.deepEqual(clipVersionFor(rules), { held: new Set(), version: 'v1' });
+  for (const rules of [1, 2, 3] as const) assert.deepEqual(clipVersionFor(rules), { held: new Set(), version: 'v1' });
+  assert.deepEqual(clipVersionFor(4), clipVersionFor());
   const { held, version } = clipVersionFor();
   assert.deepEqual([held.size, version], [4, 'v2']);
 });

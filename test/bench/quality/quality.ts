@@ -62,7 +62,7 @@ export async function benchQuality(options: BenchmarkOptions, print: Print): Pro
           ? await runDefaults(given, passes, method === 'baseline' ? checkout : undefined)
           : await runRecipe(given, python, method === 'recipe' ? undefined : method);
         print(`${dataset.name}, ${method}: ${JSON.stringify(measured)}`);
-        await save({ dataset: dataset.name, method, ...measured }, options);
+        await save({ dataset: dataset.name, method, ...measured });
       }
     }
   } finally {
@@ -77,11 +77,11 @@ function datasetNamed(wanted: string): Dataset {
   throw new Error(`unknown dataset "${wanted}"; expected one of: ${datasets.map(({ name }) => name).join(', ')}`);
 }
 
-async function save(result: QualityResult, options: BenchmarkOptions): Promise<void> {
+async function save(result: QualityResult): Promise<void> {
   const others = (await readResults<QualityResult>('quality')).filter(
     ({ dataset, method }) => dataset !== result.dataset || method !== result.method,
   );
-  await writeResults('quality', { benchmark: 'quality', options, results: [...others, result] });
+  await writeResults('quality', { benchmark: 'quality', options: {}, results: [...others, result] });
 }
 
 /** Later seeds and folds reuse the first run's cached features. Folds are averaged by their number of test samples. */
