@@ -39,7 +39,8 @@ const cases: readonly Case[] = [
   {
     what: 'an unknown key',
     job: spec({ quux: 1 }),
-    message: /error \[JobInvalid\] job\.yaml:\d+:\d+: spec\.quux: found the unknown key "quux"; expected task, model/,
+    message:
+      /error \[JobInvalid\] job\.yaml:\d+:\d+: spec\.quux: found the unknown key "quux"; expected task, defaults, model/,
   },
   {
     what: 'a wrong type',

@@ -44,7 +44,10 @@ describe('a transformer layer and its reference', () => {
           'input',
           samples.flatMap((sample, i) => slopes(sample, (data) => share(i, data, weights))),
         );
+      const specs = graph.layers.flatMap((layer) => layer.weights);
       for (const [weight, { shape, data: values }] of weights) {
+        // Statistics are measured, so they have no gradient.
+        if (specs.some((spec) => spec.name === weight && spec.role.startsWith('moving'))) continue;
         const total = (data: readonly number[]): number => {
           const changed = new Map<string, Numbers>(weights).set(weight, { shape, data });
           return samples.reduce((sum, sample, i) => sum + share(i, sample, changed), 0);
