@@ -198,7 +198,7 @@ async function jsonTableJob(location: string): Promise<GuessedJob | null> {
   });
 }
 
-/** The best frozen models for their CPU time in `npm run bench -- quality`. */
+/** The default frozen models. docs/benchmarks.md compares their accuracy and CPU time with alternatives. */
 function modelFor(task: TaskName, arePairs = false): string {
   const modality = modalityOf(task);
   if (modality === clipModality) return 'hf:facebook/vjepa2-vitl-fpc64-256';
