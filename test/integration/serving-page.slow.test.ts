@@ -35,7 +35,7 @@ async function answered(task: TaskName, act: string): Promise<string> {
   });
 }
 
-async function onPage<T>(task: TaskName, route: Route, work: (page: Page) => Promise<T>): Promise<T> {
+async function onPage<T>(task: TaskName, route: Route, work: (page: Page) => Promise<T>, refusals = 0): Promise<T> {
   const server = await startModelServer({ result: { name: 'pets', task }, route, listen: '127.0.0.1:0' });
   try {
     return await withPage(browser as string, `http://${server.address}/`, async (page: Page) => {
@@ -43,8 +43,8 @@ async function onPage<T>(task: TaskName, route: Route, work: (page: Page) => Pro
       const found = await work(page);
       // The browser also logs each request that the server refuses.
       assert.deepEqual(
-        page.complaints.filter((one) => !one.includes('status of 400')),
-        [],
+        page.complaints.map((one) => (one.includes('status of 400') ? 400 : one)),
+        Array(refusals).fill(400),
       );
       return found;
     });
@@ -119,23 +119,28 @@ test('a chat streams replies, sends its history, survives a refusal and starts a
       return { text: '', tokens: 2, givenTokens: 1, sparedTokens: 0, isEnded: true, seconds: 1 };
     },
   };
-  await onPage('chat', { ...generateRoute(chat), others: chatEndpoints(chat, 'pets') }, async (page) => {
-    const say = async (message: string, until = '!writing'): Promise<void> => {
-      await page.evaluate(
-        `text.value = ${JSON.stringify(message)}; text.dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter' }))`,
-      );
-      while (!(await page.evaluate<boolean>(until)));
-    };
-    await say(name);
-    await say('long');
-    assert.deepEqual(await page.evaluate(`[text.value, said.textContent, log.querySelectorAll('*').length]`), [
-      'long',
-      'too long',
-      2,
-    ]);
-    await say('slow', `log.lastChild.textContent === '<b>yes'`);
-    await page.evaluate(`byId('restart').click()`);
-    await say('again');
-  });
+  await onPage(
+    'chat',
+    { ...generateRoute(chat), others: chatEndpoints(chat, 'pets') },
+    async (page) => {
+      const say = async (message: string, until = '!writing'): Promise<void> => {
+        await page.evaluate(
+          `text.value = ${JSON.stringify(message)}; text.dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter' }))`,
+        );
+        while (!(await page.evaluate<boolean>(until)));
+      };
+      await say(name);
+      await say('long');
+      assert.deepEqual(await page.evaluate(`[text.value, said.textContent, log.querySelectorAll('*').length]`), [
+        'long',
+        'too long',
+        2,
+      ]);
+      await say('slow', `log.lastChild.textContent === '<b>yes'`);
+      await page.evaluate(`byId('restart').click()`);
+      await say('again');
+    },
+    1,
+  );
   assert.deepEqual(sent.slice(2), [[`user: ${name}`, 'assistant: <b>yes', 'user: slow'], ['user: again']]);
 });
