@@ -12,11 +12,12 @@ export function dataSpecOf({
   repeat,
   defaults,
 }: Pick<JobSpec, 'task' | 'data' | 'repeat' | 'defaults'>): DataSpec {
-  const { source, columns, encoding, split, maxBadSamples } = data;
+  const { source, columns, encoding, ignore, split, maxBadSamples } = data;
   return {
     source,
     columns,
     encoding,
+    ignore,
     format: formatOf(data),
     split: resolveSplit(split, repeat),
     ...(hasFirstDefaults({ defaults }) && { splitsDuplicates: true }),

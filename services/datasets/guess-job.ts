@@ -1,6 +1,5 @@
 // Infers the task from a dataset's files and proposes a minimal job for it. No sample is decoded.
 
-import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { manualPage } from '@thaw/common/environment/manual-page.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -12,6 +11,7 @@ import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { InputLedger } from './formats/accounting/input-ledger.ts';
 import { boris } from './formats/actions/boris.ts';
 import { masks } from './formats/annotations/masks/masks.ts';
 import { isInClassFolder } from './formats/annotations/pair-files.ts';
@@ -20,10 +20,11 @@ import { DataPath, isSampleFile } from './formats/data-path.ts';
 import { beginsWithTags } from './formats/entities/list-entities.ts';
 import { fileKinds } from './formats/folders/skipped-files.ts';
 import { detectableFormats, findData, formats } from './formats/formats.ts';
-import { jsonFileNames, type ListedObject, objectsOf } from './formats/tables/json-objects.ts';
+import { jsonFileNames, type ListedObject, objectsOf } from './formats/records/json-objects.ts';
+import { headOf, textOf } from './formats/records/read-text.ts';
+import { splitFilesAt } from './formats/records/split-files.ts';
 import { missingText } from './formats/tables/missing.ts';
 import { firstTarMembers } from './formats/tars/tar-shards.ts';
-import { textFilesAt, textOf } from './formats/texts/text-files.ts';
 import { guessGroup } from './guess-group.ts';
 import { guessTable } from './guess-table.ts';
 import { requireClasses } from './splits/class-checks.ts';
@@ -73,7 +74,7 @@ export async function guessJob(location: string): Promise<GuessedJob> {
   const dataPath = await DataPath.at(location, field);
   const inTars = await taskInTars(dataPath);
   if (inTars) return classificationJob(dataPath, inTars);
-  if (dataPath.isFile && beginsWithTags(await headOf(location))) return nerJob(dataPath);
+  if (dataPath.isFile && beginsWithTags(String(await headOf(location)))) return nerJob(dataPath);
   if (isTable(location)) return (await borisJob(dataPath)) ?? tableJob(location);
   if (dataPath.isFile) return (await jsonJob(dataPath)) ?? (await jsonTableJob(location)) ?? plainFileJob(location);
   const files = [...(await dataPath.listing()).files];
@@ -91,7 +92,11 @@ export async function guessJob(location: string): Promise<GuessedJob> {
   // A YOLO dataset has one text file per image, and often one more for the classes.
   const boxOptions = { labels: 'boxes', of: modalityOf('objectDetection') } as const;
   const images = files.filter((file) => isSampleFile(boxOptions.of, file)).length;
-  if (task === 'textClassification' && images > 0 && (await yolo.find(dataPath, boxOptions).catch(() => null)))
+  if (
+    task === 'textClassification' &&
+    images > 0 &&
+    (await yolo.find(dataPath, { ...boxOptions, ledger: new InputLedger() }).catch(() => null))
+  )
     return imageJob(dataPath, files, images);
   const isFlat = task === 'textClassification' && files.every((file) => !file.includes('/'));
   if (!isFlat) return classificationJob(dataPath, task);
@@ -126,7 +131,7 @@ async function imageJob(dataPath: DataPath, files: readonly string[], count: num
   const areNoClasses = !files.some((file) => isSampleFile(options.of, file) && isInClassFolder(file));
   let formatError: unknown;
   for (const format of formats.boxes) {
-    const found = await format.find(dataPath, options).catch((thrown: unknown) => {
+    const found = await format.find(dataPath, { ...options, ledger: new InputLedger() }).catch((thrown: unknown) => {
       // Masks are detected only by name, and a class folder could have such a name too.
       if (format !== masks || areNoClasses) formatError ??= thrown;
       return null;
@@ -164,7 +169,10 @@ async function classificationJob(dataPath: DataPath, task: (typeof classTasks)[n
 /** Proposes a job for a BORIS export; null for other tables. */
 async function borisJob(dataPath: DataPath): Promise<GuessedJob | null> {
   const { labels } = objectiveOf('actionDetection');
-  return (await boris.find(dataPath, { labels, of: modalityOf('actionDetection') })) && actionDetectionJob(dataPath);
+  return (
+    (await boris.find(dataPath, { labels, of: modalityOf('actionDetection'), ledger: new InputLedger() })) &&
+    actionDetectionJob(dataPath)
+  );
 }
 
 async function actionDetectionJob(dataPath: DataPath): Promise<GuessedJob> {
@@ -224,7 +232,9 @@ function plainFileJob(location: string): GuessedJob {
  * Proposes a job for a JSON file, based on its first object; null if there is no such file or its format is unknown.
  */
 async function jsonJob(dataPath: DataPath): Promise<GuessedJob | null> {
-  const [list] = (await textFilesAt(dataPath, jsonFileNames)).filter((file) => jsonFileNames.test(file));
+  const [list] = (await splitFilesAt(dataPath, [jsonFileNames]))
+    .map(({ file }) => file)
+    .filter((file) => jsonFileNames.test(file));
   const first = list === undefined ? null : await firstObject(list, dataPath);
   if (!first) return null;
   const detected = detectableFormats.find(({ begins }) => begins(first));
@@ -247,19 +257,6 @@ async function nerJob(dataPath: DataPath): Promise<GuessedJob> {
   const task = 'tokenClassification';
   const found = `${plural(await countOf(dataPath, task), 'text')} with entities`;
   return { task, model: 'hf:distilbert/distilbert-base-cased', found };
-}
-
-const headBytes = 4096;
-
-/** Reads the start of a file, which may be large. */
-async function headOf(file: string): Promise<string> {
-  const handle = await open(file);
-  try {
-    const { buffer, bytesRead } = await handle.read(Buffer.alloc(headBytes), 0, headBytes, 0);
-    return buffer.toString('utf8', 0, bytesRead);
-  } finally {
-    await handle.close();
-  }
 }
 
 async function countOf(dataPath: DataPath, task: TaskName): Promise<number> {

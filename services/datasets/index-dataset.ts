@@ -2,6 +2,7 @@
 // problems with the dataset, but decodes no sample.
 
 import type { Column } from '@thaw/common/data/columns.ts';
+import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { DataManifest, SplitName } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
@@ -12,8 +13,11 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { digestUpTo, type FileDigestColumn, type StampedFiles } from './digests/digest-files.ts';
 import { listWithExtraction } from './extracted-samples.ts';
+import { InputLedger } from './formats/accounting/input-ledger.ts';
+import { unusedWarnings } from './formats/accounting/unused-warnings.ts';
 import { annotatedClasses } from './formats/annotations/classes/annotated-classes.ts';
 import { supportsTables } from './formats/formats.ts';
+import type { ReaderOptions } from './formats/sample-format.ts';
 import { misplacedWarnings, missingText, missingWarnings, requireFewMissing } from './formats/tables/missing.ts';
 import { type DataSpec, listSamples } from './list-samples.ts';
 import { folderOf, type IndexOptions, locate } from './locate-source.ts';
@@ -80,8 +84,13 @@ export async function findSamples(spec: DataSpec, options: IndexOptions): Promis
   requireLocalAnnotations(spec);
   const isRead = (extension: string): boolean => !isReadBy(2, options.dataRules) || !addedInRules3.has(extension);
   const known = { ...spec, of: { ...spec.of, extensions: new Set([...spec.of.extensions].filter(isRead)) } };
-  return isRemoteData(spec.source) ? findRemoteSamples(known, options) : findLocalSamples(known, options);
+  const ledger = new InputLedger({ ignore: spec.ignore, skipsRows: spec.missingMax !== undefined });
+  const find = isRemoteData(spec.source) ? findRemoteSamples : findLocalSamples;
+  const found = await find(known, { ...options, ledger });
+  return { ...found, reading: ledger.reading, warnings: [...found.warnings, ...unusedWarnings(ledger)] };
 }
+
+type ListOptions = IndexOptions & Pick<ReaderOptions, 'ledger'>;
 
 /** Makes the manifest of listed samples. Throws SourceNotFound or DataInvalid. */
 export async function indexFound(
@@ -133,6 +142,7 @@ export async function indexFound(
 
 export interface FoundSamples {
   readonly listed: SampleList;
+  readonly reading: DataReading;
   /** Path or URL of the dataset, for messages. */
   readonly place: string;
   readonly format: DataFormat;
@@ -153,7 +163,7 @@ function requireLocalAnnotations({ source, labels }: DataSpec): void {
   throw new ThawError('NotSupported', `spec.data.source: ${found}; download the data and use file:PATH`);
 }
 
-async function findLocalSamples(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
+async function findLocalSamples(spec: DataSpec, options: ListOptions): Promise<Omit<FoundSamples, 'reading'>> {
   const main = await locate(spec.source, 'spec.data.source', options);
   const { format, samples, warnings, written, areParts, arePairs } = await listLocal(spec, main, options);
   const isByFirstRules = options.dataRules === 1;
@@ -173,15 +183,24 @@ async function findLocalSamples(spec: DataSpec, options: IndexOptions): Promise<
   return { listed, place: main, format, root, warnings, filesOf, ...(areParts && { areParts }), arePairs };
 }
 
-function listLocal(spec: DataSpec, main: string, options: IndexOptions) {
-  const { columns, encoding, split, labels, endMark } = spec;
-  const source = JSON.stringify([main, columns, encoding, split, labels, endMark, options.dataRules ?? 'today']);
+function listLocal(spec: DataSpec, main: string, options: ListOptions) {
+  const { columns, encoding, ignore, split, labels, endMark } = spec;
+  const source = JSON.stringify([
+    main,
+    columns,
+    encoding,
+    ignore,
+    split,
+    labels,
+    endMark,
+    options.dataRules ?? 'today',
+  ]);
   return listWithExtraction(options.cacheDirectory, source, (written) =>
     listSamples(spec, main, { ...options, written }),
   );
 }
 
-async function findRemoteSamples(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
+async function findRemoteSamples(spec: DataSpec, options: ListOptions): Promise<Omit<FoundSamples, 'reading'>> {
   const { samples, looked, ...found } = await listRemote(spec, options);
   samples.mergeEquivalentNames();
   return { ...found, listed: samples, filesOf: async () => looked };

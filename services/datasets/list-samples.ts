@@ -6,6 +6,8 @@ import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DataFormat, ResolvedSplit } from '@thaw/common/job/resolved-job.ts';
 import { mayRepeat } from '@thaw/common/text/text-key.ts';
+import { InputLedger } from './formats/accounting/input-ledger.ts';
+import { unusedWarnings } from './formats/accounting/unused-warnings.ts';
 import { mergeClasses } from './formats/annotations/classes/remap-classes.ts';
 import { requireSameKeypoints } from './formats/annotations/keypoints/resolve-skeleton.ts';
 import { DataPath } from './formats/data-path.ts';
@@ -25,6 +27,7 @@ export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'col
   readonly splitsDuplicates?: true;
   /** Maximum fraction of listed samples with a missing file or value. Default: 0. */
   readonly missingMax?: number | undefined;
+  readonly ignore?: readonly string[] | undefined;
 }
 
 const sourceField = 'spec.data.source';
@@ -34,7 +37,7 @@ const foldersField = 'spec.data.split.folders';
 export async function listSamples(
   { split, format: requestedFormat, missingMax, ...known }: DataSpec,
   main: string,
-  { written, ...options }: IndexOptions & Pick<SampleReadOptions, 'written'>,
+  { written, ledger, ...options }: IndexOptions & Pick<SampleReadOptions, 'written' | 'ledger'>,
 ): Promise<SampleListing & { readonly format: DataFormat }> {
   const trainLocation = split.kind === 'explicit' ? await locate(split.train, `${foldersField}.train`, options) : main;
   const dataPath = await DataPath.at(trainLocation, sourceField);
@@ -49,7 +52,7 @@ export async function listSamples(
   const { dataRules, cacheDirectory } = options;
   const { labels, of, columns, encoding, endMark } = known;
   const lengths = new DurationCache(cacheDirectory);
-  const reading = { written, lengths, cacheDirectory, mayMiss: missingMax !== undefined, dataRules };
+  const reading = { written, ledger, lengths, cacheDirectory, mayMiss: missingMax !== undefined, dataRules };
   const readOptions = { labels, of, columns, encoding, endMark, ...reading };
   const { samples, warnings, areParts, arePairs } =
     split.kind === 'explicit'
@@ -77,9 +80,10 @@ export async function listSamplesAt(
 ): Promise<
   Omit<SampleListing, 'samples'> & { readonly samples: readonly ListedSample[]; readonly column: SampleList }
 > {
-  const data = await findData(await DataPath.at(location, field), options);
-  const { samples, ...found } = await data.read();
-  return { ...found, samples: [...samples], column: samples };
+  const { ledger = new InputLedger({ skipsRows: options.mayMiss }) } = options;
+  const data = await findData(await DataPath.at(location, field), { ...options, ledger });
+  const { samples, warnings, ...found } = await data.read();
+  return { ...found, warnings: [...warnings, ...unusedWarnings(ledger)], samples: [...samples], column: samples };
 }
 
 async function listExplicit(

@@ -49,12 +49,14 @@ export interface LabelColumn {
   locationOf(label: string): string;
 }
 
-/** A table row that is skipped because a required value is missing. */
+/** A table row that is skipped because it is invalid or lacks a required value. */
 export interface IncompleteRow {
   /** The sample's id, or the file and line if the row has no id. */
   readonly id: string;
   /** Name of the column without a value. */
-  readonly column: string;
+  readonly column?: string;
+  /** The error message of an invalid row, starting with its location. */
+  readonly problem?: string;
   /** Absent for formats without lines. */
   readonly line?: number | undefined;
   /** A trailing clause that explains why the value is required, if it is not required of every sample. */
@@ -71,7 +73,9 @@ export interface SourceTable {
 export class SampleList implements Column<ListedSample>, LabelColumn {
   /** Ids of listed samples whose files are missing. */
   readonly missing: string[] = [];
-  /** Rows that are skipped because a required value is missing. */
+  /** Where missing files were looked for, as a phrase to follow "searched". */
+  searched: string | undefined;
+  /** Rows that are skipped because they are invalid or lack a required value. */
   readonly lacking: IncompleteRow[] = [];
   /**
    * Texts with wrong label offsets, conversations without an assistant reply, and action segments that do not fit their
@@ -190,8 +194,9 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
   }
 
   get files(): Column<string> {
-    const at = (index: number): string | undefined => this.at(index)?.file;
     const { length } = this;
+    const at = (index: number): string | undefined =>
+      index < length ? this.#files.at(index) || this.#root + this.#ids.at(index) : undefined;
     return { length, at, [Symbol.iterator]: () => eachOf({ length, at }) };
   }
 

@@ -17,7 +17,15 @@ export function adapterRules(adapters: ResolvedJob['model']['adapters']): object
 export function decisiveFields(job: ResolvedJob): Readonly<Record<string, unknown>> {
   const { apiVersion, task, model, data, train, stages, trainers, output, retention } = job;
   const { source: _model, weights: _weights, adapters, ...modelRules } = model;
-  const { source: _data, format: _format, columns: _columns, encoding: _encoding, split, ...dataRules } = data;
+  const {
+    source: _data,
+    format: _format,
+    columns: _columns,
+    encoding: _encoding,
+    ignore: _ignore,
+    split,
+    ...dataRules
+  } = data;
   return {
     apiVersion,
     task,

@@ -24,7 +24,14 @@ export function jobSettingsDigest(job: ResolvedJob, rules: string): Digest {
   const { source: _model, weights: _weights, adapters, ...modelRules } = model;
   // These fields only locate the samples and describe their format; the contents have their own digest. A reused
   // stage's bad samples are checked against the job's own limit.
-  const { source: _data, format: _format, columns: _columns, encoding: _encoding, ...dataSettings } = data;
+  const {
+    source: _data,
+    format: _format,
+    columns: _columns,
+    encoding: _encoding,
+    ignore: _ignore,
+    ...dataSettings
+  } = data;
   // Test views apply only after the last stage. Validation uses a single view.
   const { maxBadSamples: _limit, testViews: _testViews, split, ...dataRules } = dataSettings;
   // `microBatch` is only a default here; each stage's digest includes its resolved value.

@@ -30,6 +30,8 @@ export class DataPath {
   readonly keepsLost: boolean;
   #listing: Promise<FolderListing> | undefined;
   #above: DataPath | undefined;
+  #unfiltered: DataPath | undefined;
+  #filter = (listing: FolderListing): FolderListing => listing;
 
   constructor(location: string, { field, isFile, keepsLost = false }: PathOptions) {
     this.location = location;
@@ -59,13 +61,26 @@ export class DataPath {
 
   /** The parent folder. */
   get above(): DataPath {
-    this.#above ??= new DataPath(path.dirname(this.location), { field: this.field, isFile: false });
+    this.#above ??= this.folderAt(path.dirname(this.location));
     return this.#above;
+  }
+
+  /** Returns another folder of the same dataset. */
+  folderAt(location: string): DataPath {
+    return new DataPath(location, { field: this.field, isFile: false }).filtered(this.#filter);
+  }
+
+  /** Returns this path with a filter on its listing and on the listings of the dataset's other folders. */
+  filtered(filter: (listing: FolderListing) => FolderListing): DataPath {
+    const view = new DataPath(this.location, this);
+    view.#filter = filter;
+    view.#unfiltered = this;
+    return view;
   }
 
   /** Lists the folder recursively. Throws SourceNotFound or DataInvalid. */
   listing(): Promise<FolderListing> {
-    this.#listing ??= this.#walk();
+    this.#listing ??= this.#unfiltered?.listing().then(this.#filter) ?? this.#walk();
     return this.#listing;
   }
 

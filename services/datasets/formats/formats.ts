@@ -6,6 +6,9 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { SampleListing } from '../sample-list.ts';
+import { InputLedger } from './accounting/input-ledger.ts';
+import { withInvalidRows } from './accounting/invalid-rows.ts';
+import { accountForFiles, withoutIgnoredFiles } from './accounting/unused-files.ts';
 import { boris } from './actions/boris.ts';
 import { labelStudio } from './actions/label-studio.ts';
 import { segmentDatabase } from './actions/segment-database.ts';
@@ -71,15 +74,23 @@ export function supportsTars(labels: Objective['labels'] = 'classes'): boolean {
   return formats[labels].some((format) => format === tarShards);
 }
 
-/** Detects the dataset at a path. Throws SourceNotFound or DataInvalid. */
-export async function findData(dataPath: DataPath, options: SampleReadOptions): Promise<FoundData> {
+/** Detects the dataset at a path. Reading it accounts for every file, in any format. Throws SourceNotFound or DataInvalid. */
+export async function findData(given: DataPath, options: SampleReadOptions): Promise<FoundData> {
+  const { ledger = new InputLedger() } = options;
+  const dataPath = given.filtered((listing) => withoutIgnoredFiles(listing, ledger));
   const known: readonly SampleFormat[] = formats[options.labels ?? 'classes'];
   for (const format of known) {
-    const found = await format.find(dataPath, options);
+    const found = await format.find(dataPath, { ...options, ledger });
     if (!found) continue;
     const [writer] = writersIn([format], options.labels);
     const read = async (): Promise<SampleListing> => {
-      const listed = await found.read();
+      const listed = await withInvalidRows(ledger, found.read);
+      ledger.describe({ format: format.title });
+      const folder = found.folder ?? dataPath;
+      if (!folder.isFile) {
+        const { files } = await folder.listing();
+        accountForFiles({ root: folder.location, files, samples: listed.samples.files }, ledger);
+      }
       listed.samples.labelForm ??= writer?.name;
       return listed;
     };

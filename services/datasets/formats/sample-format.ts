@@ -8,6 +8,7 @@ import type { Modality, SampleFiles } from '@thaw/common/modalities/modality.ts'
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { ExtractedSamples } from '../extracted-samples.ts';
 import type { SampleListing } from '../sample-list.ts';
+import type { InputLedger } from './accounting/input-ledger.ts';
 import type { DataPath } from './data-path.ts';
 import type { LabelWriter } from './label-writer.ts';
 
@@ -16,9 +17,9 @@ export interface SampleFormat {
   readonly title: string;
   /**
    * Detects this format at a path, opening only a few files; null if it does not match. Throws SourceNotFound or
-   * DataInvalid if the dataset matches but is incomplete.
+   * DataInvalid if the dataset matches but is incomplete. Only a format that matches may write to the ledger.
    */
-  find(dataPath: DataPath, options: SampleReadOptions): Promise<FoundData | null>;
+  find(dataPath: DataPath, options: ReaderOptions): Promise<FoundData | null>;
   /**
    * Whether the first object of a JSON file has this format. Used to infer the task for formats that only their content
    * identifies.
@@ -29,6 +30,8 @@ export interface SampleFormat {
 }
 
 export interface FoundData {
+  /** The folder whose files belong to the dataset, if the path is a file that represents it, such as data.yaml. */
+  readonly folder?: DataPath | undefined;
   /** Lists the samples with their labels. Throws SourceNotFound or DataInvalid. */
   read(): Promise<SampleListing>;
   /**
@@ -70,4 +73,11 @@ export interface SampleReadOptions {
   readonly cacheDirectory?: string | undefined;
   /** True for inference, where questions have no answers. */
   readonly isAsked?: boolean;
+  /** Receives the account of the input. */
+  readonly ledger?: InputLedger | undefined;
+}
+
+/** The options that a format receives. */
+export interface ReaderOptions extends SampleReadOptions {
+  readonly ledger: InputLedger;
 }

@@ -6,6 +6,7 @@ import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
+import { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { findSamples, indexDataset } from '../index-dataset.ts';
 import type { DataSpec } from '../list-samples.ts';
 import { listRemote } from './remote-source.ts';
@@ -20,7 +21,7 @@ async function listed(context: TestContext, objects: Parameters<typeof smallBuck
   const told: string[] = [];
   const found = await listRemote(
     { source: 's3://data', split, of: imageModality, ...spec },
-    { s3, fetching: (what) => void told.push(what) },
+    { ledger: new InputLedger(), s3, fetching: (what) => void told.push(what) },
   );
   return {
     ...found,
@@ -77,7 +78,7 @@ test('a split folder next to the classes of a bucket is a split, except under ea
   const s3 = { endpoint: await smallBucket(context, objects) };
   const { samples, warnings } = await listRemote(
     { source: 's3://data', split, of: imageModality },
-    { s3, dataRules: 3 },
+    { ledger: new InputLedger(), s3, dataRules: 3 },
   );
   assert.deepEqual(samples.labels, ['cat', 'dog', 'test']);
   assert.match(warnings.join(), /folder test .*as a class/);
@@ -143,10 +144,13 @@ test('a tar that changes while it is listed is rejected', async (context) => {
     { '0.tar': tarFile({ 'a.jpg': 'another', 'a.cls': '1' }) },
     { '0.tar': tar },
   );
-  await assert.rejects(listRemote({ source: 's3://data', split, of: imageModality }, { s3: { endpoint } }), {
-    code: 'DataInvalid',
-    message: /^s3:\/\/data\/0\.tar changed /,
-  });
+  await assert.rejects(
+    listRemote({ source: 's3://data', split, of: imageModality }, { ledger: new InputLedger(), s3: { endpoint } }),
+    {
+      code: 'DataInvalid',
+      message: /^s3:\/\/data\/0\.tar changed /,
+    },
+  );
 });
 
 test('a table in a bucket has the groups that the job names, and the lines of the samples that are there', async (context) => {
@@ -251,7 +255,10 @@ test('a tar of a bucket that was replaced by one of the same length is read agai
   for (const label of ['cat', 'dog']) {
     const endpoint = await smallBucket(context, { '0.tar': tarFile({ 'a.jpg': '', 'a.cls': '1', 'a.kind': label }) });
     const spec = { source: 's3://data', split, of: imageModality, columns: { label: 'kind' } };
-    assert.deepEqual((await listRemote(spec, { s3: { endpoint }, cacheDirectory })).samples.labels, [label]);
+    assert.deepEqual(
+      (await listRemote(spec, { ledger: new InputLedger(), s3: { endpoint }, cacheDirectory })).samples.labels,
+      [label],
+    );
   }
 });
 

@@ -11,7 +11,7 @@ import { type ListedObject, listObjects } from '@thaw/fetching/list-objects.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import { type FolderListing, isSystemEntry } from '../formats/data-path.ts';
 import { readClasses } from '../formats/folders/class-folder.ts';
-import { splitInName } from '../formats/folders/split-folders.ts';
+import { splitInName } from '../formats/shared/split-names.ts';
 import type { SampleListing } from '../sample-list.ts';
 
 /** Maximum number of folders listed concurrently. */

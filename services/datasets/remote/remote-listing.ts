@@ -13,6 +13,7 @@ import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
 import type { RemoteRoot } from '@thaw/fetching/remote-root.ts';
 import type { StampedFiles } from '../digests/digest-files.ts';
+import type { InputLedger } from '../formats/accounting/input-ledger.ts';
 import type { SampleList } from '../sample-list.ts';
 
 export interface RemoteListing {
@@ -29,6 +30,7 @@ export interface RemoteListing {
 }
 
 export interface RemoteOptions extends WithDownloadListener {
+  readonly ledger: InputLedger;
   readonly s3?: S3Environment | undefined;
   /** The cache folder, for tar indexes. */
   readonly cacheDirectory?: string | undefined;

@@ -86,6 +86,14 @@ export const dataSchema = z
       .string()
       .optional()
       .describe('Character encoding of CSV files that are neither UTF-8 nor UTF-16, such as windows-1252.'),
+    ignore: z
+      .array(z.string().min(1))
+      .max(256)
+      .optional()
+      .describe(
+        'Columns, fields and files that are neither read nor reported as unused, as names or globs: `notes`, ' +
+          '`messages.name`, `drafts/**`, `**.xml`. Paths are relative to the dataset folder.',
+      ),
     split: splitSchema.default({}),
     shards: z
       .int()

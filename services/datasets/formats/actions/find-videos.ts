@@ -3,7 +3,7 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
-import { FileFinder } from '../find-file.ts';
+import { FileFinder } from '../shared/find-file.ts';
 import type { ListedSegment, ListedVideo, SegmentSource } from './listed-video.ts';
 
 export interface FoundVideo extends ListedVideo {

@@ -5,8 +5,8 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { isSampleFile } from '../data-path.ts';
-import { jsonFileNames, objectsOf } from '../tables/json-objects.ts';
-import { textOf } from '../texts/text-files.ts';
+import { jsonFileNames, objectsOf } from '../records/json-objects.ts';
+import { textOf } from '../records/read-text.ts';
 import type { ListedSegment, ListedVideo, SegmentSource } from './listed-video.ts';
 import { segmentFormat } from './segment-format.ts';
 

@@ -3,9 +3,9 @@
 
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { SourceTable } from '../../sample-list.ts';
-import type { SampleReadOptions } from '../sample-format.ts';
+import type { ReaderOptions } from '../sample-format.ts';
 
-export interface SegmentSource extends SampleReadOptions {
+export interface SegmentSource extends ReaderOptions {
   /** Absolute path of the annotation file. */
   readonly file: string;
   /** The job field to name in errors. */

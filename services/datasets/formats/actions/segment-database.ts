@@ -8,9 +8,9 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { z } from 'zod';
 import { ignored } from '../annotations/classes/reserved-classes.ts';
 import { parseWithSchema } from '../annotations/parse-labels.ts';
-import { splitNamed } from '../folders/split-aliases.ts';
-import { jsonFileNames } from '../tables/json-objects.ts';
-import { textOf } from '../texts/text-files.ts';
+import { jsonFileNames } from '../records/json-objects.ts';
+import { textOf } from '../records/read-text.ts';
+import { splitNamed } from '../shared/split-names.ts';
 import type { ListedVideo, ListedVideos } from './listed-video.ts';
 import { segmentFormat } from './segment-format.ts';
 

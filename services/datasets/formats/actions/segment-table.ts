@@ -3,7 +3,7 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { splitNamed } from '../folders/split-aliases.ts';
+import { splitNamed } from '../shared/split-names.ts';
 import {
   columnKey,
   nonSecondTimeColumns,

@@ -7,7 +7,7 @@ import { goldenFile } from '../../../../test/support/golden.ts';
 import { mapConcurrently } from '../../map-concurrently.ts';
 import { SampleList } from '../../sample-list.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { FileFinder } from '../find-file.ts';
+import { FileFinder } from '../shared/find-file.ts';
 import { ClassIndices } from './classes/class-indices.ts';
 import { findClassList, isClassList } from './classes/class-list.ts';
 import { mergeClasses } from './classes/remap-classes.ts';

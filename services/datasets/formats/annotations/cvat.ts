@@ -4,8 +4,8 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { FileFinder } from '../find-file.ts';
-import { splitNamed } from '../folders/split-aliases.ts';
+import { FileFinder } from '../shared/find-file.ts';
+import { splitNamed } from '../shared/split-names.ts';
 import { annotationFormat } from './annotation-format.ts';
 import type { AnnotationSource, ListedImage, ListedObject, ListedObjects } from './listed-image.ts';
 import { rotatedBoxBounds } from './object-bounds.ts';

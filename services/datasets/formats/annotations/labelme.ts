@@ -5,7 +5,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { z } from 'zod';
 import { mapConcurrently } from '../../map-concurrently.ts';
-import { FileFinder } from '../find-file.ts';
+import { FileFinder } from '../shared/find-file.ts';
 import { annotationFormat } from './annotation-format.ts';
 import { type JsonScanner, openJson } from './coco/json-scanner.ts';
 import { imageList } from './image-list.ts';

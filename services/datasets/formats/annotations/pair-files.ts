@@ -3,7 +3,7 @@
 import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
-import { splitNamed } from '../folders/split-aliases.ts';
+import { splitNamed } from '../shared/split-names.ts';
 
 export interface Pairs {
   readonly pictures: readonly string[];
@@ -72,7 +72,7 @@ export function splitOfPath(file: string): SplitName | undefined {
   const folders = path.posix.dirname(file).split('/');
   return folders
     .flatMap(wordsOf)
-    .map(splitNamed)
+    .map((word) => splitNamed(word))
     .find((set) => set !== undefined);
 }
 

@@ -12,17 +12,18 @@ import {
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import { noGrouping } from '../../splits/likely-groups.ts';
 import type { DataPath } from '../data-path.ts';
-import { splitNamed } from '../folders/split-aliases.ts';
-import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
-import { jsonFileNames, objectsOf } from '../tables/json-objects.ts';
-import { type TextFile, textFileFormat } from '../texts/text-files.ts';
+import { readRecords, recordFileNames } from '../records/read-records.ts';
+import type { SplitFile } from '../records/split-files.ts';
+import { splitFileFormat } from '../records/split-files.ts';
+import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
+import { splitNamed } from '../shared/split-names.ts';
 import { conversationGroups, type GroupKeys, longParagraphs } from './conversation-groups.ts';
 
 const title = `JSONL with conversations: ${conversationFormats}`;
 
-export const conversations: SampleFormat = textFileFormat({
+export const conversations: SampleFormat = splitFileFormat({
   title,
-  names: jsonFileNames,
+  names: recordFileNames,
   begins: isConversation,
   read: listConversations,
 });
@@ -42,14 +43,15 @@ interface ListedConversation extends GroupKeys {
 }
 
 async function listConversations(
-  lists: AsyncIterable<TextFile>,
-  { location }: DataPath,
-  { group: named, columns, dataRules, written }: SampleReadOptions,
+  lists: readonly SplitFile[],
+  { location, field }: DataPath,
+  options: ReaderOptions,
 ): Promise<SampleListing> {
+  const { group: named, columns, dataRules, written } = options;
   const found: ListedConversation[] = [];
   const samples = new SampleList(location);
-  for await (const { file, name, set, text } of lists) {
-    for (const { object, line } of objectsOf(text, file, `expected ${title}`)) {
+  for (const { file, name, set } of lists) {
+    for (const { object, line } of await readRecords(file, { ...options, field, expected: `expected ${title}` })) {
       const [id, place] = [`${name}:${line}`, `${file}:${line}`];
       const turns = parseConversation(object);
       if (turns === withoutAnswer) {

@@ -2,7 +2,7 @@
 // line endings are normalized to \n, whichever tool wrote the file.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { linesOf } from '../tables/text-lines.ts';
+import { linesOf } from '../records/text-lines.ts';
 
 export interface EarlierText {
   readonly line: number;

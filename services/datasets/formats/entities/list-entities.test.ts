@@ -7,6 +7,7 @@ import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
+import { InputLedger } from '../accounting/input-ledger.ts';
 import { DataPath } from '../data-path.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 import { beginsWithTags, entities } from './list-entities.ts';
@@ -31,7 +32,12 @@ async function named(
   const texts: string[] = [];
   const add = (text: string) => ({ file, offset: texts.push(text), bytes: text.length });
   const dataPath = await DataPath.at(path.join(folder, file), 'spec.data.source');
-  const found = await entities.find(dataPath, { of: modalityOf('tokenClassification'), written: { add }, dataRules });
+  const found = await entities.find(dataPath, {
+    ledger: new InputLedger(),
+    of: modalityOf('tokenClassification'),
+    written: { add },
+    dataRules,
+  });
   const { samples, warnings = [] } = (await found?.read()) ?? assert.fail('found nothing');
   const names = Array.from(samples, ({ regions }, i) => {
     const { boxes } = unpackAnnotations(regions as Uint8Array) as Extract<Annotations, { kind: 'boxes' }>;

@@ -9,10 +9,13 @@ import { SampleList } from '../../sample-list.ts';
 import type { DataPath } from '../data-path.ts';
 import { classNameWarnings } from '../folders/class-names.ts';
 import { entityTasks } from '../label-studio/write-tasks.ts';
+import { jsonFileNames, objectsOf } from '../records/json-objects.ts';
+import { parquetFileNames } from '../records/parquet-file.ts';
+import { textOf } from '../records/read-text.ts';
+import type { SplitFile } from '../records/split-files.ts';
+import { splitFileFormat } from '../records/split-files.ts';
 import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { readRows } from '../tables/csv-rows.ts';
-import { jsonFileNames, objectsOf } from '../tables/json-objects.ts';
-import { type TextFile, type TextFileFormat, textFileFormat } from '../texts/text-files.ts';
 import { type AlignedText, EntityAligner } from './align-entities.ts';
 import { isEarlierConll, parseEarlierObject, readEarlierConll } from './earlier-entities.ts';
 import type { ListedText } from './listed-text.ts';
@@ -22,21 +25,14 @@ import { isTagged, readTaggedLines } from './read-tagged-lines.ts';
 import { type TaggedWords, textsOfTags } from './read-tags.ts';
 import { conllWriter, doccanoWriter } from './write-entities.ts';
 
-const lists: TextFileFormat = {
+export const entities: SampleFormat = splitFileFormat({
   title: 'texts with named entities: JSONL, or tagged words in CoNLL format',
-  names: /\.(jsonl?|ndjson|conll|conll2003|bio|iob2?|txt|tsv)$/i,
+  // CSV files are tried last, because they often contain only notes about the other files.
+  names: [/\.(jsonl?|ndjson|conll|conll2003|bio|iob2?|txt|tsv)$/i, parquetFileNames, /\.csv$/i],
+  writers: [doccanoWriter, conllWriter, entityTasks],
   begins: hasEntities,
   read: listEntities,
-};
-const listFormat = textFileFormat(lists);
-/** CSV files are tried last, because they often contain only notes about the other files. */
-const tableFormat = textFileFormat({ ...lists, names: /\.csv$/i });
-
-export const entities: SampleFormat = {
-  ...listFormat,
-  writers: [doccanoWriter, conllWriter, entityTasks],
-  find: async (dataPath, options) => (await listFormat.find(dataPath, options)) ?? tableFormat.find(dataPath, options),
-};
+});
 
 /** Whether a file starts with tagged words. Used to infer the task. */
 export function beginsWithTags(text: string): boolean {
@@ -48,15 +44,16 @@ export function beginsWithTags(text: string): boolean {
 type ParsedFile = {
   /** Name of the label writer for the file's format. */
   readonly form: string;
-  readonly list: Omit<TextFile, 'text'>;
+  readonly list: SplitFile;
   readonly texts: readonly ListedText[];
 };
 
-async function listEntities(lists: AsyncIterable<TextFile>, dataPath: DataPath, options: SampleReadOptions) {
+async function listEntities(lists: readonly SplitFile[], dataPath: DataPath, options: SampleReadOptions) {
   if (isReadBy(3, options.dataRules)) return listByEarlierRules(lists, dataPath, options);
   const all: ParsedFile[] = [];
   let skipped = 0;
-  for await (const { text, ...list } of lists) {
+  for (const list of lists) {
+    const text = await textOf(list.file, options);
     const found = await readAll({ ...list, text }, dataPath, options);
     skipped += found.filter((one) => one === null).length;
     const tagged = found.filter((one) => one !== null && 'words' in one);
@@ -88,19 +85,19 @@ async function listEntities(lists: AsyncIterable<TextFile>, dataPath: DataPath, 
 /** Returns the name of the label writer for this file's format. */
 function writerNameOf(text: string, file: string): string {
   if (isTagged(text) || !/^\s*[[{]/.test(text)) return conllWriter.name;
-  const [first] = objectsOf(text, file, expectedObject);
+  const [first] = objectsOf(text, file, { expected: expectedObject });
   return first && 'annotations' in first.object ? entityTasks.name : doccanoWriter.name;
 }
 
 /** Returns the texts of a file, with null for each unlabeled text. */
 async function readAll(
-  { text, file }: TextFile,
+  { text, file }: SplitFile & { readonly text: string },
   { field }: DataPath,
   { encoding, of }: SampleReadOptions,
 ): Promise<(ListedText | TaggedWords | null)[]> {
   if (isTagged(text)) return [...readTaggedLines(text, file)];
   if (jsonFileNames.test(file) || /^\s*[[{]/.test(text)) {
-    return Array.from(objectsOf(text, file, expectedObject), ({ object, line }) =>
+    return Array.from(objectsOf(text, file, { expected: expectedObject }), ({ object, line }) =>
       parseEntityObject(object, { file, line }),
     );
   }
@@ -144,9 +141,10 @@ class EntitySamples {
   }
 }
 
-async function listByEarlierRules(lists: AsyncIterable<TextFile>, { location }: DataPath, options: SampleReadOptions) {
+async function listByEarlierRules(lists: readonly SplitFile[], { location }: DataPath, options: SampleReadOptions) {
   const samples = new EntitySamples(location, options);
-  for await (const { text, ...list } of lists) {
+  for (const list of lists) {
+    const text = await textOf(list.file, options);
     const texts = isEarlierConll(text)
       ? readEarlierConll(text)
       : Array.from(objectsOf(text, list.file), ({ object, line }) => parseEarlierObject(object, line));

@@ -1,7 +1,7 @@
 // Reads the CoNLL and Stanford NER formats: one word and its tag per line, with a blank line between sentences.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { linesOf, type TextLine } from '../tables/text-lines.ts';
+import { linesOf, type TextLine } from '../records/text-lines.ts';
 import { isBioTag, type TaggedWords } from './read-tags.ts';
 
 const expectedForms =

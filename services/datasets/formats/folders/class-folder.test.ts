@@ -9,6 +9,7 @@ import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/t
 import { listSamplesAt } from '../../list-samples.ts';
 import type { ListedSample } from '../../sample-list.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
+import { InputLedger } from '../accounting/input-ledger.ts';
 import { DataPath, type FolderListing } from '../data-path.ts';
 import { classFolder } from './class-folder.ts';
 
@@ -122,7 +123,10 @@ class MadeUpFolder extends DataPath {
 
 test('a class may have very many files next to its samples', async () => {
   const notes = Array.from({ length: 150_000 }, (_, i) => `a/${i}.doc`);
-  const found = await classFolder.find(new MadeUpFolder(['a/1.png', ...notes]), { of: imageModality });
+  const found = await classFolder.find(new MadeUpFolder(['a/1.png', ...notes]), {
+    ledger: new InputLedger(),
+    of: imageModality,
+  });
   const { samples, warnings } = (await found?.read()) ?? assert.fail();
   assert.equal(samples.length, 1);
   assert.match(warnings.join(), /^skipped 150000 of 150001 files in up .*: 150000 \.doc$/);

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
+import { splitNamed } from '../shared/split-names.ts';
 import { classNameWarnings } from './class-names.ts';
 import { fileKinds, skippedFileWarnings } from './skipped-files.ts';
-import { splitNamed } from './split-aliases.ts';
 import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
 
 test('suspicious class names are reported, three of each kind', () => {
@@ -80,14 +80,10 @@ test('split folders are detected by name and content, and a class may be named t
     ['train/a/x/1 old/train/b/1 test/1', 'train/a'],
   ] as const)
     assert.equal(among(...ids.split(' '))?.train, train, ids);
-  assert.deepEqual(['Train', 'VAL', 'valid', 'testing', 'dev', 'trains'].map(splitNamed), [
-    'train',
-    'validation',
-    'validation',
-    'test',
-    undefined,
-    undefined,
-  ]);
+  assert.deepEqual(
+    ['Train', 'VAL', 'valid', 'testing', 'dev', 'trains'].map((name) => splitNamed(name)),
+    ['train', 'validation', 'validation', 'test', undefined, undefined],
+  );
 });
 
 test('unusable split folders are rejected with the job setting to use', () => {

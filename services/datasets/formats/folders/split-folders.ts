@@ -5,7 +5,7 @@ import path from 'node:path';
 import type { Column } from '@thaw/common/data/columns.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { splitNamed } from './split-aliases.ts';
+import { splitInName, splitNamed } from '../shared/split-names.ts';
 
 interface FolderLocation {
   readonly root: string;
@@ -86,12 +86,6 @@ export function splitNameWarnings(classes: readonly string[]): string[] {
 function heldOutSplitNamed(folder: string): SplitName | undefined {
   const set = splitNamed(folder.replace(/[ _-]?(set|data|images?|imgs?|pictures|photos)$/i, ''));
   return set === 'train' ? undefined : set;
-}
-
-/** Returns the split that any word of a name refers to, as in seg_train or TestImages. */
-export function splitInName(name: string): SplitName | undefined {
-  const words = name.replace(/([a-z])([A-Z])/g, '$1 $2').split(/[^A-Za-z]+/);
-  return words.map(splitNamed).find((set) => set !== undefined);
 }
 
 /** Returns the class folders of a split, descending through a single wrapper folder. */

@@ -8,23 +8,26 @@ import { answer, noAnswer } from '@thaw/common/modalities/texts/question-text.ts
 import type { LabeledBox } from '@thaw/common/objectives/label.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { SampleList } from '../../sample-list.ts';
+import { parquetFileNames } from '../records/parquet-file.ts';
+import { textOf } from '../records/read-text.ts';
+import type { SplitFile } from '../records/split-files.ts';
+import { splitFileFormat } from '../records/split-files.ts';
 import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import type { CsvRows } from '../tables/table-rows.ts';
-import { type TextFile, textFileFormat } from '../texts/text-files.ts';
 import { type ListedQuestion, type QuestionOptions, questionOf, readQuestions } from './read-answers.ts';
 
-export const answers: SampleFormat = textFileFormat({
+export const answers: SampleFormat = splitFileFormat({
   title: 'questions: SQuAD JSON, or JSONL with question, context and answers',
-  names: /\.(jsonl?|ndjson|csv|tsv)$/i,
+  names: [/\.(jsonl?|ndjson|csv|tsv)$/i, parquetFileNames],
   begins: ({ question, data }) => typeof question === 'string' || Array.isArray(data),
   async read(lists, { location, field }, { encoding, of, written, dataRules, isAsked = false }) {
     const reading = { needsAnswers: !isAsked, dataRules };
     const samples = new SampleList(location);
-    for await (const list of lists) {
+    for (const list of lists) {
       const questions = /\.[ct]sv$/i.test(list.name)
         ? questionRows(await readRows({ file: list.file, field, encoding, of, dataRules }), list.file, reading)
-        : readQuestions(list.text, list.file, reading);
+        : readQuestions(await textOf(list.file, { encoding, dataRules }), list.file, reading);
       for (const one of questions) add(samples, one, { list, written });
     }
     samples.annotationClasses = [answer, noAnswer];
@@ -42,7 +45,7 @@ function* questionRows({ header, rows }: CsvRows, file: string, reading: Questio
 }
 
 interface From {
-  readonly list: TextFile;
+  readonly list: SplitFile;
   readonly written: SampleReadOptions['written'];
 }
 

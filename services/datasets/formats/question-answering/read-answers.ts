@@ -6,7 +6,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
 import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
 import { offsetConventions, offsetConverter } from '@thaw/common/text/characters.ts';
-import { objectsOf } from '../tables/json-objects.ts';
+import { objectsOf } from '../records/json-objects.ts';
 
 export interface ListedQuestion {
   /** The question's line number or id in its file. */

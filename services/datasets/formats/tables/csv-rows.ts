@@ -12,6 +12,7 @@ import { type DecodeFailure, decodeText } from '@thaw/common/text/decode-text.ts
 import { knownFile } from '@thaw/common/text/known-files.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
+import type { InputLedger } from '../accounting/input-ledger.ts';
 import { withEnclosedRows } from './enclosed-rows.ts';
 import { objectRows } from './json-rows.ts';
 import { separatedRows } from './separated-rows.ts';
@@ -27,6 +28,8 @@ interface CsvSource {
   readonly bytes?: Uint8Array | undefined;
   /** The data rules that a resumed run started with. */
   readonly dataRules?: EarlierRules | undefined;
+  /** Receives the invalid rows; without it, the first one is an error. */
+  readonly ledger?: InputLedger | undefined;
 }
 
 const separators = [',', ';', '\t', '|'];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { objectsOf } from './json-objects.ts';
+import { objectsOf } from '../records/json-objects.ts';
 import { objectRows, structureText } from './json-rows.ts';
 import { taskColumns } from './label-studio-tasks.ts';
 
@@ -23,7 +23,7 @@ test('a line that is not an object is rejected, quoting its first forty characte
     ['1'.repeat(40), '1'.repeat(40)],
     ['1'.repeat(41), `${'1'.repeat(40)}…`],
   ]) {
-    assert.throws(() => [...objectsOf(`{}\n${line}`, 'a', 'expected more')], {
+    assert.throws(() => [...objectsOf(`{}\n${line}`, 'a', { expected: 'expected more' })], {
       message: `a:2: found ${shown}, which is not a sample; expected more`,
     });
   }

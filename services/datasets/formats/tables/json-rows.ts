@@ -2,7 +2,7 @@
 
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { isConversation } from '@thaw/common/modalities/texts/conversation.ts';
-import { objectsOf } from './json-objects.ts';
+import { objectsOf } from '../records/json-objects.ts';
 import { taskColumns } from './label-studio-tasks.ts';
 import type { CsvRows, Row } from './table-rows.ts';
 

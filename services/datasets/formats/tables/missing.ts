@@ -17,7 +17,7 @@ interface Limit {
   readonly missingMax?: number | undefined;
 }
 
-type SkippedSamples = Pick<SampleList, 'length' | 'missing' | 'lacking'>;
+type SkippedSamples = Pick<SampleList, 'length' | 'missing' | 'lacking'> & Partial<Pick<SampleList, 'searched'>>;
 type SampleColumns = Pick<TableColumns, 'path' | 'label' | 'hasInlineSamples'>;
 
 /**
@@ -90,7 +90,8 @@ export function missingWarnings(samples: SkippedSamples): string[] {
 }
 
 /** Describes an incomplete row, as a predicate to follow its id. */
-export function incompleteRowText({ column, line, why }: IncompleteRow): string {
+export function incompleteRowText({ column, line, why, problem }: IncompleteRow): string {
+  if (problem !== undefined) return `is invalid: ${problem.replace(/^.*?:[\d.]+: /, '')}`;
   return `has no "${column}"${line === undefined ? '' : ` in line ${line}`}${why === undefined ? '' : `, ${why}`}`;
 }
 
@@ -144,14 +145,20 @@ export function misplacedWarnings(
 }
 
 /** Returns a clause that counts the unusable samples and names the first few. */
-export function missingText({ length, missing, lacking }: SkippedSamples): string {
+export function missingText({ length, missing, lacking, searched }: SkippedSamples): string {
   const skipped = missing.length + lacking.length;
   const are = missing.length === 1 ? 'is' : 'are';
-  const absent = missing.length === 0 ? [] : [`${missing.length} ${are} missing (${previewList(missing)})`];
-  const have = lacking.length === 1 ? 'lacks' : 'lack';
-  const rows = lacking.map((row) => `${row.id} ${incompleteRowText(row)}`);
-  const incomplete = lacking.length === 0 ? [] : [`${lacking.length} ${have} a value (${previewList(rows)})`];
-  return `${skipped} of ${length + skipped} listed samples cannot be used: ${[...absent, ...incomplete].join(', and ')}`;
+  const absent =
+    missing.length === 0
+      ? []
+      : [`${missing.length} ${are} missing (${previewList(missing)}${searched ? `; searched ${searched}` : ''})`];
+  const rows = lacking.filter(({ problem }) => !problem).map((row) => `${row.id} ${incompleteRowText(row)}`);
+  const have = rows.length === 1 ? 'lacks' : 'lack';
+  const incomplete = rows.length === 0 ? [] : [`${rows.length} ${have} a value (${previewList(rows)})`];
+  const [first, ...others] = lacking.filter(({ problem }) => problem);
+  const lead = others.length === 0 ? '1 is invalid (' : `${others.length + 1} are invalid (such as `;
+  const causes = [...absent, ...incomplete, ...(first ? [`${lead}${first.problem})`] : [])];
+  return `${skipped} of ${length + skipped} listed samples cannot be used: ${causes.join(', and ')}`;
 }
 
 function previewList(missing: readonly string[]): string {

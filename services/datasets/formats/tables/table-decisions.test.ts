@@ -3,13 +3,13 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
+import { linesOf } from '../records/text-lines.ts';
+import { FilesOnDisk } from '../shared/files-on-disk.ts';
 import { columnKey, timeKey } from './column-names.ts';
-import { FilesOnDisk } from './files-on-disk.ts';
 import { misplacedWarnings, missingWarnings, requireFewMissing } from './missing.ts';
 import { mayBeMissingValue, whyNoValue } from './missing-values.ts';
 import { findOutliers } from './outliers.ts';
 import { parseNumber } from './parse-number.ts';
-import { linesOf } from './text-lines.ts';
 import { areRangesInFiles, parseTimeRange, secondsFrom } from './time-ranges.ts';
 
 test('column names ignore case, spaces, punctuation and time units', () => {

@@ -3,7 +3,7 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
-import { linesOf } from './text-lines.ts';
+import { linesOf } from '../records/text-lines.ts';
 
 export interface Row {
   readonly values: readonly string[];

@@ -1,6 +1,6 @@
 // Warns about columns that look meaningful but are not used, and explains how to enable them.
 
-import { splitNamed } from '../folders/split-aliases.ts';
+import { splitNamed } from '../shared/split-names.ts';
 import { columnKey, commonColumnNames, nonSecondTimeColumns, timeKey } from './column-names.ts';
 import type { CsvRows } from './table-rows.ts';
 import { secondsFrom } from './time-ranges.ts';

@@ -6,7 +6,7 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import type { ClassList } from '../annotations/classes/class-list.ts';
 import { skippedFileWarnings } from '../folders/skipped-files.ts';
-import { splitInName } from '../folders/split-folders.ts';
+import { splitInName } from '../shared/split-names.ts';
 import type { TarOptions, TarSamples } from './tar-samples.ts';
 
 /** One tar of the dataset, with its samples. */
@@ -80,7 +80,7 @@ function splitsOf(names: readonly string[], { field, root }: TarDataset): Readon
   for (const name of names) {
     const set = name
       .split('/')
-      .map(splitInName)
+      .map((part) => splitInName(part))
       .find((found) => found !== undefined);
     if (set) sets.set(name, set);
   }

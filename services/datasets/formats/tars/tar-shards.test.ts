@@ -9,6 +9,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { type TarFiles, tarEntry, tarFile } from '../../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
+import { InputLedger } from '../accounting/input-ledger.ts';
 import { DataPath } from '../data-path.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 import { tarShards } from './tar-shards.ts';
@@ -163,7 +164,7 @@ test('a label that cannot be read is rejected with its tar and its name', async 
 
 test('another machine needs the tars and the names of their classes, and nothing else', async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '' }, 'classes.txt': 'cat', 'README.md': 'Pets' });
-  const found = await tarShards.find(await DataPath.at(root, 'data'), { of: imageModality });
+  const found = await tarShards.find(await DataPath.at(root, 'data'), { ledger: new InputLedger(), of: imageModality });
   assert.deepEqual(await found?.files(), [path.join(root, '0.tar'), path.join(root, 'classes.txt')]);
 });
 

@@ -8,7 +8,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/modalities/affine.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { z } from 'zod';
-import { FileFinder, type SearchPaths } from '../../find-file.ts';
+import { FileFinder, type SearchPaths } from '../../shared/find-file.ts';
 import { groupOf } from '../image-list.ts';
 import type { ListedAnnotations, ListedImage, ListedImages, ListedObject, ListedSkeleton } from '../listed-image.ts';
 import { scaled, withBounds } from '../object-bounds.ts';

@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
-import { splitNamed } from '../../folders/split-aliases.ts';
+import { splitNamed } from '../../shared/split-names.ts';
 import type { AnnotationSource } from '../listed-image.ts';
 import { splitOfPath } from '../pair-files.ts';
 import type { SplitPath } from './data-yaml.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
-import { textOf } from './text-files.ts';
+import { textOf } from './read-text.ts';
 
 test('a file has one kind of line end, and is rejected in an encoding that the job does not name', async (context) => {
   const folder = await temporaryFolder(context);

@@ -2,7 +2,7 @@
 // folders or with a prefix on the file name.
 
 import path from 'node:path';
-import { FilesOnDisk } from './tables/files-on-disk.ts';
+import { FilesOnDisk } from './files-on-disk.ts';
 
 export interface SearchPaths {
   /** Folders to search, most likely first. */

@@ -1,6 +1,7 @@
 // Iterates over the objects of a JSONL file or a JSON array in any layout, with their line numbers.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { InputLedger } from '../accounting/input-ledger.ts';
 import { linesOf, type TextLine } from './text-lines.ts';
 
 /** Matches JSON and JSONL file names. */
@@ -17,13 +18,22 @@ export interface ListedObject {
 const defaultRemedy = 'expected an array of objects, or one object per line, such as {"path": "a.mp4", "label": "run"}';
 const shownMax = 40;
 
-/** Yields the objects of a file. `expected` is the remedy to show in errors. Throws DataInvalid. */
-export function* objectsOf(text: string, file: string, expected = defaultRemedy): Generator<ListedObject> {
+interface ObjectOptions {
+  /** The remedy to show in errors. */
+  readonly expected?: string;
+  /** Receives the invalid lines; without it, the first one is an error. */
+  readonly ledger?: InputLedger | undefined;
+}
+
+/** Yields the objects of a file. Throws DataInvalid. */
+export function* objectsOf(text: string, file: string, options: ObjectOptions = {}): Generator<ListedObject> {
+  const { expected = defaultRemedy, ledger = new InputLedger() } = options;
   let [last, count] = [0, 0];
   for (const { content, line } of hasObjectInLine(text) ? linesOf(text) : valuesOf(text, file)) {
     [last, count] = [line, line === last ? count + 1 : 1];
-    const object = objectIn(content, `${file}:${line}`, expected);
-    yield count === 1 ? { object, line } : { object, line, place: `${line}.${count}` };
+    const place = count === 1 ? undefined : `${line}.${count}`;
+    const object = ledger.parseRow({ file, line: place ?? line }, () => objectIn(content, `${file}:${line}`, expected));
+    if (object) yield place === undefined ? { object, line } : { object, line, place };
   }
   if (last === 0) throw new ThawError('DataInvalid', `${file}: found an empty array; ${expected}`);
 }

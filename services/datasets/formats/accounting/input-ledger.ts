@@ -1,0 +1,156 @@
+// Accounts for a dataset's input. Every file, archive member, column, field and row is used, known to be metadata,
+// listed in `data.ignore`, or reported. A reader declares what it uses, and everything else is reported by default.
+
+import path from 'node:path';
+import type { DataReading, UnusedInput } from '@thaw/common/data/data-reading.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { IncompleteRow } from '../../sample-list.ts';
+import type { Fields } from '../shared/cell-values.ts';
+import { isEmptyValue } from '../shared/cell-values.ts';
+import { IgnoreList } from './ignore-list.ts';
+import { isMetadataField } from './metadata.ts';
+
+export interface LedgerOptions {
+  /** The job's `data.ignore`. */
+  readonly ignore?: readonly string[] | undefined;
+  /** Whether invalid rows are skipped and counted against `data.maxBadSamples`. Otherwise the first one is an error. */
+  readonly skipsRows?: boolean | undefined;
+}
+
+/** One or more occurrences of input that is not used. */
+export interface SkippedInput extends Pick<UnusedInput, 'kind' | 'name'> {
+  /** A file, or `file:line`. */
+  readonly location: string;
+  /** An example value. */
+  readonly value?: unknown;
+  /** Default: 1. */
+  readonly count?: number;
+  /** Whether the input cannot affect training, and so needs no warning. */
+  readonly isMetadata?: boolean;
+  /** How to use the input, as a clause: "for text pairs, set data.columns.textPair". */
+  readonly remedy?: string | undefined;
+}
+
+/** The fields that a reader knows in one type of record. */
+export interface KnownFields {
+  /** The parent of a nested record: "messages" reports the field `name` as "messages.name". */
+  readonly parent?: string;
+  readonly used: readonly string[];
+  /** The format's bookkeeping, in addition to the ids and timestamps that any format may have. */
+  readonly metadata?: readonly string[];
+}
+
+export type LedgerEntry = SkippedInput & { count: number; status: UnusedInput['status'] };
+
+/** Further names share one entry, because a file can have a new field name in every record. */
+const entriesMax = 1000;
+const invalidRowsMax = 100_000;
+
+export class InputLedger {
+  readonly ignore: IgnoreList;
+  readonly #skipsRows: boolean;
+  readonly #entries = new Map<string, LedgerEntry>();
+  readonly #usedFiles = new Set<string>();
+  readonly #invalidRows = new Map<string, IncompleteRow>();
+  #sources: Omit<DataReading, 'unused'> = {};
+
+  constructor({ ignore = [], skipsRows = false }: LedgerOptions = {}) {
+    this.ignore = new IgnoreList(ignore);
+    this.#skipsRows = skipsRows;
+  }
+
+  /** Records where the input, labels or splits come from. The first description of each wins. */
+  describe(sources: Omit<DataReading, 'unused'>): void {
+    this.#sources = { ...sources, ...this.#sources };
+  }
+
+  /** Declares that a file is read, by its absolute path or URL. The samples' own files need no declaration. */
+  useFile(file: string): void {
+    this.#usedFiles.add(file);
+  }
+
+  isUsed(file: string): boolean {
+    return this.#usedFiles.has(file);
+  }
+
+  /** Accounts for a record's non-empty fields. Call it once for each record. */
+  useFields(record: object, { parent, used, metadata }: KnownFields, location: string): void {
+    for (const key in record) {
+      if (used.includes(key)) continue;
+      const value: unknown = Reflect.get(record, key);
+      if (isEmptyValue(value)) continue;
+      const name = parent === undefined ? key : `${parent}.${key}`;
+      const known = this.#entries.get(`field ${name}`);
+      if (known) known.count += 1;
+      else {
+        const isMetadata = metadata?.includes(key) || isMetadataField(key, value);
+        this.skip({ kind: 'field', name, value, location, isMetadata });
+      }
+    }
+  }
+
+  /** Returns a record without the fields in `data.ignore`, which no reader may see. */
+  withoutIgnored(record: Fields, location: string, parent?: string): Fields {
+    if (this.ignore.isEmpty) return record;
+    const remaining = Object.entries(record).filter(([key]) => {
+      const name = parent === undefined ? key : `${parent}.${key}`;
+      if (!this.ignore.hasName(name)) return true;
+      this.skip({ kind: 'field', name, location });
+      return false;
+    });
+    return Object.fromEntries(remaining);
+  }
+
+  /** Counts input that is not used. */
+  skip(input: SkippedInput): void {
+    const { kind, count = 1 } = input;
+    const isIgnored = this.ignore.hasName(input.name);
+    const status = isIgnored ? 'ignored' : input.isMetadata ? 'metadata' : 'reported';
+    const hasRoom = this.#entries.size < entriesMax || this.#entries.has(`${kind} ${input.name}`);
+    const name = hasRoom ? input.name : '*';
+    const known = this.#entries.get(`${kind} ${name}`);
+    // Metadata must not hide other input with the same name.
+    if (known && (status !== 'reported' || known.status === status)) known.count += count;
+    else this.#entries.set(`${kind} ${name}`, { ...input, name, status, count: count + (known?.count ?? 0) });
+  }
+
+  /** Skips an invalid row, or throws `error` if rows may not be skipped. A row counts once, however often it is read. */
+  rejectRow({ file, line }: RowPosition, error: unknown): void {
+    const isInvalid = error instanceof ThawError && error.code === 'DataInvalid';
+    if (!isInvalid || !this.#skipsRows || this.#invalidRows.size >= invalidRowsMax) throw error;
+    const id = `${path.basename(file)}:${line}`;
+    this.#invalidRows.set(`${file}:${line}`, { id, line: Number.parseInt(`${line}`, 10), problem: error.message });
+  }
+
+  /** Returns the result of `parse`; undefined if it throws DataInvalid and the row is skipped. */
+  parseRow<Parsed>(position: RowPosition, parse: () => Parsed): Parsed | undefined {
+    try {
+      return parse();
+    } catch (thrown) {
+      this.rejectRow(position, thrown);
+      return undefined;
+    }
+  }
+
+  /** Returns the rows that were rejected since the last call. */
+  takeInvalidRows(): IncompleteRow[] {
+    const rows = [...this.#invalidRows.values()];
+    this.#invalidRows.clear();
+    return rows;
+  }
+
+  get entries(): readonly LedgerEntry[] {
+    return [...this.#entries.values()];
+  }
+
+  get reading(): DataReading {
+    const unused = this.entries.map(({ kind, name, count, status }) => ({ kind, name, count, status }));
+    return { ...this.#sources, unused };
+  }
+}
+
+interface RowPosition {
+  readonly file: string;
+  /** The line, or "LINE.N" for the Nth JSON object on a line. */
+  readonly line: number | string;
+}

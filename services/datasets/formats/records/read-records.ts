@@ -1,0 +1,45 @@
+// Reads JSON, JSONL, CSV and Parquet files as records, so that a format is independent of the file type.
+
+import type { ReaderOptions } from '../sample-format.ts';
+import { readRows } from '../tables/csv-rows.ts';
+import type { ListedObject } from './json-objects.ts';
+import { jsonFileNames, objectsOf } from './json-objects.ts';
+import { parquetFileNames, readParquet } from './parquet-file.ts';
+import { textOf } from './read-text.ts';
+
+export const csvFileNames = /\.[ct]sv$/i;
+/** Match the names of files with records, in order of preference. */
+export const recordFileNames = [jsonFileNames, parquetFileNames, csvFileNames];
+
+export interface RecordOptions extends Pick<ReaderOptions, 'of' | 'encoding' | 'dataRules' | 'ledger'> {
+  /** The job field to name in errors. */
+  readonly field: string;
+  /** The remedy for a line that is not a record. */
+  readonly expected?: string;
+}
+
+/**
+ * Returns a file's records without the fields in `data.ignore`. The values of a CSV file are strings, which
+ * cell-values.ts converts. The `line` of a Parquet record is its row number. Invalid lines go to the ledger. Throws
+ * DataInvalid, as can the iteration.
+ */
+export async function readRecords(file: string, options: RecordOptions): Promise<Iterable<ListedObject>> {
+  const { ledger } = options;
+  const all = await recordsOf(file, options);
+  if (ledger.ignore.isEmpty) return all;
+  return (function* () {
+    for (const one of all) yield { ...one, object: ledger.withoutIgnored(one.object, `${file}:${one.line}`) };
+  })();
+}
+
+async function recordsOf(file: string, options: RecordOptions): Promise<Iterable<ListedObject>> {
+  if (parquetFileNames.test(file))
+    return (await readParquet(file)).records.map((object, row) => ({ object, line: row + 1 }));
+  if (!csvFileNames.test(file)) return objectsOf(await textOf(file, options), file, options);
+  const { header, rows } = await readRows({ ...options, file, encoding: options.encoding });
+  return (function* () {
+    for (const { values, structures, line } of rows) {
+      yield { object: Object.fromEntries(header.map((name, i) => [name, structures?.get(i) ?? values[i]])), line };
+    }
+  })();
+}

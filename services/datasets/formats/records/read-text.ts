@@ -1,0 +1,37 @@
+// Reads the text of a dataset file.
+
+import { open, readFile } from 'node:fs/promises';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { decodeText } from '@thaw/common/text/decode-text.ts';
+import { knownFile } from '@thaw/common/text/known-files.ts';
+import type { SampleReadOptions } from '../sample-format.ts';
+
+/** Reads a file and normalizes its line endings to \n. Throws DataInvalid. */
+export async function textOf(
+  file: string,
+  { encoding, dataRules }: Pick<SampleReadOptions, 'encoding' | 'dataRules'> = {},
+): Promise<string> {
+  const bytes = await readFile(file);
+  const other = knownFile(bytes);
+  if (other) {
+    const remedy = other.remedy ?? 'expected JSON, JSONL, CSV or a .parquet file';
+    throw new ThawError('DataInvalid', `${file}: found ${other.what}; ${remedy}`);
+  }
+  const text = decodeText(bytes, encoding, { areRows: !isReadBy(3, dataRules) });
+  if (typeof text === 'string') return text.replace(/\r\n?/g, '\n');
+  throw new ThawError('DataInvalid', `${file}: found ${text.found}; expected UTF-8, or set spec.data.encoding`);
+}
+
+const headBytes = 4096;
+
+/** Reads the start of a file, which may be large. */
+export async function headOf(file: string): Promise<Buffer> {
+  const handle = await open(file);
+  try {
+    const { buffer, bytesRead } = await handle.read(Buffer.alloc(headBytes), 0, headBytes, 0);
+    return buffer.subarray(0, bytesRead);
+  } finally {
+    await handle.close();
+  }
+}

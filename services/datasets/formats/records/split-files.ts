@@ -1,0 +1,110 @@
+// Selects the files of a dataset that is one file, or a folder with one or more files for each split.
+
+import path from 'node:path';
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import type { SplitName } from '@thaw/common/data/manifest.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { SampleListing } from '../../sample-list.ts';
+import type { InputLedger } from '../accounting/input-ledger.ts';
+import { isMetadataFile } from '../accounting/metadata.ts';
+import type { DataPath } from '../data-path.ts';
+import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
+import { splitFilesText, splitInName, splitNamed, splitsOfFiles } from '../shared/split-names.ts';
+
+export interface SplitFile {
+  /** Absolute path. */
+  readonly file: string;
+  /** The path relative to the dataset's folder, or the name of a single file. */
+  readonly name: string;
+  /** The file's split, if the files of a folder are named after splits. */
+  readonly set?: SplitName | undefined;
+}
+
+/**
+ * Returns the files at a path. In a folder, the first of `patterns` that matches any file selects them, so that a
+ * dataset that is stored in two file types is read once. A single file may have any name. Throws DataInvalid.
+ */
+export async function splitFilesAt(
+  dataPath: DataPath,
+  patterns: readonly RegExp[],
+  dataRules?: EarlierRules,
+): Promise<SplitFile[]> {
+  const { isFile, location } = dataPath;
+  if (isFile) return [{ file: location, name: path.basename(location) }];
+  const isByEarlierRules = isReadBy(4, dataRules);
+  const all: string[] = [];
+  for (const name of (await dataPath.listing()).files) {
+    const isCandidate = patterns.some((pattern) => pattern.test(name));
+    if (isCandidate && (isByEarlierRules ? !name.includes('/') : !isMetadataFile(name))) all.push(name);
+  }
+  const byType = patterns.map((pattern) => all.filter((name) => pattern.test(name)).sort());
+  const candidates = byType.flatMap(byFolder).filter(({ length }) => length > 0);
+  const assign = isByEarlierRules ? earlierSplitsOf : splitsOfFiles;
+  const names = (isByEarlierRules ? undefined : candidates.find(assign)) ?? candidates[0] ?? [];
+  const splits = assign(names);
+  const chosen = [...(splits?.keys() ?? names)];
+  requireOneDataset(chosen, dataPath);
+  return chosen.map((name) => ({ file: path.join(location, name), name, set: splits?.get(name) }));
+}
+
+/** Returns the files directly in the folder, and then those in subfolders, such as data/ or train/ and test/. */
+function byFolder(names: readonly string[]): string[][] {
+  const top = names.filter((name) => !name.includes('/'));
+  const hasTrain = top.some((name) => splitInName(name) === 'train');
+  const nested = names.filter((name) => name.includes('/'));
+  const heldOut = nested.filter((name) => ![undefined, 'train'].includes(splitNamed(path.dirname(name))));
+  return hasTrain ? [top, [...top, ...heldOut]] : [top, nested];
+}
+
+/** Rejects files in unrelated folders, such as the configurations of a hub dataset, which must not be mixed. */
+function requireOneDataset(names: readonly string[], { field, location }: DataPath): void {
+  const parentOf = (name: string) =>
+    name
+      .split('/')
+      .slice(0, -1)
+      .filter((part) => !splitInName(part))
+      .join('/');
+  const [one, other] = new Set(names.map(parentOf));
+  if (other === undefined) return;
+  const found = `found data files in several folders, such as ${one || '.'} and ${other || '.'}`;
+  throw new ThawError('DataInvalid', `${field}: ${location}: ${found}; expected the path of one folder or file`);
+}
+
+/** Data rules 4 and earlier use file names only if each has a split. */
+function earlierSplitsOf(names: readonly string[]): ReadonlyMap<string, SplitName> | null {
+  const splits = new Map<string, SplitName>();
+  for (const name of names) {
+    const words = name.split(/[^A-Za-z]+/).map((word) => (word === 'dev' ? 'validation' : splitNamed(word, 4)));
+    const set = words.find((one) => one !== undefined);
+    if (set) splits.set(name, set);
+  }
+  return names.length > 1 && splits.size === names.length ? splits : null;
+}
+
+/** Declares the files as read, and their names as the source of the splits. */
+export function useSplitFiles(files: readonly SplitFile[], ledger: InputLedger): void {
+  for (const { file } of files) ledger.useFile(file);
+  const splits = new Map(files.flatMap(({ name, set }) => (set ? [[name, set] as const] : [])));
+  if (splits.size > 0) ledger.describe({ splits: splitFilesText(splits) });
+}
+
+export interface SplitFileFormat extends Pick<SampleFormat, 'title' | 'begins' | 'writers'> {
+  /** Match the format's files in a folder, in order of preference. */
+  readonly names: readonly RegExp[];
+  /** Lists the samples. Throws DataInvalid. */
+  read(files: readonly SplitFile[], dataPath: DataPath, options: ReaderOptions): Promise<SampleListing>;
+}
+
+/** Builds a format whose files contain the samples themselves. */
+export function splitFileFormat({ names, read, ...format }: SplitFileFormat): SampleFormat {
+  return {
+    ...format,
+    async find(dataPath, options) {
+      const files = await splitFilesAt(dataPath, names, options.dataRules);
+      if (files.length === 0) return null;
+      useSplitFiles(files, options.ledger);
+      return { read: () => read(files, dataPath, options), files: async () => files.map(({ file }) => file) };
+    },
+  };
+}
