@@ -6,6 +6,7 @@
  * | Version | Subject              | Difference from the current rules                                              |
  * | ------- | -------------------- | ------------------------------------------------------------------------------ |
  * | 4       | splits               | Exact duplicates are split independently of each other.                        |
+ * | 4       | listed files         | Subfolders are not searched, and two listed paths can resolve to one file.     |
  * | 3       | example:camera-moves | Footage from a moving camera is not stabilized.                                |
  * | 3       | rotated boxes        | CVAT's rotation is ignored; X-AnyLabeling's rotated boxes are skipped.         |
  * | 3       | split files          | Images are matched by file name, without their folders.                        |

@@ -13,6 +13,7 @@ import { boris } from './actions/boris.ts';
 import { labelStudio } from './actions/label-studio.ts';
 import { segmentDatabase } from './actions/segment-database.ts';
 import { segmentTable } from './actions/segment-table.ts';
+import { boxTable } from './annotations/box-table.ts';
 import { coco } from './annotations/coco/find-coco.ts';
 import { cvat } from './annotations/cvat.ts';
 import { labelme } from './annotations/labelme.ts';
@@ -36,7 +37,7 @@ export const formats = {
   classes: [tarShards, classFolder, sampleTable],
   tags: [sampleTable],
   numbers: [tarShards, classFolder, sampleTable],
-  boxes: [coco, voc, yolo, labelme, masks, cvat],
+  boxes: [coco, voc, yolo, labelme, masks, cvat, boxTable],
   points: [coco, yolo],
   outlines: [coco, labelme, yolo, cvat],
   moments: [segmentDatabase, labelStudio, boris, segmentTable],

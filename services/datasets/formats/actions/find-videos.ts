@@ -15,11 +15,12 @@ export interface FoundVideo extends ListedVideo {
 
 /** Returns the videos in order of first mention. Throws DataInvalid if rows contradict each other. */
 export function findVideos(
-  videos: Iterable<ListedVideo>,
-  { file: list, of }: Pick<SegmentSource, 'file' | 'of'>,
+  videos: readonly ListedVideo[],
+  { file: list, of, dataRules }: Pick<SegmentSource, 'file' | 'of' | 'dataRules'>,
 ): FoundVideo[] {
   const root = path.dirname(list);
-  const finder = new FileFinder({ folders: [root], others: [], extensions: of.extensions });
+  const listed = () => videos.map(({ name }) => name);
+  const finder = new FileFinder({ folders: [root], below: root, extensions: of.extensions, listed, dataRules });
   const byName = new Map<string, string | null>();
   const found = new Map<string, FoundVideo & { readonly moments: ListedSegment[] }>();
   for (const video of videos) {

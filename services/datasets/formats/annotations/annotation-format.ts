@@ -6,7 +6,7 @@ import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { DataPath, isSampleFile } from '../data-path.ts';
 import type { LabelWriter } from '../label-writer.ts';
-import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
+import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
 import { findClassList } from './classes/class-list.ts';
 import type { AnnotationSource, ListedImages } from './listed-image.ts';
 import { readAnnotations } from './read-annotations.ts';
@@ -55,10 +55,11 @@ function representsFolder(file: string): boolean {
   return /\.(ya?ml|txt|names)$/.test(file);
 }
 
-async function sourceAt(dataPath: DataPath, { labels, of, dataRules }: SampleReadOptions): Promise<AnnotationSource> {
+async function sourceAt(dataPath: DataPath, given: ReaderOptions): Promise<AnnotationSource> {
+  const { labels, of, dataRules } = given;
   const { field, location, isFile } = dataPath;
   const wanted = labels === 'masks' || labels === 'points' || labels === 'outlines' ? labels : 'boxes';
-  const options = { field, of, wanted, isAsBefore: isReadBy(3, dataRules) } as const;
+  const options = { ...given, field, wanted, isAsBefore: isReadBy(3, dataRules) } as const;
   if (isFile && !representsFolder(location))
     return { ...options, root: path.dirname(location), only: path.basename(location), files: [], pictures: [] };
   const isNamed = isFile && /\.ya?ml$/.test(location) && !options.isAsBefore;
@@ -82,7 +83,7 @@ async function dataFolder(dataPath: DataPath): Promise<DataPath> {
 }
 
 /** Files that annotation tools write: labels, class names and split lists. */
-const labelFiles = /\.(txt|names|json|xml|ya?ml)$/i;
+const labelFiles = /\.(txt|names|jsonl?|[ct]sv|xml|ya?ml)$/i;
 
 /**
  * Returns all files of the dataset: the folder's images and labels (or the single annotation file), images stored
@@ -97,14 +98,14 @@ async function filesOf(source: AnnotationSource, images: Iterable<string>): Prom
   return new Set([...metadataFiles, ...here.map((file) => path.join(root, file)), ...images]);
 }
 
-function noImagesError({ missing }: ListedImages, { location, field }: DataPath): ThawError {
+function noImagesError({ missing, searched }: ListedImages, { location, field }: DataPath): ThawError {
   if (missing.length === 0) {
     return new ThawError(
       'DataInvalid',
       `${field}: ${location}: the annotations list no images; expected annotated images`,
     );
   }
-  const found = `found none of the ${missing.length} annotated images, such as ${missing[0]}`;
+  const found = `found none of the ${missing.length} annotated images, such as ${missing[0]}${searched ? ` (searched ${searched})` : ''}`;
   const expected = 'expected them next to their labels; CVAT and Label Studio export images only on request';
   return new ThawError('SourceNotFound', `${field}: ${location}: ${found}; ${expected}`);
 }

@@ -4,12 +4,12 @@
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { SampleSize } from '@thaw/common/modalities/affine.ts';
 import type { Keypoint } from '@thaw/common/objectives/label.ts';
-import type { SampleReadOptions } from '../sample-format.ts';
+import type { ReaderOptions } from '../sample-format.ts';
 
 export type AnnotationType = 'boxes' | 'points' | 'outlines' | 'masks';
 
 /** The files to search for annotations. */
-export interface AnnotationSource extends Pick<SampleReadOptions, 'of'> {
+export interface AnnotationSource extends ReaderOptions {
   /** The job field to name in errors. */
   readonly field: string;
   /**
@@ -38,6 +38,8 @@ export interface ListedImages {
   readonly names: readonly string[];
   /** Ids of listed images whose files are missing. */
   readonly missing: readonly string[];
+  /** Where missing images were looked for, as a phrase to follow "searched". */
+  readonly searched?: string | undefined;
   readonly warnings: readonly string[];
   /** Limit on concurrent reads, for annotations that need much memory. */
   readonly atOnce?: number;

@@ -45,6 +45,7 @@ export async function readAnnotations(
   }
   requireLabels(listed, { classes, mistakes, hasObjects, wanted }, field);
   samples.annotationClasses = classes.names;
+  samples.searched = listed.searched;
   for (const id of listed.missing) samples.missing.push(id);
   const unused = unusedWarnings(classes.unused(listed.names));
   return { samples, warnings: [...listed.warnings, ...unused, ...mistakes.warnings] };

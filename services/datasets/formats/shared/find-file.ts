@@ -1,51 +1,183 @@
-// Finds the images or videos that an annotation file refers to. Tools write paths from their own storage, with other
-// folders or with a prefix on the file name.
+// Finds the images or videos that a table or annotation file refers to. Tools write paths from their own storage, with
+// other folders or with a prefix on the file name. A path that exists as written always wins.
 
+import { type Dirent, existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { isSystemEntry } from '../data-path.ts';
 import { FilesOnDisk } from './files-on-disk.ts';
 
 export interface SearchPaths {
   /** Folders to search, most likely first. */
   readonly folders: readonly string[];
-  /** Absolute paths of all candidate files, as a fallback for matching by base name. */
-  readonly others: readonly string[];
+  /** Absolute paths of all candidate files, as a fallback for matching by path suffix. */
+  readonly others?: readonly string[];
+  /** A folder whose subfolders contain further candidates. It is walked only if a file is not found elsewhere. */
+  readonly below?: string | undefined;
   /** Extensions to try if a listed name has none. */
   readonly extensions?: ReadonlySet<string>;
+  /** Returns all listed paths, so that two of them are never taken for one file. Called after the first miss. */
+  readonly listed?: () => Iterable<string>;
+  readonly dataRules?: EarlierRules | undefined;
+}
+
+interface Match {
+  readonly file: string;
+  /** Number of trailing path components that agree; infinite if the path exists as written. */
+  readonly length: number;
+}
+
+/** The different listed paths that match one file best. */
+interface Claim {
+  readonly length: number;
+  readonly paths: Set<string>;
 }
 
 export class FileFinder {
   readonly #disk: FilesOnDisk;
-  readonly #searchPaths: SearchPaths;
-  /** The fallback paths by base name; null if the name is ambiguous. */
-  #others: Map<string, string | null> | undefined;
+  readonly #paths: SearchPaths;
+  readonly #isByEarlierRules: boolean;
+  /** The candidates by each suffix of their paths; null if the suffix is ambiguous. */
+  #bySuffix: Map<string, string | null> | undefined;
+  #claims: Map<string, Claim> | undefined;
+  /** Why the first ambiguous path was not resolved. */
+  #ambiguity: string | undefined;
 
-  constructor({ folders, others, extensions }: SearchPaths) {
-    this.#disk = new FilesOnDisk(extensions);
-    this.#searchPaths = { folders: [...new Set(folders)], others };
+  constructor(paths: SearchPaths) {
+    this.#disk = new FilesOnDisk(paths.extensions);
+    this.#isByEarlierRules = isReadBy(4, paths.dataRules);
+    const below = this.#isByEarlierRules ? undefined : paths.below;
+    this.#paths = { ...paths, below, folders: [...new Set(paths.folders)] };
   }
 
-  /** Returns the file's absolute path, or null. */
+  /** Where files were looked for, as a phrase to follow "searched". */
+  get searched(): string {
+    const { folders, below, others = [] } = this.#paths;
+    const isCovered = (folder: string) => below !== undefined && `${folder}/`.startsWith(`${below}/`);
+    const places = folders.filter((folder) => !isCovered(folder) && isFolder(folder));
+    if (below !== undefined) places.unshift(`${below} and its subfolders`);
+    else if (others.length > 0) places.push("the dataset's other folders");
+    return places.join(', ') + (this.#ambiguity ? `, where ${this.#ambiguity}` : '');
+  }
+
+  /** Returns the file's absolute path; null if it is missing or ambiguous. */
   find(name: string): string | null {
-    const names = namesOf(name);
-    for (const written of names) {
-      for (const folder of this.#searchPaths.folders) {
-        const found = this.#disk.find(path.resolve(folder, written));
-        if (found !== null) return found;
-      }
+    const match = this.#match(name);
+    if (!match || match.length === Infinity || this.#isByEarlierRules) return match?.file ?? null;
+    const claim = this.#allClaims().get(match.file);
+    const own = pathKey(name);
+    for (const rival of claim && claim.length >= match.length ? claim.paths : []) {
+      if (rival === own) continue;
+      this.#ambiguity ??= `${own} and ${rival} both match ${match.file}`;
+      return null;
     }
-    const others = this.#byName();
-    return names.map((written) => others.get(written)).find((found) => typeof found === 'string') ?? null;
+    return match.file;
   }
 
-  #byName(): Map<string, string | null> {
-    if (this.#others) return this.#others;
-    this.#others = new Map();
-    for (const file of this.#searchPaths.others) {
-      const name = path.basename(file);
-      this.#others.set(name, this.#others.has(name) ? null : file);
+  #match(name: string): Match | null {
+    const written = name.replaceAll('\\', '/');
+    const exact = written === '' ? null : this.#inFolders(written);
+    if (exact !== null) return { file: exact, length: Infinity };
+    const parts = this.#isByEarlierRules ? [] : pathKey(name).split('/');
+    for (let length = parts.length; length > 1; length--) {
+      const suffix = parts.slice(-length).join('/');
+      const file = this.#inFolders(suffix) ?? this.#candidates().get(suffix);
+      if (file) return { file, length };
     }
-    return this.#others;
+    const names = namesOf(name);
+    const file = names.map((one) => this.#inFolders(one)).find((one) => one !== null) ?? this.#byName(written, names);
+    return file ? { file, length: 1 } : null;
   }
+
+  #byName(written: string, names: readonly string[]): string | undefined {
+    const found = names.map((one) => this.#candidates().get(one));
+    const file = found.find((one) => typeof one === 'string');
+    if (file === undefined && found.includes(null)) this.#ambiguity ??= `several files match ${written}`;
+    const { below } = this.#paths;
+    if (file === undefined || below === undefined) return file;
+    // If cats/ exists, a missing cats/1.jpg is not dogs/1.jpg.
+    const folder = path.resolve(below, path.dirname(written));
+    return file.startsWith(folder + path.sep) || !folder.startsWith(below) || !isFolder(folder) ? file : undefined;
+  }
+
+  #inFolders(written: string): string | null {
+    for (const folder of this.#paths.folders) {
+      const found = this.#disk.find(path.resolve(folder, written));
+      if (found !== null) return found;
+    }
+    return null;
+  }
+
+  #candidates(): ReadonlyMap<string, string | null> {
+    if (this.#bySuffix) return this.#bySuffix;
+    const { others = [], below, extensions } = this.#paths;
+    const bySuffix = new Map<string, string | null>();
+    for (const file of new Set([...others, ...(below === undefined ? [] : filesBelow(below))])) {
+      const extension = path.extname(file);
+      const parts = file.split(path.sep).slice(this.#isByEarlierRules ? -1 : -suffixPartsMax);
+      const suffixes = parts.map((_, i) => parts.slice(i).join('/'));
+      const stems = extensions?.has(extension.toLowerCase())
+        ? suffixes.map((one) => one.slice(0, -extension.length))
+        : [];
+      for (const key of [...suffixes, ...stems]) bySuffix.set(key, bySuffix.has(key) ? null : file);
+    }
+    this.#bySuffix = bySuffix;
+    return bySuffix;
+  }
+
+  #allClaims(): ReadonlyMap<string, Claim> {
+    if (this.#claims) return this.#claims;
+    this.#claims = new Map();
+    for (const name of new Set(this.#paths.listed?.())) {
+      const { file, length = 0 } = this.#match(name) ?? {};
+      if (file === undefined) continue;
+      const claim = this.#claims.get(file);
+      if (!claim || length > claim.length) this.#claims.set(file, { length, paths: new Set([pathKey(name)]) });
+      else if (length === claim.length) claim.paths.add(pathKey(name));
+    }
+    return this.#claims;
+  }
+}
+
+const suffixPartsMax = 4;
+/** Limits of the walk, because a table may be in a home folder. */
+const [walkedEntriesMax, walkedDepthMax] = [300_000, 5];
+
+/** Lists the files below a folder, breadth first. Unreadable folders count as empty. */
+function* filesBelow(root: string): Generator<string> {
+  const queue = [{ folder: root, depth: 0 }];
+  const visited = new Set<string>();
+  let count = 0;
+  for (const { folder, depth } of queue) {
+    if (count > walkedEntriesMax) return;
+    for (const entry of unvisitedEntries(folder, visited)) {
+      const file = path.join(folder, entry.name);
+      count += 1;
+      if (!(entry.isSymbolicLink() ? isFolder(file) : entry.isDirectory())) yield file;
+      else if (depth < walkedDepthMax) queue.push({ folder: file, depth: depth + 1 });
+    }
+  }
+}
+
+function unvisitedEntries(folder: string, visited: Set<string>): Dirent[] {
+  try {
+    const real = realpathSync(folder);
+    if (visited.has(real)) return [];
+    visited.add(real);
+    return readdirSync(folder, { withFileTypes: true }).filter(({ name }) => !isSystemEntry(name));
+  } catch {
+    return [];
+  }
+}
+
+function isFolder(location: string): boolean {
+  return existsSync(location) && statSync(location).isDirectory();
+}
+
+/** Returns one spelling for equivalent paths. */
+function pathKey(name: string): string {
+  return path.posix.normalize(decoded(name).replaceAll('\\', '/'));
 }
 
 /**

@@ -3,6 +3,7 @@
 import path from 'node:path';
 import { boxTasks } from '../../label-studio/write-tasks.ts';
 import { annotationFormat } from '../annotation-format.ts';
+import { isBoxTable } from '../box-tables/box-records.ts';
 import type { AnnotationSource } from '../listed-image.ts';
 import { pairFiles, splitOfPath } from '../pair-files.ts';
 import { haveSplits, predefinedSplitWarnings } from '../splits/predefined-splits.ts';
@@ -17,7 +18,8 @@ const keypointsFileName = /(^|\/)person_keypoints_[^/]*\.json$/;
 const openedMax = 16;
 
 export const coco = annotationFormat('COCO', [cocoWriter, boxTasks], async (source) => {
-  if (source.only?.endsWith('.xml')) return null;
+  if (/\.(xml|[ct]sv|jsonl|ndjson)$/i.test(source.only ?? '')) return null;
+  if (source.only !== undefined && (await isBoxTable(source.only, source))) return null;
   const names = source.only === undefined ? candidateFiles(source) : [source.only];
   const lists: CocoFile[] = [];
   for (const name of names) {

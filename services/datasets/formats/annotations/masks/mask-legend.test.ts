@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { InputLedger } from '../../accounting/input-ledger.ts';
 import { maskValues } from '../testing/mask-values.ts';
 import { findMaskLegend } from './mask-legend.ts';
 import type { PngValues } from './png-values.ts';
@@ -13,7 +14,13 @@ type Files = Readonly<Record<string, string>>;
 async function classesOf(context: TestContext, files: Files, mask: PngValues) {
   const root = await temporaryFolder(context);
   await writeFiles(root, files);
-  const options = { field: 'data', of: imageModality, wanted: 'masks', isAsBefore: false } as const;
+  const options = {
+    field: 'data',
+    of: imageModality,
+    wanted: 'masks',
+    isAsBefore: false,
+    ledger: new InputLedger(),
+  } as const;
   const legend = await findMaskLegend({ ...options, root, files: Object.keys(files), pictures: [] }, [mask]);
   const { values, names } = legend.read(mask, 'a.png');
   return Array.from(values, (index) => names[index]);

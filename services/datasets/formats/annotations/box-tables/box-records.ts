@@ -1,0 +1,81 @@
+// Recognizes a table of boxes by its first rows, and reads its records.
+
+import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { InputLedger } from '../../accounting/input-ledger.ts';
+import { isSampleFile } from '../../data-path.ts';
+import type { ListedObject } from '../../records/json-objects.ts';
+import { jsonFileNames } from '../../records/json-objects.ts';
+import { readRecords } from '../../records/read-records.ts';
+import { headOf, textOf } from '../../records/read-text.ts';
+import { numberIn } from '../../shared/cell-values.ts';
+import { separatedRows } from '../../tables/separated-rows.ts';
+import type { AnnotationSource } from '../listed-image.ts';
+import { boxColumns } from './box-columns.ts';
+import { hasBoxes } from './box-rows.ts';
+
+/** Whether a file below the source's root is a table of boxes. Only its start is read unless that suggests boxes. */
+export async function isBoxTable(name: string, source: AnnotationSource): Promise<boolean> {
+  if (!/\.([ct]sv|jsonl?|ndjson)$/i.test(name)) return false;
+  const file = path.join(source.root, name);
+  const head = await headText(file);
+  if (lacksHeader(head, source)) return true;
+  const keys = jsonFileNames.test(name)
+    ? Array.from(head.matchAll(/"([^"]+)"\s*:/g), ([, key = '']) => key)
+    : (head.split('\n', 1)[0] ?? '').split(/[,;\t|]/);
+  const columns = boxColumns(keys, source);
+  const isOneObject = /\.json$/i.test(name) && head.startsWith('{');
+  if (isOneObject || (!columns.coordinates && columns.nested === undefined)) return false;
+  try {
+    let count = 0;
+    for (const { object } of await boxRecords(file, { ...source, ledger: new InputLedger({ skipsRows: true }) })) {
+      if (hasBoxes(object, source)) return true;
+      if (++count >= inspectedRowsMax) break;
+    }
+  } catch (thrown) {
+    // A file that cannot be parsed is left to the other formats, unless its column names are conclusive.
+    if (!(thrown instanceof ThawError) || columns.coordinates) throw thrown;
+  }
+  return false;
+}
+
+const inspectedRowsMax = 1000;
+
+/** The columns of keras-retinanet's files, which have no header. */
+const defaultHeader = ['path', 'xmin', 'ymin', 'xmax', 'ymax', 'class'];
+
+/** Returns the rows as records. Throws DataInvalid. */
+export async function boxRecords(file: string, source: AnnotationSource): Promise<Iterable<ListedObject>> {
+  if (!lacksHeader(await headText(file), source)) return readRecords(file, source);
+  return Array.from(separatedRows(await textOf(file, source), ','), ({ values, line }) => {
+    return {
+      object: Object.fromEntries(values.map((value, i) => [defaultHeader[i] ?? `column ${i + 1}`, value])),
+      line,
+    };
+  });
+}
+
+async function headText(file: string): Promise<string> {
+  // Without its zero bytes, UTF-16 shows its ASCII column names.
+  return (await headOf(file))
+    .toString()
+    .replaceAll('\0', '')
+    .replace(/\r\n?/g, '\n')
+    .trimStart()
+    .replace(/^sep=.\n/, '');
+}
+
+function lacksHeader(head: string, { of }: AnnotationSource): boolean {
+  const rows = Array.from(separatedRows(head, ','), ({ values }) => values);
+  const first = rows.find((values) => values[1] !== '') ?? [];
+  const [left = NaN, top = NaN, right = NaN, bottom = NaN] = first.slice(1).map(numberIn);
+  // Five flags after a path are multi-hot labels.
+  const areFlags = first.slice(1).every((value) => /^[01]$/.test(value));
+  return (
+    isSampleFile(of, first[0] ?? '') &&
+    first.length >= defaultHeader.length &&
+    right > left &&
+    bottom > top &&
+    !areFlags
+  );
+}

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { FileFinder } from './find-file.ts';
+
+async function search(context: TestContext, files: string, listed: readonly string[], dataRules?: EarlierRules) {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, Object.fromEntries(files.split(' ').map((file) => [file, ''])));
+  const extensions = new Set(['.mp4']);
+  const finder = new FileFinder({ folders: [root], below: root, extensions, listed: () => listed, dataRules });
+  const found = listed.map((name) => finder.find(name)?.slice(root.length + 1) ?? '-').join(' ');
+  return { found, searched: finder.searched.replaceAll(root, 'ROOT') };
+}
+
+for (const [what, files, listed, expected] of [
+  ['a name is found in a subfolder', 'v/a.mp4 v/b.mp4', ['a.mp4', 'b', './a.mp4'], 'v/a.mp4 v/b.mp4 v/a.mp4'],
+  ['the longest suffix wins', 'a.mp4 v/1/a.mp4 v/2/a.mp4', ['D:\\2\\a.mp4', '/x/1/a.mp4'], 'v/2/a.mp4 v/1/a.mp4'],
+  ['a file belongs to its best match', 'v/1/a.mp4', ['x/2/a.mp4', 'x/1/a.mp4'], '- v/1/a.mp4'],
+  ['a file belongs to the path that exists', 'a.mp4', ['2/a.mp4', 'a.mp4'], '- a.mp4'],
+  ['a name that two files have is not resolved', '1/a.mp4 2/a.mp4', ['a.mp4'], '-'],
+  ['a file is not taken from a sibling folder', 'cats/b.mp4 dogs/a.mp4', ['cats/a.mp4'], '-'],
+] as const)
+  test(what, async (context) => assert.equal((await search(context, files, listed)).found, expected));
+
+test('two paths that match one file equally are both missing, except under data rules 4', async (context) => {
+  const listed = ['1/a.mp4', '2/a.mp4'];
+  const searched = 'ROOT and its subfolders, where 1/a.mp4 and 2/a.mp4 both match ROOT/a.mp4';
+  assert.deepEqual(await search(context, 'a.mp4', listed), { found: '- -', searched });
+  assert.equal((await search(context, 'a.mp4', listed, 4)).found, 'a.mp4 a.mp4');
+});
