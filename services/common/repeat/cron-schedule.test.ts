@@ -17,3 +17,17 @@ test('a schedule is a cron expression or macro, not a single date', () => {
     assert.deepEqual(wrongFields(schedule), ['spec.repeat.schedule'], schedule);
   }
 });
+
+test('reads the steps and intervals that a CronJob reads', () => {
+  const next = (schedule: string) => nextTime({ schedule, timeZone: 'UTC' }, 60_000);
+  assert.deepEqual([next('0/15 * * * *'), next('@every 1h30m')], [15 * 60_000, 91 * 60_000]);
+  assert.equal(cronProblems({ schedule: '@every 0s', timeZone: 'UTC' }).length, 1);
+});
+
+test('the next time is in the future during the hour that repeats in autumn', () => {
+  for (const minutes of [0, 20, 44, 59]) {
+    const after = Date.UTC(2026, 9, 25, 1, minutes);
+    const next = nextTime({ schedule: '*/15 * * * *', timeZone: 'Europe/Berlin' }, after) ?? 0;
+    assert.ok(next > after && next <= Date.UTC(2026, 9, 25, 2), `${minutes}`);
+  }
+});
