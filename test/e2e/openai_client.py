@@ -42,7 +42,7 @@ responses = {
     "ended": [summary(ask(upper, stop=["es"])), summary(ask(upper, max_completion_tokens=2))],
     "refused": [
         refused(upper, n=2),
-        refused(upper, tools=[{"type": "function", "function": {"name": "look_up"}}]),
+        refused(upper, tools=[{"type": "function", "function": {"name": "look_up"}}], tool_choice="required"),
         refused({"role": "user", "content": "a" * 99}, stream=True),
     ],
 }

@@ -135,6 +135,6 @@ async function queryWithOpenAiClient(context: TestContext): Promise<void> {
     usage: [[8, 3], [8, 3]],
     cached: 11,
     ended: [['y', 'stop'], ['ye', 'length']],
-    refused: [['n', 'unsupported_parameter'], ['tools', 'unsupported_parameter'], ['messages', 'context_length_exceeded']],
+    refused: [['n', 'unsupported_parameter'], ['tool_choice', 'unsupported_parameter'], ['messages', 'context_length_exceeded']],
   });
 }

@@ -1,6 +1,7 @@
 // Decodes the completions that a language model generated before and after training.
 
 import { promptTurns } from '@thaw/common/modalities/texts/conversation.ts';
+import { withoutEmptyReasoning } from '@thaw/common/modalities/texts/empty-reasoning.ts';
 import {
   type ChatSettings,
   quotedTokens,
@@ -26,7 +27,8 @@ export async function readCompletions(
   const textOf = (tokens: readonly number[] = []): string => {
     const ended = tokens.findIndex((token) => ends.includes(token));
     const isTruncated = chat !== undefined && ended < 0 && tokens.length === maxTokens;
-    return `${decode(ended < 0 ? tokens : tokens.slice(0, ended))}${isTruncated ? ` … (truncated after ${maxTokens} tokens)` : ''}`;
+    const text = decode(ended < 0 ? tokens : tokens.slice(0, ended));
+    return `${chat ? withoutEmptyReasoning(text) : text}${isTruncated ? ` … (truncated after ${maxTokens} tokens)` : ''}`;
   };
   const questionIn = chat ? await questionReader(tokenizer, chat) : (text: string): string => text;
   const { completions: after } = test;

@@ -109,3 +109,14 @@ test('the generation time is reported in seconds', async (context) => {
   };
   assert.equal((await write('Hi', {}, isStopped)).seconds, 0.5);
 });
+
+test('an empty reasoning block is neither streamed nor returned', async (context) => {
+  for (const [words, reply] of [
+    ['<think>\n</think>\n1', '1'],
+    ['<think>a</think>1', '<think>a</think>1'],
+    ['<th', '<th'],
+  ] as const) {
+    const { text, pieces } = await (await saying(context, words, { end }))('q', { tokens: 20 });
+    assert.deepEqual([text, pieces.join('')], [reply, reply]);
+  }
+});

@@ -3,6 +3,7 @@
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { chatPromptTokens } from '@thaw/common/modalities/texts/chat-prompt.ts';
 import { promptTurns, withSystemPrompt } from '@thaw/common/modalities/texts/conversation.ts';
+import { mayBeEmptyReasoning, withoutEmptyReasoning } from '@thaw/common/modalities/texts/empty-reasoning.ts';
 import { stopTokensOf, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { openChatTokenizer, openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
 import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
@@ -43,7 +44,9 @@ export function textGenerator(loaded: EngineModel, settings: Partial<TextSetting
       isEnded = ends.includes(token);
       if (isEnded) break;
       generated.push(token);
-      const streamable = streamableText(decode(generated), request.stops ?? []);
+      const decoded = decode(generated);
+      const isUndecided = settings.chat && mayBeEmptyReasoning(decoded);
+      const streamable = streamableText(isUndecided ? '' : decoded, request.stops ?? []);
       show(streamable.text);
       isAtStop = streamable.isAtStop;
       await new Promise((resolve) => setImmediate(resolve)); // flush notices and receive a stop message
@@ -76,7 +79,7 @@ async function openCodec({ tokenizer: files, chat }: Partial<TextSettings>, cont
   if (chat) {
     const { template, encodePart, decode, end, otherEnds } = await openChatTokenizer(files);
     return {
-      decode,
+      decode: (tokens) => withoutEmptyReasoning(decode(tokens)),
       ends: [...stopTokensOf(chat), ...stopTokensOf({ end: end ?? null, otherEnds })],
       begin({ text, tokens, mayForget }, notify) {
         const turns = withSystemPrompt(typeof text === 'string' ? promptTurns(text) : text, chat);

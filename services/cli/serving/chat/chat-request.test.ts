@@ -24,7 +24,8 @@ test('rejects unsupported and invalid fields by name', () => {
   const saying = (message: object) => ({ messages: [message] });
   for (const [fields, field, mistake] of [
     [{ n: 2 }, 'n', 'unsupported_parameter'],
-    [{ tools: [{ type: 'function' }] }, 'tools', 'unsupported_parameter'],
+    [{ tools: [{ type: 'function' }], tool_choice: 'required' }, 'tool_choice', 'unsupported_parameter'],
+    [{ function_call: { name: 'clock' } }, 'function_call', 'unsupported_parameter'],
     [{ response_format: { type: 'json_object' } }, 'response_format', 'unsupported_parameter'],
     [{ top_k: 5 }, 'top_k', 'unsupported_parameter'],
     [saying({ role: 'tool', content: '1' }), 'messages[0].role', 'unsupported_parameter'],
@@ -112,4 +113,11 @@ test('quotes up to sixty characters of the invalid value', () => {
   ] as const) {
     assert.throws(() => parseChatRequest(sent), { code: 'DataInvalid', message });
   }
+});
+
+test('optional tools and default settings do not change a request', () => {
+  const tools = [{ type: 'function', function: { name: 'clock' } }];
+  const defaults = { reasoning_effort: 'none', verbosity: 'medium', prompt_cache_options: { ttl: '30m' } };
+  for (const fields of [{ tools }, { tools, tool_choice: 'auto' }, { tools, tool_choice: 'none' }, defaults])
+    assert.deepEqual(parseChatRequest({ messages, ...fields }), parseChatRequest({ messages }));
 });

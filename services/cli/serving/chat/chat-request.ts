@@ -45,14 +45,16 @@ const requestSchema = z.object({
 /** Fields that do not affect the reply. The server has one model, whichever name is requested. */
 const ignoredFields = new Set([
   ...['model', 'user', 'metadata', 'store', 'service_tier', 'safety_identifier'],
-  ...['parallel_tool_calls', 'prompt_cache_key', 'prompt_cache_retention'],
+  ...['parallel_tool_calls', 'prompt_cache_key', 'prompt_cache_retention', 'prompt_cache_options'],
+  // A plain reply is valid unless `tool_choice` or `function_call` demands a call. Open WebUI always offers tools.
+  ...['tools', 'functions'],
 ]);
 
 /** Unsupported fields with their no-op values, which many clients always send. */
 const noOpValues = new Map<string, readonly unknown[]>([
   ['n', [1]],
-  ['tools', [[]]],
-  ['functions', [[]]],
+  ['reasoning_effort', ['none']],
+  ['verbosity', ['medium']],
   ['tool_choice', ['none', 'auto']],
   ['function_call', ['none', 'auto']],
   ['logprobs', [false]],

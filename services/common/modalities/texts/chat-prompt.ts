@@ -20,7 +20,8 @@ export interface ChatPrompt {
   readonly forgotten: number;
 }
 
-const tooLong = 'found a conversation that leaves no room for an answer';
+/** LiteLLM and LangChain recognize this error by the words "prompt is too long". */
+const tooLong = 'the prompt is too long: found a conversation that leaves no room for an answer';
 
 /** Renders and tokenizes a prompt. Throws DataInvalid if the chat template rejects the turns or they are too long. */
 export function chatPromptTokens(turns: readonly Turn[], options: ChatPromptOptions): ChatPrompt {
