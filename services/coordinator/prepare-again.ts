@@ -11,7 +11,7 @@ import type { SavedJob } from './output/saved-job.ts';
  * requireSameJob().
  */
 export async function prepareAgain(given: PrepareOptions, saved: SavedJob): Promise<PreparedJob> {
-  const { resolved, modelCommit: commit, dataDigest, defaults = 1 } = saved;
+  const { resolved, modelCommit: commit, jobDigest, dataDigest, defaults = 1 } = saved;
   const options: PrepareOptions = {
     ...given,
     defaults,
@@ -21,12 +21,16 @@ export async function prepareAgain(given: PrepareOptions, saved: SavedJob): Prom
     ...(commit !== undefined && { begunWith: { source: resolved.model.source, commit } }),
   };
   const current = await prepareJob(options).catch((thrown: unknown) => ({ thrown }));
-  if ('manifest' in current && current.manifest.digest === dataDigest) return current;
+  if ('manifest' in current && current.jobDigest === jobDigest) return current;
+  // The rules also affect the model. If no version gives the same job, one with the same data shows what has changed.
+  let withSameData = 'manifest' in current && current.manifest.digest === dataDigest ? current : undefined;
   for (const dataRules of earlierRules) {
     // If the older rules reject the dataset, it has changed anyway.
     const earlier = await prepareJob({ ...options, dataRules }).catch(() => null);
-    if (earlier?.manifest.digest === dataDigest) return earlier;
+    if (earlier?.jobDigest === jobDigest) return earlier;
+    if (earlier?.manifest.digest === dataDigest) withSameData ??= earlier;
   }
+  if (withSameData) return withSameData;
   if ('thrown' in current) throw current.thrown;
   return current;
 }

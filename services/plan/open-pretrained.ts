@@ -1,6 +1,6 @@
 // Loads a job's pretrained model and adapts its input to the job's samples.
 
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { sampleSettingsOf } from '@thaw/common/job/cross-checks.ts';
 import { allowsLinearProbe } from '@thaw/common/job/linear-probe.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
@@ -32,8 +32,6 @@ export interface Pretrained {
 export interface PretrainedOptions extends Omit<OpenOptions, 'commit'> {
   /** The model commit that a resumed run started with. */
   readonly begunWith?: { readonly source: string; readonly commit: string } | undefined;
-  /** The data rules version that a resumed run started with. */
-  readonly dataRules?: EarlierRules | undefined;
 }
 
 /** Loads the job's model. Errors include their location in the job file. */
@@ -49,6 +47,7 @@ export async function openPretrained(
     commit: begunWith?.source === name ? begunWith.commit : undefined,
     arePairs: arePairs || (labels === 'answers' && !isReadBy(3, dataRules)),
     poolsMean: !grid && (spec.model.cut?.endsWith('mean_tokens') ?? allowsLinearProbe(spec)),
+    dataRules,
     isChat: labels === 'replies',
     inputShape: modality.wantedShape(input),
     frames: (input as { readonly frames?: number }).frames,

@@ -88,3 +88,11 @@ test('a busy or endlessly redirecting Hub is reported as unreachable', async (co
     assert.equal(thrown.message, `${hub.endpoint}: ${reason}`);
   }
 });
+
+test('masked digests mean that the model is gated', async (context) => {
+  const hub = await hubWith(context, { [`/tree/${commit}`]: [{ ...file('a'), lfs: { oid: '*'.repeat(64) } }] });
+  await assert.rejects(filesOf(hub, name, commit), {
+    code: 'SourceNotFound',
+    message: /owner\/net is gated.*HF_TOKEN/,
+  });
+});

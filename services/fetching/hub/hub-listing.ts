@@ -46,13 +46,15 @@ const revisionSchema = z.object({
   sha: sha1,
   cardData: z.object({ license: z.unknown().optional() }).nullish(),
 });
+/** The Hub lists a gated model's files to everyone, but hides their digests from those without access. */
+const maskedDigest = '*'.repeat(64);
 const treeSchema = z.array(
   z.object({
     type: z.string(),
     path: z.string(),
     size: z.int().nonnegative().default(0),
     oid: sha1,
-    lfs: z.object({ oid: sha256 }).nullish(),
+    lfs: z.object({ oid: sha256.or(z.literal(maskedDigest)) }).nullish(),
   }),
 );
 
@@ -108,6 +110,7 @@ async function filesIn(
       continue;
     }
     for (const { type, path, size, lfs, oid } of parsed(treeSchema, found.json, hub)) {
+      if (lfs?.oid === maskedDigest) throw await gated(hub, name);
       if (type === 'file') files.push({ name: path, bytes: size, sha256: lfs?.oid ?? null, blob: oid });
     }
     if (found.next === null) return files;
@@ -182,6 +185,12 @@ function parsed<T>(schema: z.ZodType<T>, json: unknown, hub: Hub): T {
     'SourceNotFound',
     `spec.model.source: ${hub.endpoint} does not respond like a Hugging Face Hub; check HF_ENDPOINT`,
   );
+}
+
+/** Returns the error that a download of one of the gated files would cause. */
+async function gated(hub: Hub, name: HubName): Promise<ThawError> {
+  const response = new Response(null, { status: 403, headers: { 'x-error-code': 'GatedRepo' } });
+  return refused(name, (await hub.refusal(response)).reason);
 }
 
 function refused({ repository }: HubName, reason: string): ThawError {

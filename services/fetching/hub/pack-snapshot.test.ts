@@ -40,7 +40,7 @@ test('namesInstead selects the files, which precede the listings and have digest
     cacheDirectory: await temporaryFolder(context),
     scratch: await temporaryFolder(context),
     names: ['config.json'],
-    namesInstead: ({ files }) => files.map(({ name }) => name).filter((name) => name.endsWith('.onnx')),
+    namesInstead: async ({ files }) => files.map(({ name }) => name).filter((name) => name.endsWith('.onnx')),
   });
   assert.match(packed.map((file) => file.path).join(), /^sources\/\w+\/net\.onnx(,sources\/hub\/\w+\.json){2}$/);
   for (const { place, bytes, sha256 } of packed) {

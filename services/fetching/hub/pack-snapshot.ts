@@ -20,7 +20,7 @@ export interface PackOptions extends SnapshotOptions {
   /** Names of the files to include. Files that the model lacks are skipped. */
   readonly names: readonly string[];
   /** Optionally replaces `names`, based on the files that the model has. */
-  readonly namesInstead?: (snapshot: Snapshot) => readonly string[] | null;
+  readonly namesInstead?: (snapshot: Snapshot) => Promise<readonly string[] | null>;
   /** An empty folder for the listings, which differ from those in the local cache. */
   readonly scratch: string;
 }
@@ -34,7 +34,7 @@ export async function packSnapshot(source: string, packOptions: PackOptions): Pr
   const named = parseHubName(source);
   const snapshot = await openSnapshot(source, options);
   const packed: PackedFile[] = [];
-  for (const name of namesInstead?.(snapshot) ?? names) {
+  for (const name of (await namesInstead?.(snapshot)) ?? names) {
     const listed = snapshot.files.find((file) => file.name === name);
     const fetched = await snapshot.fetch(name);
     if (!(listed && fetched)) continue;

@@ -97,3 +97,11 @@ it('byte-level BPE has no unknown or byte token types, and no tokens beyond the 
   };
   assert.deepEqual(vocabularySettings(json, tokenNames(json, 2))['tokenizer.ggml.token_type'], { wholes: [1, 1] });
 });
+
+it('lists added runs of spaces as normal SentencePiece tokens', () => {
+  const added = ['▁▁', '<b>'].map((content, i) => ({ id: 3 + i, content }));
+  const json = { model: { ...model, byte_fallback: true }, added_tokens: added };
+  assert.deepEqual(vocabularySettings(json, tokenNames(json, 5))['tokenizer.ggml.token_type'], {
+    wholes: [1, 1, 1, 1, 4],
+  });
+});

@@ -118,7 +118,9 @@ export function vocabularySettings(json: TokenizerJson, names: readonly (string 
   const types = names.map((name, id) => {
     if (name === undefined) return tokenTypes.unused;
     if (usesSentencePiece && name === json.model.unk_token) return tokenTypes.unknown;
-    if (added.has(id)) return added.get(id) ? tokenTypes.control : tokenTypes.added;
+    if (added.get(id)) return tokenTypes.control;
+    // llama.cpp prints an added token verbatim, and converts metaspaces to spaces only in normal ones.
+    if (added.has(id)) return usesSentencePiece && name.includes(metaspace) ? tokenTypes.normal : tokenTypes.added;
     return usesSentencePiece && /^<0x[\dA-F]{2}>$/.test(name) ? tokenTypes.byte : tokenTypes.normal;
   });
   const merges = (json.model.merges ?? []).map((pair) => (typeof pair === 'string' ? pair.split(' ') : pair));

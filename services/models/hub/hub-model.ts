@@ -13,6 +13,7 @@ import { openTorchModel } from '../torch/open-torch-model.ts';
 import { readTorchConfig } from '../torch/read-config.ts';
 import { transformerFacts } from '../transformers/families.ts';
 import { openTransformer } from '../transformers/open-transformer.ts';
+import { shardIndexName, shardNames } from '../transformers/read-tensors.ts';
 import { openHubOnnx } from './hub-onnx.ts';
 
 const configName = 'config.json';
@@ -29,6 +30,14 @@ export const hubModelFiles: readonly string[] = [
   'vocab.txt',
 ];
 
+/** Lists the files of a model whose weights are sharded; null for any other model. Throws ModelInvalid. */
+export async function shardedModelFiles(snapshot: Snapshot): Promise<string[] | null> {
+  if (snapshot.files.some(({ name }) => name === 'model.safetensors')) return null;
+  const index = await snapshot.fetch(shardIndexName);
+  const what = `spec.model.source: hf:${snapshot.repository}`;
+  return index && [...hubModelFiles, shardIndexName, ...(await shardNames(index.file, what))];
+}
+
 /** Throws JobInvalid, SettingInvalid, SourceNotFound, NotSupported, ModelInvalid or StorageFailed. */
 export async function openHubModel(
   source: string,
@@ -38,6 +47,7 @@ export async function openHubModel(
     arePairs,
     poolsMean,
     isChat,
+    dataRules,
     ...options
   }: OpenOptions & { readonly cacheDirectory: string },
 ): Promise<ModelSource> {
@@ -46,13 +56,23 @@ export async function openHubModel(
   const what = `spec.model.source: hf:${repository}`;
   const { file: onnx } = parseHubName(source);
   if (onnx !== undefined) {
-    const { files, ...model } = await openHubOnnx(snapshot, onnx, inputShape);
+    const { files, ...model } = await openHubOnnx(snapshot, onnx, inputShape, dataRules);
     return { ...model, origin: originOf(snapshot, onnx), pretrained: filesOf(snapshot, files) };
   }
   const config = await required(snapshot, configName, what);
   const fetch = (name: string) => snapshot.fetch(name);
   const { cacheDirectory, keepsDigests } = options;
-  const openOptions = { what, inputShape, frames, arePairs, poolsMean, isChat, cacheDirectory, keepsDigests };
+  const openOptions = {
+    what,
+    inputShape,
+    frames,
+    arePairs,
+    poolsMean,
+    isChat,
+    dataRules,
+    cacheDirectory,
+    keepsDigests,
+  };
   const transformer = await openTransformer(fetch, openOptions);
   const opened = transformer ? { ...transformer, kind: undefined } : await openTorchModel(config, fetch, openOptions);
   const { kind, files, warnings: modelWarnings = [], ...model } = opened;

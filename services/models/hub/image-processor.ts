@@ -75,6 +75,27 @@ export function readImageProcessor(file: unknown, what: string): ImageProcessor 
   };
 }
 
+/** Types that only resize, crop, rescale and normalize as their fields specify. */
+const knownTypes =
+  /^(ViT|DeiT|Beit|Bit|CLIP|ConvNext|Siglip|MobileNetV[12]|PoolFormer|Pvt|Segformer|DINOv3ViT)(ImageProcessor|FeatureExtractor)/;
+
+/** Rejects a processor with steps or defaults of its own, for a model of any architecture. Throws NotSupported. */
+export function requireKnownProcessor(file: unknown, what: string): void {
+  const fields: Readonly<Record<string, unknown>> = Object(withoutNulls(file));
+  const refuse = (problem: string): never => {
+    throw new ThawError('NotSupported', `${what}: ${problem}`);
+  };
+  const step = ['do_flip_channel_order', 'do_flip_channels', 'include_top', 'rescale_offset'].find(
+    (key) => fields[key],
+  );
+  if (step) refuse(`${step} is not supported`);
+  const type = fields.image_processor_type ?? fields.feature_extractor_type;
+  if (type === undefined) return;
+  if (!knownTypes.test(String(type))) refuse(`${type} is not supported`);
+  if (fields.do_normalize !== false && !(fields.image_mean && fields.image_std))
+    refuse('image_mean or image_std is missing');
+}
+
 /** Some transformers versions write every possible field, with null for the unused ones. */
 function withoutNulls(file: unknown): unknown {
   if (typeof file !== 'object' || file === null || Array.isArray(file)) return file;

@@ -306,3 +306,7 @@ test('video models and Gemma have the transformers default sizes', () => {
   assert.deepEqual(ofGemma('gemma2'), [4, 256, true, 1 / 16, { blocks: [0], window: 4096, rotary: { base: 10_000 } }]);
   assert.deepEqual(some(llama, 'isTied', 'epsilon', 'hasBiasedMlp'), [false, 1e-6, false]);
 });
+
+test('YaRN is named as the unsupported RoPE scaling', () => {
+  assert.throws(() => transformerFacts({ ...llama, rope_scaling: { type: 'yarn' } }, 'x'), /found YaRN/);
+});

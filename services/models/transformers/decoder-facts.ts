@@ -46,10 +46,15 @@ export interface SlidingBlocks {
 const count = z.int().min(1).max(100_000_000);
 const positive = z.number().gt(0);
 
+const ropeType = z.enum(['default', 'linear', 'llama3'], {
+  error: ({ input }) =>
+    `found ${input === 'yarn' ? 'YaRN' : JSON.stringify(input)} RoPE scaling, which is not supported; expected default, linear or llama3`,
+});
+
 export const rotaryConfig = z.object({
-  rope_type: z.enum(['default', 'linear', 'llama3']).nullish(),
+  rope_type: ropeType.nullish(),
   // The name of `rope_type` in older files.
-  type: z.enum(['default', 'linear', 'llama3']).nullish(),
+  type: ropeType.nullish(),
   rope_theta: positive.nullish(),
   factor: positive.nullish(),
   low_freq_factor: positive.nullish(),

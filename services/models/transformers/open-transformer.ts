@@ -96,8 +96,8 @@ async function openForTexts<File extends { readonly file: string }>(
   facts: TextFacts,
   options: TransformerOptions,
 ): Promise<Omit<Found<File>, 'origin'>> {
-  const { what, inputShape = [], cacheDirectory, arePairs, isChat } = options;
-  const { tokenizer, files: ofTokenizer } = await tokenizerFiles(fetch, { what, cacheDirectory, isChat });
+  const { what, inputShape = [], arePairs } = options;
+  const { tokenizer, files: ofTokenizer } = await tokenizerFiles(fetch, options);
   const { tensors, files } = await readTensors(fetch, options);
   const isPooled = hasPooler(facts, tensors.keys());
   const separator = arePairs && facts.hasSecondType ? await separatorOf(tokenizer) : undefined;

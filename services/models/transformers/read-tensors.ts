@@ -12,7 +12,7 @@ import { z } from 'zod';
 import { readModelJson } from '../sources/model-file.ts';
 import { type FetchFile, missing, type TransformerOptions } from './model-files.ts';
 
-const indexName = 'model.safetensors.index.json';
+export const shardIndexName = 'model.safetensors.index.json';
 const shardsMax = 1000;
 const indexSchema = z.object({ weight_map: z.record(z.string(), z.string().regex(/^[\w.-]+\.safetensors$/)) });
 
@@ -34,16 +34,9 @@ export async function readTensors<File extends { readonly file: string }>(
   const readOptions = { isIgnored, findings: weightDigestCache(options) };
   const singleFile = await fetch('model.safetensors');
   if (singleFile) return { tensors: tensorsOf(singleFile, what, readOptions), files: [singleFile] };
-  const index = await fetch(indexName);
+  const index = await fetch(shardIndexName);
   if (!index) throw missing(what, 'model.safetensors');
-  const { success, data } = indexSchema.safeParse(await readModelJson(index.file));
-  const names = [...new Set(Object.values(data?.weight_map ?? {}))].sort();
-  if (!success || names.length === 0 || names.length > shardsMax) {
-    throw new ThawError(
-      'ModelInvalid',
-      `${what}: ${indexName}: expected a weight_map with the names of 1 to ${shardsMax} files`,
-    );
-  }
+  const names = await shardNames(index.file, what);
   const tensors = new Map<string, Tensor>();
   const files = [index];
   for (const name of names) {
@@ -53,6 +46,19 @@ export async function readTensors<File extends { readonly file: string }>(
     files.push(shardFile);
   }
   return { tensors, files };
+}
+
+/** Returns the names of the weight files that an index lists. Throws ModelInvalid. */
+export async function shardNames(index: string, what: string): Promise<string[]> {
+  const { success, data } = indexSchema.safeParse(await readModelJson(index));
+  const names = [...new Set(Object.values(data?.weight_map ?? {}))].sort();
+  if (!success || names.length === 0 || names.length > shardsMax) {
+    throw new ThawError(
+      'ModelInvalid',
+      `${what}: ${shardIndexName}: expected a weight_map with the names of 1 to ${shardsMax} files`,
+    );
+  }
+  return names;
 }
 
 /** Opens one safetensors file and rejects non-finite values. `findings` caches the result of that check. */

@@ -88,3 +88,16 @@ test('vocab.txt is read with its config', async (context) => {
   assert.equal(JSON.parse(await readFile(tokenizer.tokenizer, 'utf8')).normalizer.lowercase, false);
   assert.equal(path.basename(tokenizer.config), 'tokenizer_config.json');
 });
+
+test('for chat, the template file overrides the config, which stays unchanged if they agree', async (context) => {
+  for (const chat_template of ['old', null, 'new']) {
+    const files = {
+      'tokenizer.json': '{}',
+      'chat_template.jinja': 'new',
+      'tokenizer_config.json': JSON.stringify({ chat_template }),
+    };
+    const { tokenizer, names } = await found(context, files, { isChat: true });
+    assert.equal(JSON.parse(await readFile(tokenizer.config, 'utf8')).chat_template, 'new');
+    assert.equal(names[1] === 'tokenizer_config.json', chat_template === 'new');
+  }
+});

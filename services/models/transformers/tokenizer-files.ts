@@ -3,6 +3,7 @@
 
 import { createHash } from 'node:crypto';
 import path from 'node:path';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import { makeFolder, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { sourcesFolder } from '@thaw/fetching/fetch-file.ts';
@@ -31,11 +32,18 @@ function eosTokenIds(config: unknown): number[] {
 /** Returns the tokenizer's files. Throws NotSupported, naming the missing file. */
 export async function tokenizerFiles<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
-  { what, cacheDirectory, isChat }: Pick<TransformerOptions, 'what' | 'cacheDirectory' | 'isChat'>,
+  {
+    what,
+    cacheDirectory,
+    isChat,
+    dataRules,
+  }: Pick<TransformerOptions, 'what' | 'cacheDirectory' | 'isChat' | 'dataRules'>,
 ): Promise<FoundTokenizer<File>> {
   const storedConfig = await fetch('tokenizer_config.json');
   if (!storedConfig) throw missing(what, 'tokenizer_config.json');
-  const config = await withChatTemplate(storedConfig, fetch, cacheDirectory);
+  // As in transformers, the file overrides the config. Other tasks render no template, so it must not change their digest.
+  const prefersFile = isChat === true && !isReadBy(4, dataRules);
+  const config = await withChatTemplate(storedConfig, fetch, cacheDirectory, prefersFile);
   const tokenizer = await fetch('tokenizer.json');
   if (tokenizer) {
     const { files, ...ends } = isChat ? await stopTokensOf(fetch) : { files: [] };
@@ -73,12 +81,17 @@ async function withChatTemplate<File extends { readonly file: string }>(
   config: File,
   fetch: FetchFile<File>,
   cacheDirectory: string | undefined,
+  prefersFile: boolean,
 ): Promise<File> {
   const settings = (await readModelJson(config.file)) as Readonly<Record<string, unknown>>;
   const template =
-    settings.chat_template === undefined && cacheDirectory !== undefined ? await fetch(templateName) : null;
+    (prefersFile || settings.chat_template === undefined) && cacheDirectory !== undefined
+      ? await fetch(templateName)
+      : null;
   if (!template || cacheDirectory === undefined) return config;
   const text = (await readModelFile(template.file, templateName)).toString('utf8');
+  // Jinja ignores one trailing newline.
+  if ([text, text.replace(/\n$/, '')].some((same) => same === settings.chat_template)) return config;
   const mergedConfig = JSON.stringify({ ...settings, chat_template: text });
   return { ...config, file: await cachedFile(cacheDirectory, 'tokenizer_config.json', mergedConfig) };
 }

@@ -5,7 +5,7 @@ import { workspaceCache } from '@thaw/common/cluster/names.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
 import { packSnapshot } from '@thaw/fetching/hub/pack-snapshot.ts';
-import { hubModelFiles } from '@thaw/models/hub/hub-model.ts';
+import { hubModelFiles, shardedModelFiles } from '@thaw/models/hub/hub-model.ts';
 import { hubOnnxFiles } from '@thaw/models/hub/hub-onnx.ts';
 import { downloadReporter } from '../../view/download-progress.ts';
 import type { World } from '../../world.ts';
@@ -28,7 +28,10 @@ export async function hubModelOf(world: World, { job }: ParsedJob, scratch: stri
   if (!isHubSource(source)) return null;
   const { hub, cacheDirectory } = world;
   const options = { hub, cacheDirectory, names: hubModelFiles, scratch, fetching: downloadReporter(world) };
-  const packed = await packSnapshot(source, { ...options, namesInstead: (model) => hubOnnxFiles(model, source) });
+  const packed = await packSnapshot(source, {
+    ...options,
+    namesInstead: async (model) => hubOnnxFiles(model, source) ?? shardedModelFiles(model),
+  });
   return {
     source,
     folder: workspaceCache,

@@ -22,6 +22,8 @@ const networks: readonly (readonly [what: string, cut: string, ...layers: Chaine
     dense,
   ],
   ['the input of a convolution named classifier', 'map', conv('map'), conv('classifier.1'), mean],
+  ['the input of a convolution before a softmax', 'map', conv('map'), conv('last'), mean, ['softmax', 'Softmax']],
+  ['normalized logits', 'norm', conv('map'), mean, dense, ['norm', 'LayerNormalization'], ['softmax', 'Softmax']],
   ['the last convolution of any other name', 'last', conv('map'), conv('last'), mean],
   ['the output, where that is normalized', 'norm', conv('map'), mean, dense, ['norm', 'LayerNormalization']],
   [

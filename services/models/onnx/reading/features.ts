@@ -1,5 +1,7 @@
 // Finds the features that feed an imported model's classifier. A new head is attached there.
 
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { kindOf } from '@thaw/common/layers/layers.ts';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
@@ -15,10 +17,10 @@ export interface WithFeatures {
 /** Layers between the feature map and the classifier that the default head also has. */
 const pooling = new Set(['Reshape', 'GlobalAveragePooling2D']);
 
-export function withFeatures(graph: Graph): WithFeatures {
+export function withFeatures(graph: Graph, dataRules?: EarlierRules): WithFeatures {
   const layers = new Map(graph.layers.map((layer) => [layer.path, layer]));
   const before = ({ inputs: [path = ''] }: Layer): Layer => layers.get(path) as Layer;
-  const classifierInput = beforeClassifier(graph, layers);
+  const classifierInput = beforeClassifier(graph, layers, dataRules);
   let pooled = classifierInput;
   while (pooling.has(pooled.kind) && isVector(pooled)) pooled = before(pooled);
   const isPooledMap = pooled.outputShape.length === 3 && isAveraged(pooled, graph);
@@ -32,18 +34,23 @@ export function withFeatures(graph: Graph): WithFeatures {
 }
 
 /** Returns the last cut point before the classifier, or the output if the model has no classifier. */
-function beforeClassifier(graph: Graph, layers: ReadonlyMap<string, Layer>): Layer {
+function beforeClassifier(graph: Graph, layers: ReadonlyMap<string, Layer>, dataRules?: EarlierRules): Layer {
   const output = layers.get(graph.output) as Layer;
   const last = graph.layers.findLastIndex((layer) => kindOf(layer).affine);
   const cuts = new Set(cutPointsOf(graph));
   const cut = graph.layers.findLastIndex(({ path }, index) => index < last && cuts.has(path));
   const after = graph.layers.slice(cut + 1);
-  // A distilled model has two parallel classifiers. SqueezeNet's is a convolution, recognizable only by name.
+  const softmax = graph.layers.findIndex(({ kind }, index) => index > last && kind === 'Softmax');
+  const hasProbabilities = softmax >= 0 && cuts.has(graph.layers[softmax]?.path ?? '') && !isReadBy(4, dataRules);
+  // A distilled model has two parallel classifiers. SqueezeNet's is a convolution, recognized by name or softmax.
   const classifies = (layer: Layer): boolean =>
-    layer.outputShape.at(-1) === elementsOf(output.outputShape) && (isVector(layer) || /classifier/.test(layer.path));
+    layer.outputShape.at(-1) === elementsOf(output.outputShape) &&
+    (isVector(layer) || hasProbabilities || /classifier/.test(layer.path));
   const isNormalized = graph.layers.slice(last + 1).some(({ kind }) => kind === 'LayerNormalization');
   const isClassifier = cut >= 0 && !isNormalized && after.filter((layer) => kindOf(layer).affine).every(classifies);
-  return isClassifier ? (graph.layers[cut] as Layer) : output;
+  if (isClassifier) return graph.layers[cut] as Layer;
+  const logits = graph.layers.findLast(({ path }, index) => index < softmax && cuts.has(path));
+  return hasProbabilities && logits ? logits : output;
 }
 
 function isVector({ outputShape }: Layer): boolean {

@@ -1,6 +1,7 @@
 // Opens an ONNX file as a pretrained model. Checks that need only names and shapes run before any weights are read or
 // external data is downloaded.
 
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { digestOfModel } from '../../sources/model-digest.ts';
 import { readModelFile } from '../../sources/model-file.ts';
@@ -27,12 +28,16 @@ export interface OnnxLocation {
 export type ImportedOnnxModel = Omit<ModelSource, 'origin' | 'warnings'> & { readonly warnings: readonly string[] };
 
 /** `inputShape` is the sample shape, if the job sets it. Throws SourceNotFound, ModelInvalid or NotSupported. */
-export async function openOnnx(location: OnnxLocation, inputShape: readonly number[] = []): Promise<ImportedOnnxModel> {
+export async function openOnnx(
+  location: OnnxLocation,
+  inputShape: readonly number[] = [],
+  dataRules?: EarlierRules,
+): Promise<ImportedOnnxModel> {
   const { what } = location;
   const model = decodeModel(await readModelFile(location.file, what), what);
   const input = imageInput(model, what);
   requireOperations(model, what);
-  const { size: statedSize, ...stated } = await readOnnxPreprocessing(model, location);
+  const { size: statedSize, ...stated } = await readOnnxPreprocessing(model, location, dataRules);
   const [height, width] = inputShape.length >= 3 ? inputShape.slice(-3) : (input.size ?? [statedSize, statedSize]);
   if (height === undefined || width === undefined) {
     const found = `the input ${input.name} has a dynamic image size`;
@@ -44,7 +49,7 @@ export async function openOnnx(location: OnnxLocation, inputShape: readonly numb
     files.set(name, await readModelFile(await location.dataFile(name), `${what}: external data file ${name}`));
   }
   const translated = translateFile(model, { input, size: [height, width], files }, what);
-  const { graph, defaultCut } = withFeatures(translated.graph);
+  const { graph, defaultCut } = withFeatures(translated.graph, dataRules);
   const { weights } = translated;
   // Most PyTorch models share one pixel normalization. A job that sets no preprocessing gets a hint about it.
   const modelName = model.producer === 'pytorch' ? 'a PyTorch model' : undefined;

@@ -30,3 +30,17 @@ test('a processor with another interpolation causes a warning, and a corrupt one
   assert.match(warnings.join(), /^the model .*bilinear/);
   await assert.rejects(factsOf('pytorch', {}, path.join(folder, 'damaged')), { code: 'ModelInvalid' });
 });
+
+test('a processor with steps or defaults of its own gives no preprocessing', async (context) => {
+  const folder = await temporaryFolder(context);
+  for (const [fields, name] of [
+    [{ image_processor_type: 'MobileViTImageProcessor' }, 'MobileViT'],
+    [{ feature_extractor_type: 'ViTFeatureExtractor' }, 'image_mean'],
+    [{ include_top: true }, 'include_top'],
+  ] as const) {
+    await writeFiles(folder, { config: JSON.stringify({ size: 8, ...fields }) });
+    const { preprocessing, warnings } = await factsOf('pytorch', {}, path.join(folder, 'config'));
+    assert.equal(preprocessing, undefined);
+    assert.match(warnings.join(), new RegExp(`model\\.input.*${name}`));
+  }
+});

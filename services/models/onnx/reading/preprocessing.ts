@@ -1,9 +1,11 @@
 // Reads an ONNX model's image preprocessing, which is not part of its graph, from Thaw's export metadata or from a
 // preprocessor_config.json. Without either, the job must specify the preprocessing.
 
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DeclaredSettings } from '@thaw/common/modalities/images/settings.ts';
-import { interpolationWarnings, readImageProcessor } from '../../hub/image-processor.ts';
+import { interpolationWarnings, readImageProcessor, requireKnownProcessor } from '../../hub/image-processor.ts';
 import { parseModelJson, readModelJson } from '../../sources/model-file.ts';
 import { thawMetadata } from '../../sources/thaw-metadata.ts';
 import type { OnnxModel } from './onnx-model.ts';
@@ -24,12 +26,15 @@ interface ProcessorLocation {
 export async function readOnnxPreprocessing(
   model: OnnxModel,
   { what, processor }: ProcessorLocation,
+  dataRules?: EarlierRules,
 ): Promise<OnnxPreprocessing> {
   if (model.producer === 'thaw' && model.metadata.has('preprocessing')) return fromThawMetadata(model, what);
   const file = await processor();
   if (file === null) return { warnings: [] };
   try {
-    const { interpolation, ...stated } = readImageProcessor(await readModelJson(file), 'preprocessor_config.json');
+    const config = await readModelJson(file);
+    if (!isReadBy(4, dataRules)) requireKnownProcessor(config, 'preprocessor_config.json');
+    const { interpolation, ...stated } = readImageProcessor(config, 'preprocessor_config.json');
     return { ...stated, warnings: interpolationWarnings('the model', interpolation) };
   } catch (thrown) {
     if (!(thrown instanceof ThawError) || thrown.code !== 'NotSupported') throw thrown;

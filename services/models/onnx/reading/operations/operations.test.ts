@@ -32,3 +32,7 @@ test('five unknown operations are named, each once, and the first node if it has
   const six = modelOf(...'ABCDEF');
   refuses({ ...six, nodes: six.nodes.map((node) => ({ ...node, name: '' })) }, /\(A, B, C, D, E and others\);/);
 });
+
+test('fused normalizations are refused with the opset that avoids them', () => {
+  for (const name of ['GroupNormalization', 'RMSNormalization']) refuses(modelOf(name), /opset 20 or lower$/);
+});

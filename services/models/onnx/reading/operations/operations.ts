@@ -44,6 +44,11 @@ const reasons = [
     expected: 'the unoptimized file, with opset 20 or lower',
   },
   {
+    fits: ({ opType }: OnnxNode) => /^(Group|RMS)Normalization$/.test(opType),
+    kind: 'fused normalization operators',
+    expected: 'an export with opset 20 or lower',
+  },
+  {
     fits: () => true,
     kind: 'unsupported operators',
     expected: 'the operators of image classification models (docs/onnx.md)',
