@@ -3,17 +3,20 @@ import { copyFile, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
+import { anOnnxFile } from '@thaw/models/onnx/reading/testing/an-onnx-file.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { writeImages } from '../../test/support/fixtures/tiny-images.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { writeTinyEncoder } from '../../test/support/fixtures/tiny-pairs.ts';
 import {
+  chatChanges,
   entityChanges,
   questionChanges,
   textChanges,
   textClassChanges,
+  writeTinyChat,
   writeTinyQuestions,
   writeTinyTexts,
 } from '../../test/support/fixtures/tiny-texts.ts';
@@ -187,4 +190,54 @@ test('a run resumes with the defaults that it started with', async (context) => 
   const again = await prepareAgain(options, saved);
   requireSameJob(saved, again);
   assert.deepEqual([again.job.model.cut, again.job.stages[0]?.learningRate], ['first_token', 1e-3]);
+});
+
+test('a chat run resumes with the turns and the template of an earlier Thaw', async (context) => {
+  const moving =
+    "{% for m in messages %}{% if m.role != 'system' or add_generation_prompt %}{{ m.content }};{% endif %}{% endfor %}";
+  const config = { 'llama/tokenizer_config.json': JSON.stringify({ chat_template: moving }) };
+  for (const [fields, files, isSame] of [
+    [{}, config, true],
+    [{ system: 'Hm' }, config, false],
+    [{ context: 'Hm' }, {}, false],
+    [{}, { 'llama/chat_template.jinja': moving }, false],
+  ] as const) {
+    const folder = await temporaryFolder(context);
+    await writeTinyChat(folder);
+    const lines = Array.from({ length: 40 }, (_, i) =>
+      JSON.stringify({ prompt: `Q${i}`, completion: 'A', ...(i === 7 && fields) }),
+    );
+    await writeFiles(folder, { ...files, 'chat.jsonl': lines.join('\n') });
+    const jobText = aTinyJob({
+      spec: { ...chatChanges, data: { source: 'file:chat.jsonl', maxBadSamples: 0.5 } },
+    });
+    const options = { jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(folder, 'cache') };
+    const begun = await prepareJob({ ...options, dataRules: 4 });
+    assert.equal((await prepareJob(options)).jobDigest === begun.jobDigest, isSame);
+    await goneOnWith(path.join(folder, 'out'), options, begun);
+  }
+});
+
+test('a run resumes with the cut and the preprocessing that an earlier Thaw gave an ONNX model', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyJob(folder);
+  const nodes = [
+    ['a', 'Conv', 'x v'],
+    ['b', 'Conv', 'a w'],
+    ['c', 'GlobalAveragePool', 'b'],
+    ['d', 'Softmax', 'c'],
+  ] as const;
+  await writeFile(
+    path.join(folder, 'net.onnx'),
+    anOnnxFile({ nodes, weights: { v: [4, 3, 1, 1], w: [5, 4, 1, 1] }, version: 11 }),
+  );
+  const jobText =
+    'task: imageClassification\nmodel: {source: "file:net.onnx"}\ndata: {source: "file:images", shards: 1}';
+  const options = { jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(folder, 'cache') };
+  for (const processor of [{}, { do_flip_channel_order: true }]) {
+    await writeFiles(folder, { 'preprocessor_config.json': JSON.stringify({ size: 8, ...processor }) });
+    const begun = await prepareJob({ ...options, dataRules: 4 });
+    assert.notEqual((await prepareJob(options).catch(() => null))?.jobDigest, begun.jobDigest);
+    await goneOnWith(path.join(folder, 'out'), options, begun);
+  }
 });

@@ -23,4 +23,5 @@ test('each packed conversation is a quote with its replies highlighted', () => {
 test('a reply is marked as truncated if the sequence ends inside it, unless the model has no end token', () => {
   const isCut = (...row: Parameters<typeof shown>) => shown(...row).seen.includes('truncated');
   assert.deepEqual([isCut('12', '01'), isCut('193', '010'), isCut('12', '01', { end: null })], [true, false, false]);
+  assert.equal(isCut('1293', '0111'), false, 'a newline follows the end token');
 });

@@ -49,7 +49,8 @@ function quoted(runs: readonly Run[], { spell, chat }: ChatDecoder): Markup {
     return isLearned ? markup`<mark>${text}</mark>` : text;
   });
   const last = runs.at(-1);
-  const isCut = last?.isLearned && chat.end !== null && !stopTokensOf(chat).includes(last.ids.at(-1) as number);
+  // Many templates write a newline after the end-of-turn token.
+  const isCut = last?.isLearned && chat.end !== null && !stopTokensOf(chat).some((id) => last.ids.includes(id));
   const warning = isCut ? markup` <b class="wrong">truncated: the end of this reply is not trained on</b>` : '';
   return markup`<blockquote>${parts}${warning}</blockquote>`;
 }

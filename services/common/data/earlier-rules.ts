@@ -7,6 +7,12 @@
  * | ------- | -------------------- | ------------------------------------------------------------------------------ |
  * | 4       | splits               | Exact duplicates are split independently of each other.                        |
  * | 4       | listed files         | Subfolders are not searched, and two listed paths can resolve to one file.     |
+ * | 4       | conversations        | Records are read by earlier-conversations.ts, without tools or reasoning.      |
+ * | 4       | conversations        | Groups are named by absolute path, and records on one line share an id.        |
+ * | 4       | chat templates       | Omitted turns are not refused; Mistral v0.3 rejects system prompts.            |
+ * | 4       | chat templates       | The template in tokenizer_config.json overrides chat_template.jinja.           |
+ * | 4       | ONNX models          | Every image processor type is read like that of ViT or ConvNext.               |
+ * | 4       | ONNX models          | A convolutional classifier and its softmax stay in the backbone.               |
  * | 3       | example:camera-moves | Footage from a moving camera is not stabilized.                                |
  * | 3       | rotated boxes        | CVAT's rotation is ignored; X-AnyLabeling's rotated boxes are skipped.         |
  * | 3       | split files          | Images are matched by file name, without their folders.                        |

@@ -64,10 +64,11 @@ export async function chunkSamples(
   const cached = await findCachedChunks(folder, digest);
   const cut = cached ?? (await chunkAll(data, { modality, chunker, read, digest, folder, badMax, cutting }));
   const { remote: _, ...here } = data;
+  const warnings = [...data.warnings, ...cut.warnings, ...((await chunker.vocabularyWarnings?.()) ?? [])];
   const { promptOf, questionOf } = chunker;
   const prompts = promptOf && (await sampleTestSet(manifest, { read, most: promptsMax }, promptOf));
   return {
-    data: { ...here, root: folder, manifest: cut.manifest, warnings: [...data.warnings, ...cut.warnings] },
+    data: { ...here, root: folder, manifest: cut.manifest, warnings },
     samples: { ...samples, settings: chunker.settings },
     ...(prompts && { prompts: prompts.filter((prompt) => prompt.length > 0) }),
     ...(questionOf && { questions: await sampleTestSet(manifest, { read, most: questionsMax }, questionOf) }),
@@ -92,7 +93,8 @@ export async function openChunkerFor(
     arePairs: data.arePairs,
     encoding: spec.data.encoding,
     dataRules,
-    some: () => sampleTrainingSet(data.manifest, readerOf(data)),
+    some: (most) => sampleTrainingSet(data.manifest, readerOf(data), most),
+    all: () => allSamples(data.manifest, readerOf(data)),
   });
 }
 
@@ -129,12 +131,25 @@ function readerOf({ manifest, root, remote }: IndexedDataset): Read {
 /** Sample size that is enough to estimate the 95th percentile of the sequence length. */
 const lengthSampleSize = 1000;
 
-async function* sampleTrainingSet({ sets }: DataManifest, read: Read): AsyncGenerator<Uint8Array> {
+async function* sampleTrainingSet(
+  { sets }: DataManifest,
+  read: Read,
+  most = lengthSampleSize,
+): AsyncGenerator<Uint8Array> {
   const { length } = sets.train.ids;
-  const count = Math.min(length, lengthSampleSize);
+  const count = Math.min(length, most);
   for (let i = 0; i < count; i++) {
     const bytes = await read('train', Math.floor((i * length) / count)).catch(ifBad(() => null));
     if (bytes) yield bytes;
+  }
+}
+
+async function* allSamples({ sets }: DataManifest, read: Read): AsyncGenerator<Uint8Array> {
+  for (const set of splitNames) {
+    for (let row = 0; row < sets[set].ids.length; row++) {
+      const bytes = await read(set, row).catch(ifBad(() => null));
+      if (bytes) yield bytes;
+    }
   }
 }
 

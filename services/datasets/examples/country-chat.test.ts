@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { it } from 'node:test';
-import { parseConversation } from '@thaw/common/modalities/texts/conversation.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { parseConversation } from '../testing/parse-conversation.ts';
 import { type Country, questionsAbout } from './countries.ts';
 import { conversationAbout, exampleCountryChat } from './country-chat.ts';
 import { forbidDownloads } from './testing/forbid-downloads.ts';

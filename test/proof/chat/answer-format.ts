@@ -5,7 +5,8 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { openTrainedModel } from '@thaw/cli/inference/open-trained-model.ts';
-import { parseConversation, type Turn } from '@thaw/common/modalities/texts/conversation.ts';
+import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
+import { parseConversation } from '@thaw/datasets/testing/parse-conversation.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import type { InferenceModel } from '@thaw/trainer/inference/messages.ts';
 import { openModel } from '@thaw/trainer/inference/model-runner.ts';

@@ -7,6 +7,7 @@ import type { Graph } from '../../model/graph.ts';
 import type { Chunker, ChunkerOptions } from '../modality.ts';
 import { openTextChunker } from './chunk-texts.ts';
 import { promptTurns } from './conversation.ts';
+import { wordTokenizer, writtenTokenizer } from './testing/written-tokenizer.ts';
 import type { TextSettings } from './text-settings.ts';
 
 const places = { kind: 'Positions', config: { input_dim: 100 } };
@@ -129,4 +130,12 @@ test('document separators act like the end of a file, except under earlier data 
   const keyOf = async (wishes: Partial<ChunkerOptions<TextSettings>>) =>
     (await aCutter(context, [], { labels: 'none' as const, ...wishes })).key;
   assert.notEqual(await keyOf({}), await keyOf({ dataRules: 3 }));
+});
+
+test('warns if many texts have unknown tokens', async (context) => {
+  const tokenizer = await writtenTokenizer(context, wordTokenizer('fine', '[UNK]'));
+  const warningsOf = async (...texts: string[]) =>
+    (await aCutter(context, texts, { tokenizer })).vocabularyWarnings?.();
+  assert.match(String(await warningsOf('fine 😀', 'fine')), /^1 of 2 .*"😀".*\[UNK\]/);
+  assert.deepEqual(await warningsOf('fine 😀', ...Array<string>(20).fill('fine fine [UNK]')), []);
 });

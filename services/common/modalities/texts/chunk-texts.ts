@@ -22,9 +22,11 @@ import { noAnswer } from './question-text.ts';
 import { questionChunker, questionWarnings } from './question-windows.ts';
 import { readText } from './read-text.ts';
 import { tagsOfSequence, wordSequences } from './tag-words.ts';
+import { movesSystemPrompt, templateFitter } from './template-support.ts';
 import { encodePair } from './text-pairs.ts';
 import { type ChatSettings, defaultSequenceLength, sequenceLengthMax, type TextSettings } from './text-settings.ts';
 import { openChatTokenizer, openTokenizer, padOrTruncate } from './tokenize.ts';
+import { unknownTokenWarnings } from './unknown-tokens.ts';
 
 /** Upper bound on the default sequence length for question answering. Longer contexts are split into windows. */
 const questionTokensMax = 384;
@@ -90,6 +92,7 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
       { tokens, areParts, encoding, labels, mayLack, keepsTokens, hasTypes, arePairs },
       ...(isConcatenated ? joined.key : []),
     ]),
+    vocabularyWarnings: () => unknownTokenWarnings(requested.some, read, tokenizer),
     ...(hasEntities && { classesOf: tagsOf }),
     ...(hasQuestions && { classesOf: () => [] }),
     begin(set) {
@@ -125,7 +128,15 @@ function continuationPrompts(
 
 async function openConversationChunker(requested: Options): Promise<Chunker<TextSettings>> {
   const { template, ...tokenizer } = await openChatTokenizer(requested.tokenizer);
-  const chatTokenizer = { ...tokenizer, template };
+  const isCurrent = !isReadBy(4, requested.dataRules);
+  const fit = isCurrent ? templateFitter(template) : undefined;
+  // This is part of the digest, so it is set only for datasets whose sequences it changes.
+  const movesSystem = (isCurrent && movesSystemPrompt(template) && (await hasSystemPrompt(requested))) || undefined;
+  const chatTokenizer = { ...tokenizer, template, fit, movesSystem };
+  const textOf = (bytes: Uint8Array): string =>
+    turnsOfSample(bytes)
+      .map(({ content }) => content)
+      .join('\n');
   const lengthOf = (bytes: Uint8Array): number => {
     return Math.max(...encodeConversation(turnsOfSample(bytes), chatTokenizer).map(({ ids }) => ids.length));
   };
@@ -137,14 +148,16 @@ async function openConversationChunker(requested: Options): Promise<Chunker<Text
   const counted = { cutOff: 0, unanswered: 0 };
   return {
     settings: { ...requested.settings, tokens, chat },
-    key: digestOfJson([conversationRules, tokenizer.digest, { tokens, canShare }]),
+    key: digestOfJson([conversationRules, tokenizer.digest, { tokens, canShare, movesSystem }]),
+    vocabularyWarnings: () => unknownTokenWarnings(requested.some, textOf, tokenizer),
     // The test set is not packed, because the report quotes its conversations individually.
     begin: (set) => conversationPacker({ ...chatTokenizer, tokens, areShared: canShare && set !== 'test', counted }),
     warnings: () => packingWarnings(counted, tokens),
     emptyReason: 'no answer starts within the sequence length; increase model.input.tokens',
     issuesOf: (bytes) => conversationIssues(turnsOfSample(bytes), { ...chatTokenizer, tokens }),
     promptOf(bytes) {
-      const turns = turnsOfSample(bytes);
+      const stored = turnsOfSample(bytes);
+      const turns = fit?.(stored) ?? stored;
       const asked = tokenizer.encodePart(template(turns.slice(0, turns.findIndex(isLearned)), true));
       // The model was never trained on an answer after a prompt that fills the sequence.
       return asked.length < tokens ? asked : [];
@@ -152,7 +165,10 @@ async function openConversationChunker(requested: Options): Promise<Chunker<Text
     questionOf(bytes) {
       const all = turnsOfSample(bytes);
       // Prefer the last answer: a multi-turn prompt exercises more of the template.
-      const candidates = [all.findLastIndex(isLearned), all.findIndex(isLearned)].map((answer) => {
+      const answers = [all.findLastIndex(isLearned), all.findIndex(isLearned)];
+      // Other runtimes receive only roles and texts.
+      const textOnly = answers.filter((answer) => !all.slice(0, answer).some(({ toolCalls }) => toolCalls));
+      const candidates = textOnly.map((answer) => {
         const turns = all.slice(0, answer).map(({ role, content }) => ({ role, content }));
         const text = template(turns, true);
         return { turns, text, tokens: [...tokenizer.encodePart(text)] };
@@ -177,6 +193,11 @@ async function sharedSystemPrompt({ some }: Options): Promise<Pick<ChatSettings,
   }
   const [system] = prompts;
   return system === undefined ? {} : { system };
+}
+
+async function hasSystemPrompt({ some, all = some }: Options): Promise<boolean> {
+  for await (const bytes of all()) if (turnsOfSample(bytes)[0]?.role === 'system') return true;
+  return false;
 }
 
 /** Version of the conversation preprocessing; part of the cache key. */

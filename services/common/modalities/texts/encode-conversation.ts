@@ -4,6 +4,7 @@
 import { BadSample } from '../bad-sample.ts';
 import type { ChatTemplate } from './chat-template.ts';
 import { isLearned, type Turn } from './conversation.ts';
+import type { FitTurns } from './template-support.ts';
 
 export interface EncodedConversation {
   readonly ids: readonly number[];
@@ -19,13 +20,22 @@ export interface ChatTokenizer {
   readonly end: number | undefined;
   /** Other stop tokens, such as the end-of-text token. */
   readonly otherEnds?: readonly number[];
+  /** Converts a dataset's turns for the template. */
+  readonly fit?: FitTurns | undefined;
+  /** Whether the template omits the system prompt once an answer follows. */
+  readonly movesSystem?: true | undefined;
 }
 
 /**
  * Tokenizes a conversation. Some templates render earlier answers differently from the last, for example without
- * reasoning. Each answer then becomes a separate sequence with its history. Throws BadSample.
+ * reasoning. Each answer then becomes a separate sequence with its history. Throws BadSample or NotSupported.
  */
-export function encodeConversation(turns: readonly Turn[], tokenizer: ChatTokenizer): EncodedConversation[] {
+export function encodeConversation(
+  given: readonly Turn[],
+  tokenizer: ChatTokenizer,
+  id?: string,
+): EncodedConversation[] {
+  const turns = tokenizer.fit?.(given, id) ?? given;
   const whole = tokenizer.template(turns, false);
   const answers = turns.flatMap((turn, index) => (isLearned(turn) ? [answerAt(turns, index, tokenizer)] : []));
   if (answers.every(({ rendered }) => whole.startsWith(rendered))) return [joined(answers, tokenizer)];
@@ -41,13 +51,18 @@ interface Answer {
   readonly isLast: boolean;
 }
 
-function answerAt(turns: readonly Turn[], index: number, { template }: ChatTokenizer): Answer {
-  if (turns[index]?.content.trim() === '') throw new BadSample('has an empty answer');
+function answerAt(turns: readonly Turn[], index: number, tokenizer: ChatTokenizer): Answer {
+  const { template, movesSystem } = tokenizer;
+  if (turns[index]?.content.trim() === '' && !turns[index].toolCalls) throw new BadSample('has an empty answer');
   const [prompt, rendered] = [
     template(turns.slice(0, index), true),
     renderWithReasoning(turns.slice(0, index + 1), template),
   ];
   if (rendered.startsWith(prompt)) return { prompt, rendered, isLast: index === turns.length - 1 };
+  if (movesSystem && turns[0]?.role === 'system') {
+    const bare = answerAt(turns.slice(1), index - 1, tokenizer);
+    return { ...bare, prompt, rendered: prompt + bare.rendered.slice(bare.prompt.length) };
+  }
   if (prompt.trimEnd().endsWith(thinkStart))
     throw new BadSample(`has an answer that does not start with ${thinkStart} and a newline, as the model requires`);
   throw new BadSample("the model's chat template renders an answer that does not follow its generation prompt");
@@ -63,9 +78,9 @@ const hiddenEnd = '\ufdd2';
  */
 function renderWithReasoning(turns: readonly Turn[], template: ChatTemplate): string {
   const rendered = template(turns, false);
-  const { role, content } = turns.at(-1) as Turn;
-  const parts = content.split(thinkEnd);
-  const renderWith = (other: string): string => template([...turns.slice(0, -1), { role, content: other }], false);
+  const last = turns.at(-1) as Turn;
+  const parts = last.content.split(thinkEnd);
+  const renderWith = (other: string): string => template([...turns.slice(0, -1), { ...last, content: other }], false);
   const isThinking = parts.length > 1 && parts[0]?.replace(thinkStart, '').trim() !== '';
   if (!isThinking || renderWith(parts.at(-1) as string) !== rendered) return rendered;
   return renderWith(parts.join(hiddenEnd)).replaceAll(hiddenEnd, thinkEnd);

@@ -49,7 +49,7 @@ export function turnsOfSample(bytes: Uint8Array): readonly Turn[] {
 export function conversationPacker({ tokens, areShared, counted, ...tokenizer }: PackingOptions): ChunkSample {
   const open: OpenSequence[] = [];
   const cut: ChunkSample = (id, bytes) => {
-    return encodeConversation(turnsOfSample(bytes), tokenizer).flatMap((encoded) => {
+    return encodeConversation(turnsOfSample(bytes), tokenizer, id).flatMap((encoded) => {
       if (!encoded.learned.slice(0, tokens).includes(true)) {
         counted.unanswered += 1;
         return [];

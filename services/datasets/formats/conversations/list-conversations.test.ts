@@ -3,9 +3,11 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import fc from 'fast-check';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { indexDataset } from '../../index-dataset.ts';
 import { type DataSpec, listSamplesAt } from '../../list-samples.ts';
+import { InputLedger } from '../accounting/input-ledger.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 
 const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
@@ -80,7 +82,7 @@ test("the split field, or the field that the job names, defines each conversatio
 
 test('a split that is unknown, missing or inconsistent within a group is rejected with its line', async (context) => {
   for (const [fields, message] of [
-    [{ split: 'holdout' }, /chat\.jsonl:6: split: found "holdout"; expected train, validation, test$/],
+    [{ split: 'spare' }, /chat\.jsonl:6: split: found "spare"; expected train, validation, test$/],
     [{}, /chat\.jsonl:6: split: found none; expected train/],
     [{ split: 'train', topic: 0 }, /chat\.jsonl:6: group "0" .*train .*test /],
   ] as const) {
@@ -127,9 +129,59 @@ test('conversations without a group, or with grouping disabled, may be in any sp
 
 test('a line that is not a conversation, and an absent split field, are rejected', async (context) => {
   await assert.rejects(listed(context, { 'a.jsonl': '{"messages": [{"role": "cat", "content": "Miaow"}]}' }), {
-    message: /a\.jsonl:1: .*"cat".*; expected JSONL/,
+    message: /a\.jsonl:1: .*"cat".*; expected system/,
   });
   await assert.rejects(listed(context, { 'a.jsonl': lines(1, () => ({})) }, { columns: { split: 'part' } }), {
     message: /a\.jsonl:1: part: found none; expected train/,
   });
+});
+
+test('reads CSV cells with lists, and the columns that the job names', async (context) => {
+  const cell = `"[{'role': 'user', 'content': 'Who?'}, {'role': 'assistant', 'content': 'Ada.'}]"`;
+  for (const [table, columns] of [
+    [`id,messages\n1,${cell}`, undefined],
+    [`id,talk\n1,${cell}`, { text: 'talk' }],
+    ['Frage,Antwort\nWho?,Ada.', { text: 'Frage', label: 'Antwort' }],
+  ] as const) {
+    const stored: unknown[] = [];
+    const add = (text: unknown) => ({ file: 'a', offset: stored.push(text), bytes: 1 });
+    await listed(context, { 'a.csv': table }, { columns, written: { add } });
+    assert.deepEqual(stored, ['[{"role":"user","content":"Who?"},{"role":"assistant","content":"Ada."}]']);
+  }
+});
+
+test('the split of grouped conversations does not depend on their folder', async (context) => {
+  const list = lines(80, (i) => ({ group: i >> 1 }));
+  assert.deepEqual(await tested(context, list), await tested(context, list));
+});
+
+test('every record is read with its own id, or counted', async (context) => {
+  const folder = await temporaryFolder(context);
+  const asked = { role: 'user', content: 'Who?' };
+  const value = fc.jsonValue({ maxDepth: 2 });
+  const among = (names: string) => fc.dictionary(fc.constantFrom(...names.split(' ')), value, { maxKeys: 2 });
+  const record = fc.oneof(
+    among('prompt completion label tools history system context reasoning').map((more) => ({
+      prompt: 'Who?',
+      completion: 'Ada.',
+      ...more,
+    })),
+    among('role content tool_calls weight thinking').map((more) => ({
+      messages: [asked, { role: 'assistant', content: 'Ada.', ...more }],
+    })),
+  );
+  await fc.assert(
+    fc.asyncProperty(fc.array(record, { minLength: 1 }), fc.boolean(), async (records, isArray) => {
+      const text = isArray ? JSON.stringify(records) : records.map((one) => JSON.stringify(one)).join('\n');
+      await writeFiles(folder, { 'a.json': text });
+      const ledger = new InputLedger({ skipsRows: true });
+      const { column } = await listSamplesAt(folder, 'data', { of: textModality, labels: 'replies', ledger });
+      const skipped = ledger.entries.find(({ kind }) => kind === 'row')?.count ?? 0;
+      assert.equal(
+        new Set(column.ids).size + column.lacking.length + column.misplaced.length + skipped,
+        records.length,
+      );
+    }),
+    { seed: 78 },
+  );
 });

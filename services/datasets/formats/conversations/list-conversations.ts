@@ -6,20 +6,26 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import {
   conversationFormats,
   isConversation,
-  parseConversation,
-  withoutAnswer,
+  isLearned,
+  type Turn,
 } from '@thaw/common/modalities/texts/conversation.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import { noGrouping } from '../../splits/likely-groups.ts';
+import type { InputLedger } from '../accounting/input-ledger.ts';
 import type { DataPath } from '../data-path.ts';
-import { readRecords, recordFileNames } from '../records/read-records.ts';
+import { parquetFileNames } from '../records/parquet-file.ts';
+import { csvFileNames, readRecords, recordFileNames } from '../records/read-records.ts';
 import type { SplitFile } from '../records/split-files.ts';
 import { splitFileFormat } from '../records/split-files.ts';
 import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
+import { type Fields, isEmptyValue } from '../shared/cell-values.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import { conversationGroups, type GroupKeys, longParagraphs } from './conversation-groups.ts';
+import { earlierConversation } from './earlier-conversations.ts';
+import { conversationReader } from './read-conversation.ts';
+import type { RecordSource } from './record-part.ts';
 
-const title = `JSONL with conversations: ${conversationFormats}`;
+const title = `JSONL, CSV or Parquet with conversations: ${conversationFormats}`;
 
 export const conversations: SampleFormat = splitFileFormat({
   title,
@@ -34,11 +40,11 @@ interface ListedConversation extends GroupKeys {
   /** The conversation's byte range, if it was extracted into a cache file. */
   readonly offset?: number;
   readonly bytes?: number;
-  /** File and line. */
-  readonly place: string;
-  /** The split that the conversation's file is named after. */
+  /** The dataset file and the record's line in it. */
+  readonly position: { readonly file: string; readonly line: number | string };
+  /** The split that the conversation's file is named after, or else that of its split field. */
   readonly set?: SplitName | undefined;
-  /** The value of the conversation's split field. */
+  /** The value of the conversation's split field; undefined if the file name sets the split. */
   readonly split: unknown;
 }
 
@@ -47,71 +53,107 @@ async function listConversations(
   { location, field }: DataPath,
   options: ReaderOptions,
 ): Promise<SampleListing> {
-  const { group: named, columns, dataRules, written } = options;
-  const found: ListedConversation[] = [];
+  const { group: named, columns, dataRules, ledger } = options;
   const samples = new SampleList(location);
-  for (const { file, name, set } of lists) {
-    for (const { object, line } of await readRecords(file, { ...options, field, expected: `expected ${title}` })) {
-      const [id, place] = [`${name}:${line}`, `${file}:${line}`];
-      const turns = parseConversation(object);
-      if (turns === withoutAnswer) {
-        samples.misplaced.push({ id, reason: 'has no answer' });
-        continue;
-      }
-      if (typeof turns === 'string') throw new ThawError('DataInvalid', `${place}: found ${turns}; expected ${title}`);
-      const group = groupIn(object[named ?? 'group']);
-      const paragraphs = longParagraphs(turns);
-      const split = object[columns?.split ?? 'split'] ?? undefined;
-      found.push({ id, place, set, split, group, paragraphs, file, ...written?.add(JSON.stringify(turns)) });
-    }
-  }
+  const all = await readFiles(lists, samples, { ...options, field });
+  const found = isReadBy(3, dataRules) ? all : withSplitField(all, columns?.split, ledger);
   const isNamed = named !== undefined && named !== noGrouping;
   if (isNamed && found.every(({ group }) => group === undefined)) {
     const lacking = `no conversation in ${location} has the field "${named}"`;
     throw new ThawError('DataInvalid', `spec.data.split.group: ${lacking}; expected an existing field`);
   }
   const firsts = isNamed ? [] : conversationGroups(found);
-  const sets = isReadBy(3, dataRules) ? found.map(({ set }) => set) : splitsOf(found, columns?.split);
-  if (isNamed) requireWholeGroups(found, sets);
-  for (const [i, { id, file, offset, bytes = 0, group }] of found.entries()) {
-    const set = sets[i];
+  if (isNamed) requireWholeGroups(found);
+  // A group's name decides its split, so it must not depend on the dataset's location. Each split can have its own
+  // source with the same file names.
+  const prefix = field === 'spec.data.source' ? '' : `${field}: `;
+  for (const [i, { id, file, offset, bytes = 0, group, set }] of found.entries()) {
     const first = found[firsts[i] ?? -1];
     samples.push({
       ...{ id, file, label: '' },
       ...(offset !== undefined && { offset, bytes }),
       ...(set && { set }),
       ...(isNamed && group !== undefined && { group }),
-      ...(first && { likelyGroup: first.place }),
+      ...(first && { likelyGroup: isReadBy(4, dataRules) ? locationOf(first) : prefix + first.id }),
     });
     if (first) samples.alike = 'of conversations that share a group id or a long paragraph';
   }
   return { samples, warnings: [] };
 }
 
+/** Returns the conversations that have an answer, and adds the others to `misplaced`. */
+async function readFiles(
+  lists: readonly SplitFile[],
+  { misplaced }: SampleList,
+  options: ReaderOptions & Pick<DataPath, 'field'>,
+): Promise<ListedConversation[]> {
+  const { group: named, columns, dataRules, written, ledger } = options;
+  const isByEarlierRules = isReadBy(4, dataRules);
+  const read = isByEarlierRules ? readByEarlierRules : conversationReader(options);
+  const found: ListedConversation[] = [];
+  for (const { file, name, set } of lists) {
+    const fileType = csvFileNames.test(file) ? 'csv' : parquetFileNames.test(file) ? 'parquet' : undefined;
+    for (const { object, line, place } of await readRecords(file, { ...options, expected: `expected ${title}` })) {
+      const position = { file, line: isByEarlierRules ? line : (place ?? line) };
+      const id = `${name}:${position.line}`;
+      const turns = ledger.parseRow(position, () =>
+        read(object, { ledger, location: locationOf({ position }), fileType }),
+      );
+      if (!turns) continue;
+      if (!turns.some(isLearned)) {
+        misplaced.push({ id, reason: 'has no answer' });
+        continue;
+      }
+      const group = groupIn(object[named ?? 'group']);
+      const paragraphs = longParagraphs(turns);
+      const value = object[columns?.split ?? 'split'];
+      const split = set || isEmptyValue(value) ? undefined : value;
+      found.push({ id, position, set, split, group, paragraphs, file, ...written?.add(JSON.stringify(turns)) });
+    }
+  }
+  return found;
+}
+
+function readByEarlierRules(fields: Fields, { location }: RecordSource): readonly Turn[] {
+  const turns = earlierConversation(fields);
+  if (typeof turns === 'string') throw new ThawError('DataInvalid', `${location}: found ${turns}; expected ${title}`);
+  return turns;
+}
+
+function locationOf({ position: { file, line } }: Pick<ListedConversation, 'position'>): string {
+  return `${file}:${line}`;
+}
+
 /**
- * Returns each conversation's split, from its file name or else from its split field. `named` is the field name, if the
- * job sets one. Throws DataInvalid if only some conversations have a split.
+ * Assigns splits by the split field, unless file names do. `named` is the field's name, if the job sets one. If any
+ * conversation has the field, those without a known split are invalid.
  */
-function splitsOf(found: readonly ListedConversation[], named: string | undefined): (SplitName | undefined)[] {
-  const hasField = named !== undefined || found.some(({ split }) => split !== undefined);
-  return found.map(({ set, split, place }) => {
-    if (set || !hasField) return set;
-    const fieldSplit = typeof split === 'string' ? splitNamed(split) : undefined;
-    if (fieldSplit) return fieldSplit;
-    const wrong = `${named ?? 'split'}: found ${JSON.stringify(split) ?? 'none'}`;
-    throw new ThawError('DataInvalid', `${place}: ${wrong}; expected ${splitNames.join(', ')}`);
+function withSplitField(
+  found: ListedConversation[],
+  named: string | undefined,
+  ledger: InputLedger,
+): ListedConversation[] {
+  if (named === undefined && found.every(({ split }) => split === undefined)) return found;
+  ledger.describe({ splits: `field "${named ?? 'split'}"` });
+  return found.flatMap((one) => {
+    const set = one.set ?? (typeof one.split === 'string' ? splitNamed(one.split) : undefined);
+    if (set) return [{ ...one, set }];
+    const wrong = `${locationOf(one)}: ${named ?? 'split'}: found ${JSON.stringify(one.split) ?? 'none'}`;
+    ledger.rejectRow(one.position, new ThawError('DataInvalid', `${wrong}; expected ${splitNames.join(', ')}`));
+    return [];
   });
 }
 
 /** Throws DataInvalid if the split field puts a group into two splits. */
-function requireWholeGroups(found: readonly ListedConversation[], sets: readonly (SplitName | undefined)[]): void {
+function requireWholeGroups(found: readonly ListedConversation[]): void {
   const setOfGroup = new Map<string, SplitName | undefined>();
-  for (const [i, { group, set: fileSplit, place }] of found.entries()) {
-    if (group === undefined || fileSplit) continue;
-    const other = setOfGroup.get(group) ?? sets[i];
-    if (other !== sets[i]) {
-      const conflict = `group "${group}" is in ${sets[i]} here but in ${other} above`;
-      throw new ThawError('DataInvalid', `${place}: ${conflict}; expected one split per group`);
+  for (const one of found) {
+    const { group, set, split } = one;
+    if (group === undefined || split === undefined) continue;
+    const other = setOfGroup.get(group) ?? set;
+    if (other !== set) {
+      const conflict = `group "${group}" is in ${set} here but in ${other} above`;
+      throw new ThawError('DataInvalid', `${locationOf(one)}: ${conflict}; expected one split per group`);
     }
     setOfGroup.set(group, other);
   }
