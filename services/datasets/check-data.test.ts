@@ -46,6 +46,13 @@ test('a clean dataset passes, and each sample is read once', async (context) => 
     unreadable: [],
     copies: [],
     over: [],
+    reading: {
+      format: 'CSV',
+      input: 'texts in the column "path"',
+      labels: 'the column "label"',
+      splits: 'the column "split"',
+      unused: [],
+    },
     warnings: [],
   });
   assert.deepEqual([told.length, told.at(-2), told.at(-1)], [40, 20, 20]);

@@ -1,6 +1,7 @@
 // Reads every sample of a job's dataset before training, and reports missing, unreadable and duplicate samples.
 
 import { badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
+import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import {
   type DataManifest,
@@ -20,7 +21,7 @@ import { type ChunkingOptions, openChunkerFor, type UnchunkedData } from './chun
 import { dataSpecOf } from './data-spec.ts';
 import { flipWarnings } from './formats/annotations/keypoints/flip-warnings.ts';
 import { incompleteRowText } from './formats/tables/missing.ts';
-import { findSamples, type IndexedDataset, indexFound } from './index-dataset.ts';
+import { findSamples, type IndexedDataset, indexFound, withLikelyCauses } from './index-dataset.ts';
 import type { IndexOptions } from './locate-source.ts';
 import type { SampleList } from './sample-list.ts';
 
@@ -53,6 +54,7 @@ export interface CheckedData {
   readonly over: readonly TooManyBad[];
   /** Why a job could not start with the remaining samples. If this is set, no sample was read. */
   readonly problem?: string;
+  readonly reading?: DataReading;
   /** Warnings about how the dataset was parsed and split. */
   readonly warnings: readonly string[];
 }
@@ -97,11 +99,12 @@ export async function checkData(
     ...(segmentReport ? overLimit('moments', misplaced.length, segmentCount) : []),
   ];
   const data = await indexFound(found, dataSpec, options).catch((thrown: unknown) => {
-    if (missing.length + misplaced.length === 0 || !(thrown instanceof ThawError)) throw thrown;
+    if (missing.length + misplaced.length === 0 || !(thrown instanceof ThawError))
+      throw withLikelyCauses(thrown, found);
     return thrown;
   });
   if (data instanceof ThawError) {
-    const nothing = { unreadable: [], copies: [], isEnough: false, warnings: found.warnings };
+    const nothing = { unreadable: [], copies: [], isEnough: false, reading: found.reading, warnings: found.warnings };
     return {
       samples,
       missing,
@@ -135,6 +138,7 @@ export async function checkData(
     ...(doubtful.length > 0 && { doubtful: doubtful.map(withDetails) }),
     isEnough: over.length === 0,
     over,
+    reading: data.reading,
     warnings: [
       ...data.listingWarnings,
       ...flipWarnings(

@@ -67,6 +67,6 @@ test('an unwritable cache folder is reported with the failed operation', async (
   await writeFile(path.join(folder, writtenFolder), 'a file where the folder would be');
   await assert.rejects(
     listWithExtraction(folder, 'list', async (list) => list.add('text')),
-    { code: 'StorageFailed', message: /caching inline texts/ },
+    { code: 'StorageFailed', message: /caching inline samples/ },
   );
 });

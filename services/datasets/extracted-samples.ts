@@ -36,8 +36,8 @@ export class ExtractedSamples {
     return this.#lengths.length;
   }
 
-  add(text: string): FileRange {
-    const bytes = Buffer.from(text);
+  add(sample: string | Uint8Array): FileRange {
+    const bytes = Buffer.from(sample);
     const range = { file: this.#file, offset: this.#offset, bytes: bytes.length };
     this.#offset += bytes.length;
     this.#keepDigest(createHash('sha256').update(bytes).digest());
@@ -84,7 +84,7 @@ export class ExtractedSamples {
       for (let at = 0; at < bytes.length; ) at += writeSync(this.#handle, bytes, at);
       [this.#waiting, this.#waitingBytes] = [[], 0];
     } catch (thrown) {
-      throw storageFailed(thrown, this.#file, 'caching inline texts');
+      throw storageFailed(thrown, this.#file, 'caching inline samples');
     }
   }
 }

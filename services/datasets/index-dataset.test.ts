@@ -198,7 +198,7 @@ const refused: readonly (readonly [
     csvRows(['1.png,a,test,p', '2.png,b,validation,p', '3.png,a,test,p']),
     { source: 'file:set.csv' },
     'DataInvalid',
-    /^spec\.data\.source: .*"split" has no train /,
+    /^spec\.data\.source: .*splits have no train /,
   ],
   [
     'a folder around the folder of classes',
@@ -304,9 +304,8 @@ test('skipped files and suspicious class names cause warnings', async (context) 
     'set/c.png': 'nowhere',
   });
   const { warnings } = await indexed(folder, { of: imageModality });
-  const [left, beside, twins, garbled, ...others] = warnings;
-  assert.match(left ?? '', /^skipped 2 of 32 files in .*set .*: 2 \.CR2$/);
-  assert.match(beside ?? '', /^skipped 1 image in .*set outside .*: c\.png$/);
+  const [left, twins, garbled, ...others] = warnings;
+  assert.match(left ?? '', /\["c\.png", "cat\/a\.CR2", "cat\/b\.cr2", "cat\/notes\.txt"\]$/);
   assert.match(twins ?? '', /^"Cat" and "cat": .*case/);
   assert.match(garbled ?? '', /^"CafÃ©" for "Café": /);
   assert.deepEqual(others, []);
@@ -349,7 +348,8 @@ test('files that are missing and rows that lack a value are skipped alike, up to
   const { manifest, missing, warnings } = await indexed(folder, { source: 'file:set.csv', missingMax: 0.1 });
   assert.deepEqual([idsOf(manifest).length, missing], [18, ['gone.png', 'set/a/9.png']]);
   assertMessages(warnings, [
-    /^2 of 20 .*missing \(gone\.png\).*\(set\/a\/9\.png has no "label" in line 21\); skipping/,
+    /^not used: the column "seen"/,
+    /^2 of 20 .*missing \(gone\.png; searched .*\).*\(set\/a\/9\.png has no "label" in line 21\); skipping/,
   ]);
   await assert.rejects(indexed(folder, { source: 'file:set.csv', missingMax: 0.05 }), {
     message: /^spec\.data\.source: 2 of 20 .*at most 5 ?%.*`--set data\.maxBadSamples=0\.1`/,

@@ -14,7 +14,7 @@ import { bytesText } from '@thaw/common/text/number-text.ts';
 import { digestUpTo, type FileDigestColumn, type StampedFiles } from './digests/digest-files.ts';
 import { listWithExtraction } from './extracted-samples.ts';
 import { InputLedger } from './formats/accounting/input-ledger.ts';
-import { unusedWarnings } from './formats/accounting/unused-warnings.ts';
+import { unmatchedWarnings, unusedWarnings } from './formats/accounting/unused-warnings.ts';
 import { annotatedClasses } from './formats/annotations/classes/annotated-classes.ts';
 import { supportsTables } from './formats/formats.ts';
 import type { ReaderOptions } from './formats/sample-format.ts';
@@ -26,17 +26,21 @@ import { readDistinctFiles } from './read-distinct-files.ts';
 import { readLabels } from './read-labels.ts';
 import { isRemoteData, listRemote } from './remote/remote-source.ts';
 import { type ListedSample, SampleList } from './sample-list.ts';
-import { type AssignedSplits, assignSplits } from './splits/assign-splits.ts';
-import { rejectSpreadsheetErrors, requireClasses, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
+import { type AssignedSplits, assignSplits, completeReading } from './splits/assign-splits.ts';
+import { requireClasses, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
 import { collectTags } from './splits/collect-tags.ts';
 import { duplicateIndices, duplicateWarnings, type HashedSample } from './splits/duplicates.ts';
+import { labelWarnings } from './splits/label-checks.ts';
 import type { Duplicates } from './splits/split-duplicates.ts';
+import { textCopyWarnings } from './splits/text-copies.ts';
 
 export interface IndexedDataset {
   readonly manifest: DataManifest;
   /** Folder that the manifest's relative paths start from. */
   readonly root: string;
   readonly format: DataFormat;
+  /** The summary of how the dataset was read. */
+  readonly reading: DataReading;
   /** How the splits were determined. */
   readonly dividedBy: AssignedSplits['dividedBy'];
   /** Warnings for the user, one sentence each. */
@@ -67,14 +71,17 @@ const addedInRules3 = new Set(['.heic', '.heif', '.hif']);
 export async function indexDataset(spec: DataSpec, options: IndexOptions): Promise<IndexedDataset> {
   const found = await findSamples(spec, options);
   requireFewMissing(found.listed, spec);
-  try {
-    return await indexFound(found, spec, options);
-  } catch (thrown) {
-    const { listed } = found;
-    const left = listed.missing.length + listed.lacking.length;
-    if (left === 0 || !(thrown instanceof ThawError) || thrown.code !== 'DataInvalid') throw thrown;
-    throw new ThawError('DataInvalid', `${thrown.message}; ${missingText(listed)}`, { cause: thrown });
-  }
+  return indexFound(found, spec, options).catch((thrown: unknown) => {
+    throw withLikelyCauses(thrown, found);
+  });
+}
+
+/** Adds the listing's warnings to an error about classes or splits, because a misread dataset often causes it. */
+export function withLikelyCauses(thrown: unknown, { listed, warnings }: FoundSamples): unknown {
+  if (!(thrown instanceof ThawError) || thrown.code !== 'DataInvalid') return thrown;
+  const skipped = listed.missing.length + listed.lacking.length > 0 ? `; ${missingText(listed)}` : '';
+  const lines = [thrown.message + skipped, ...warnings.map((warning) => `warning: ${warning}`)];
+  return new ThawError('DataInvalid', lines.join('\n'), { cause: thrown });
 }
 
 /**
@@ -87,14 +94,20 @@ export async function findSamples(spec: DataSpec, options: IndexOptions): Promis
   const ledger = new InputLedger({ ignore: spec.ignore, skipsRows: spec.missingMax !== undefined });
   const find = isRemoteData(spec.source) ? findRemoteSamples : findLocalSamples;
   const found = await find(known, { ...options, ledger });
-  return { ...found, reading: ledger.reading, warnings: [...found.warnings, ...unusedWarnings(ledger)] };
+  const { reading } = ledger;
+  const implausible = labelWarnings(found.listed, spec.labels ?? 'classes', reading.labels);
+  return {
+    ...found,
+    reading,
+    warnings: [...implausible, ...found.warnings, ...unusedWarnings(ledger), ...unmatchedWarnings(ledger)],
+  };
 }
 
 type ListOptions = IndexOptions & Pick<ReaderOptions, 'ledger'>;
 
 /** Makes the manifest of listed samples. Throws SourceNotFound or DataInvalid. */
 export async function indexFound(
-  { listed, place, format, root, warnings, filesOf, remote, areParts, arePairs }: FoundSamples,
+  { listed, place, format, root, reading, warnings, filesOf, remote, areParts, arePairs }: FoundSamples,
   spec: DataSpec,
   { dataRules }: Pick<IndexOptions, 'dataRules'>,
 ): Promise<IndexedDataset> {
@@ -102,33 +115,40 @@ export async function indexFound(
   const hasClasses = labels === 'classes';
   const skipWarnings = [...missingWarnings(listed), ...misplacedWarnings(listed, spec)];
   const labelClasses = hasClasses ? listed.labels.toSorted(compareNames) : [];
-  if (hasClasses && !isReadBy(2, dataRules)) rejectSpreadsheetErrors(listed);
   if (hasClasses) requireClasses(labelClasses, listed, place);
   const divide = (duplicates?: Duplicates) => {
-    const { sets, dividedBy, warnings: splitWarnings } = assignSplits(listed, { ...spec, dataRules, duplicates });
+    const assigned = assignSplits(listed, { ...spec, dataRules, duplicates });
+    const { sets, dividedBy } = assigned;
     requireSamples(listed, { sets, split, dividedBy });
     const tags = labels === 'tags' ? collectTags(listed, sets, place) : null;
     const classWarnings = hasClasses ? requireTrainSamples(listed, sets) : (tags?.warnings ?? []);
     const classes = hasClasses ? labelClasses : (tags?.classes ?? annotatedClasses(listed, sets, { labels, place }));
     const labelsRead = readLabels(listed, { labels, classes, parsesIndependently: isReadBy(2, dataRules) });
-    return { sets, dividedBy, splitWarnings, classWarnings, classes, labelsRead };
+    return { assigned, classWarnings, classes, labelsRead };
   };
   // The first split validates the listing before any file is hashed.
   const provisional = divide();
   const files = await filesOf();
   const duplicates = isReadBy(4, dataRules) ? undefined : duplicatesIn(listed, files, spec);
-  const { sets, dividedBy, splitWarnings, classWarnings, classes, labelsRead } = duplicates?.size
-    ? divide(duplicates)
-    : provisional;
+  const { assigned, classWarnings, classes, labelsRead } = duplicates?.size ? divide(duplicates) : provisional;
+  const { sets, dividedBy } = assigned;
+  const copyWarnings = spec.of.canBeInline && !('looks' in files) ? textCopyWarnings(listed, sets, files) : [];
   const noun = listed.offsets.length > 0 ? spec.of.noun : 'file';
   const fileWarnings =
     'looks' in files ? unreadWarnings(files) : duplicateWarnings(repeatedSamples(listed, sets, files), noun);
   const manifest = makeManifest({ listed, sets, classes, labelOf: labelsRead.numberOf, files, root });
-  const listingWarnings = [...warnings, ...splitWarnings, ...labelsRead.warnings, ...classWarnings];
+  const listingWarnings = [
+    ...warnings,
+    ...assigned.warnings,
+    ...labelsRead.warnings,
+    ...classWarnings,
+    ...copyWarnings,
+  ];
   return {
     manifest,
     root,
     format,
+    reading: completeReading(reading, listed, assigned),
     dividedBy,
     missing: [...listed.missing, ...listed.lacking.map(({ id }) => id)],
     warnings: [...listingWarnings, ...skipWarnings, ...fileWarnings],

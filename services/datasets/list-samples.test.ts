@@ -64,10 +64,10 @@ test('an answer that is misplaced is reported with its split', async (context) =
   );
 });
 
-test('either all splits have text pairs, with one warning, or none has', async (context) => {
+test('either all splits have text pairs, or none has', async (context) => {
   const [pair, single] = ['premise,hypothesis,label\nIt rains.,It is wet.,yes', 'text,label\nIt rains.,yes'];
   const { arePairs, warnings } = await listed(context, 'csv', [pair, pair, pair], {});
-  assert.deepEqual([arePairs, warnings.length], [true, 1]);
+  assert.deepEqual([arePairs, warnings], [true, []]);
   assert.equal((await listed(context, 'csv', [single, single, single], {})).arePairs, undefined);
   await assert.rejects(listed(context, 'csv', [pair, single, pair], {}), {
     code: 'DataInvalid',

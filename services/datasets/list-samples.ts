@@ -2,20 +2,19 @@
 
 import { realpath } from 'node:fs/promises';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
-import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
+import { splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DataFormat, ResolvedSplit } from '@thaw/common/job/resolved-job.ts';
-import { mayRepeat } from '@thaw/common/text/text-key.ts';
 import { InputLedger } from './formats/accounting/input-ledger.ts';
 import { unusedWarnings } from './formats/accounting/unused-warnings.ts';
-import { mergeClasses } from './formats/annotations/classes/remap-classes.ts';
-import { requireSameKeypoints } from './formats/annotations/keypoints/resolve-skeleton.ts';
 import { DataPath } from './formats/data-path.ts';
 import { findData, supportsTables } from './formats/formats.ts';
+import type { ListingPart } from './formats/merge-listings.ts';
+import { mergeListings } from './formats/merge-listings.ts';
 import type { SampleReadOptions } from './formats/sample-format.ts';
 import { tarsAt } from './formats/tars/tar-shards.ts';
 import { type IndexOptions, locate } from './locate-source.ts';
-import { type ListedSample, SampleList, type SampleListing } from './sample-list.ts';
+import type { ListedSample, SampleList, SampleListing } from './sample-list.ts';
 import { noGrouping } from './splits/likely-groups.ts';
 
 export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'columns' | 'encoding' | 'endMark'> {
@@ -64,8 +63,8 @@ export async function listSamples(
 
 async function listWhole(dataPath: DataPath, options: SampleReadOptions, format: DataFormat): Promise<SampleListing> {
   const { group } = options;
-  if (format === 'csv' || group === undefined || group === noGrouping)
-    return (await findData(dataPath, options)).read();
+  const data = await findData(dataPath, options);
+  if (format === 'csv' || data.hasColumns || group === undefined || group === noGrouping) return data.read();
   throw new ThawError(
     'DataInvalid',
     `spec.data.split.group: found "${group}", but a folder has no columns; use a CSV with columns path, label and ${group}`,
@@ -91,50 +90,14 @@ async function listExplicit(
   readOptions: SampleReadOptions,
   { main, ...options }: IndexOptions & { readonly main: string },
 ): Promise<SampleListing> {
-  const samples = new SampleList(main);
-  const warnings: string[] = [];
-  let areParts = true;
-  const paired: SplitName[] = [];
+  readOptions.ledger?.describe({ splits: 'data.split.folders' });
+  const parts: ListingPart[] = [];
   for (const set of splitNames) {
     const field = `${foldersField}.${set}`;
     const found = await locate(split[set], field, options);
     const location = await realpath(found).catch(() => found);
-    const listed = await (await findData(await DataPath.at(location, field), readOptions)).read();
-    areParts &&= listed.areParts === true;
-    if (listed.arePairs) paired.push(set);
-    // Splits with the same columns produce the same warnings.
-    warnings.push(...listed.warnings.filter((one) => !warnings.includes(one)));
-    const { skeleton } = listed.samples;
-    samples.skeleton ??= skeleton;
-    if (skeleton && samples.skeleton)
-      requireSameKeypoints(skeleton, samples.skeleton, { place: field, of: 'the training set' });
-    const remap = mergeClasses(samples, listed.samples.annotationClasses);
-    for (const sample of listed.samples) samples.push({ ...remap(sample), id: `${set}/${sample.id}`, set });
-    samples.lists.push(...listed.samples.lists);
-    samples.labelForm ??= listed.samples.labelForm;
-    samples.groupColumn ??= listed.samples.groupColumn;
-    samples.alike ??= listed.samples.alike;
-    for (const id of listed.samples.missing) samples.missing.push(`${set}/${id}`);
-    for (const one of listed.samples.lacking) samples.lacking.push({ ...one, id: `${set}/${one.id}` });
-    samples.segmentCount += listed.samples.segmentCount;
-    for (const one of listed.samples.misplaced) samples.misplaced.push({ ...one, id: `${set}/${one.id}` });
+    const listing = await (await findData(await DataPath.at(location, field), readOptions)).read();
+    parts.push({ name: set, set, listing, idOf: (id) => `${set}/${id}` });
   }
-  requireDisjoint(samples);
-  if (paired.length % splitNames.length === 0)
-    return { samples, warnings, ...(areParts && { areParts }), ...(paired.length > 0 && { arePairs: true }) };
-  const found = `found text pairs in ${paired.join(' and ')}, but single texts in the other splits`;
-  throw new ThawError('DataInvalid', `spec.data.split.folders: ${found}; expected the same columns in all of them`);
-}
-
-function requireDisjoint(samples: SampleList): void {
-  if (samples.offsets.length > 0 || !mayRepeat(samples.files)) return;
-  const setOf = new Map<string, SplitName | undefined>();
-  for (const { file, set } of samples) {
-    const other = setOf.get(file) ?? set;
-    if (other !== set) {
-      const expected = 'expected each sample in only one split';
-      throw new ThawError('DataInvalid', `${foldersField}.${set}: ${file} is also in the ${other} set; ${expected}`);
-    }
-    setOf.set(file, set);
-  }
+  return mergeListings(main, parts, foldersField);
 }

@@ -3,7 +3,7 @@
 
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { classNameWarnings } from './formats/folders/class-names.ts';
-import { type NumberLabels, parsePlainNumber, readNumbers } from './formats/tables/number-labels.ts';
+import { type NumberLabels, parsePlainNumber, readNumbers } from './formats/tables/numbers/number-labels.ts';
 import type { LabelColumn } from './sample-list.ts';
 
 const field = 'spec.data.source';

@@ -2,6 +2,7 @@
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { classCounts, classSizes } from '@thaw/common/data/class-counts.ts';
+import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import { evaluationPartCount } from '@thaw/common/data/evaluation-parts.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
@@ -26,6 +27,7 @@ interface Planned {
   readonly manifest: DataManifest;
   /** IDs of listed samples whose files are missing. */
   readonly missing: readonly string[];
+  readonly reading: DataReading;
   readonly previousTask: PreviousTask | null;
   readonly prompts: JobPlan['prompts'] | undefined;
   readonly warnings: readonly string[];
@@ -61,6 +63,7 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
     ...(prompts && { prompts }),
     maxBadSamples: job.data.maxBadSamples,
     ...(missing.length > 0 && { missingSamples: missing.length }),
+    reading: planned.reading,
     weights: job.output.weights,
     snapshotSeconds: job.snapshot.everySeconds,
     handOverBytes,

@@ -135,7 +135,7 @@ function requireOneSplit({ data: { split } }: JobSpec, { dividedBy }: IndexedDat
   if (dividedBy !== 'column' || split.train === undefined) return;
   throw new ThawError(
     'JobInvalid',
-    'spec.data.split: found fractions, but the CSV has a column "split" that assigns the splits; remove one of the two',
+    'spec.data.split: found fractions, but the dataset assigns the splits, by a column "split" or by file names; remove one of the two',
   );
 }
 
@@ -189,7 +189,7 @@ async function assemble(
 ): Promise<PreparedJob> {
   const { graph, source, learned } = model;
   const data = previousTask ? withPreviousTask(cut.data, previousTask) : cut.data;
-  const { manifest, root, remote, missing, labelForm } = data;
+  const { manifest, root, remote, missing, reading, labelForm } = data;
   const digest = jobDigest(job, { model: source.digest, data: manifest.digest });
   const stages = await prepareStages(parsed, { job, graph, manifest });
   const { preprocessing } = job.model;
@@ -237,7 +237,18 @@ async function assemble(
     labelForm,
     ...(remote && { remote }),
     stages,
-    plan: planJob({ job, digest, model, stages, manifest, missing, previousTask, prompts: cut.prompts, warnings }),
+    plan: planJob({
+      job,
+      digest,
+      model,
+      stages,
+      manifest,
+      missing,
+      reading,
+      previousTask,
+      prompts: cut.prompts,
+      warnings,
+    }),
     ...(tokenizer && { tokenizer }),
     ...(transformersConfig && { transformersConfig }),
     ...(torchModules && !source.isInflated && { torchModules }),

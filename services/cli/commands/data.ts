@@ -15,6 +15,7 @@ import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from 
 import { progressLine } from '../inference/progress-line.ts';
 import { plainText } from '../view/display-width.ts';
 import { downloadReporter } from '../view/download-progress.ts';
+import { readingText } from '../view/reading-text.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { prepareFile, requireLocalData } from './prepare-file.ts';
@@ -125,6 +126,7 @@ export function checkSummary(job: string, checked: CheckedData, { maxBadSamples,
     ...found.slice(0, findingsShownMax).map(findingLine),
     ...more,
     ...unread,
+    ...readingText(checked.reading),
     ...warningLines,
   ];
   return `${lines.join('\n')}\n`;

@@ -2,6 +2,7 @@
 
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
 import type { FieldOptions } from '../arguments/options.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import type { Child } from '../processes/child.ts';
@@ -32,6 +33,7 @@ export interface Run {
 }
 
 export interface RunOptions extends ClusterOptions, FieldOptions {
+  readonly task?: TaskName;
   readonly trainers?: number;
   readonly out?: string;
   /** Output folder of the run to resume. */

@@ -19,6 +19,7 @@ import { createRunView } from '../view/open-run-view.ts';
 import { type RunEnding, type RunView, viewMode } from '../view/run-view.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
+import { taskOption } from './init.ts';
 import { hasExplicitReplicas, jobFileFor, parsedJob } from './job-to-run.ts';
 import { localTrainers } from './local-trainers.ts';
 import { withExportChecks } from './model-check.ts';
@@ -32,8 +33,9 @@ export function runCommand(world: World): Command {
     .description('fine-tune a model on CPUs or GPUs, locally or on Kubernetes, or resume from a checkpoint')
     .argument(
       '[job]',
-      'job file (YAML), or a dataset (folder or CSV/JSONL file) to create one for; not needed with --resume',
+      'job file (YAML), or a dataset (folder or CSV/JSONL/Parquet file) to create one for; not needed with --resume',
     )
+    .addOption(taskOption())
     .option(
       '--trainers <n>',
       'number of data-parallel trainer processes; does not affect the trained model',
@@ -89,6 +91,7 @@ function usageError(job: string | undefined, options: RunOptions): string | null
   if (resume === undefined) return job === undefined ? "missing required argument 'job'" : null;
   if (job === undefined && fieldOverrides(options).length > 0)
     return '--resume uses the stored job, so it cannot be combined with --set, --epochs or --gpus';
+  if (options.task) return '--resume uses the stored job, so it cannot be combined with --task';
   if (folds !== undefined) return '--resume uses the stored folds, so it cannot be combined with --folds';
   if (overwrite) return '--resume continues the existing run, so it cannot be combined with --overwrite';
   return out === undefined ? null : '--resume already sets the output folder, so it cannot be combined with --out';

@@ -13,6 +13,7 @@ import { isSweep, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
+import { InputLedger } from '@thaw/datasets/formats/accounting/input-ledger.ts';
 import { Command } from 'commander';
 import { readJobText } from '../arguments/options.ts';
 import { nameInFile } from '../cluster/cluster-job.ts';
@@ -104,7 +105,8 @@ async function filesOf(world: World, parsed: ParsedJob, baseDirectory: string): 
     if (isInClusterFolder(source)) continue;
     // The previous task, which `retention` monitors, is always a classification task.
     const labels = source.field[1] === 'retention' ? 'classes' : objectiveOf(task).labels;
-    const found = await sourceFiles(source, { ...locations, labels });
+    const ledger = new InputLedger({ ignore: data.ignore, skipsRows: true });
+    const found = await sourceFiles(source, { ...locations, labels, ledger });
     prepared.push({ source: source.location, location: source.location, ...found });
   }
   return prepared;

@@ -3,6 +3,7 @@
 
 import path from 'node:path';
 import { type ClassCounts, classCounts, classSummary } from '@thaw/common/data/class-counts.ts';
+import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
@@ -15,6 +16,8 @@ import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from 
 import { planSweep } from '../sweep/plan-sweep.ts';
 import { readSweepFile } from '../sweep/read-sweep.ts';
 import { isForSweep } from '../sweep/sweep-command.ts';
+import { plainText } from '../view/display-width.ts';
+import { readingText } from '../view/reading-text.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { prepareFile } from './prepare-file.ts';
@@ -33,6 +36,7 @@ interface Summary {
   readonly samples?: PreparedJob['plan']['samples'];
   readonly stages?: readonly string[];
   readonly jobDigest?: Digest;
+  readonly reading?: DataReading | undefined;
   readonly warnings?: readonly string[];
 }
 
@@ -77,14 +81,24 @@ function syntaxSummary({ job: { metadata, spec } }: ParsedJob): Summary {
 }
 
 function fullSummary({ job, jobDigest, plan, manifest }: PreparedJob): Summary {
-  const { samples, stages, warnings = [] } = plan;
+  const { samples, stages, reading, warnings = [] } = plan;
   const { classes } = manifest;
   const names = stages.map(({ name }) => name);
   const classSamples = classCounts(manifest);
-  return { name: job.name, task: job.task, classes, classSamples, samples, stages: names, jobDigest, warnings };
+  return {
+    name: job.name,
+    task: job.task,
+    classes,
+    classSamples,
+    samples,
+    stages: names,
+    jobDigest,
+    reading,
+    warnings,
+  };
 }
 
-function printed({ name, task, classSamples, samples, stages, jobDigest, warnings = [] }: Summary): string {
+function printed({ name, task, classSamples, samples, stages, jobDigest, reading, warnings = [] }: Summary): string {
   if (!classSamples || !samples || !stages || !jobDigest) return `${name}, ${task}; model and data were not opened`;
   const { train, validation, test } = samples;
   const parts = [
@@ -95,5 +109,9 @@ function printed({ name, task, classSamples, samples, stages, jobDigest, warning
     `${stages.length === 1 ? '1 stage' : `${stages.length} stages`} (${stages.join(', ')})`,
     jobDigest,
   ];
-  return [parts.join(', '), ...warnings.map((warning) => `warning: ${warning}`)].join('\n');
+  return [
+    parts.join(', '),
+    ...readingText(reading),
+    ...warnings.map((warning) => plainText(`warning: ${warning}`)),
+  ].join('\n');
 }

@@ -15,7 +15,7 @@ import { hungarianMatching } from '@thaw/common/objectives/object-detection/set-
 import { type Query, queriesOf } from '@thaw/common/objectives/object-detection/set-prediction/queries.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
-import type { GuessedJob } from '@thaw/datasets/guess-job.ts';
+import type { GuessedJob } from '@thaw/datasets/guessing/guess-job.ts';
 import { indexDataset } from '@thaw/datasets/index-dataset.ts';
 import { openPretrained } from '@thaw/plan/open-pretrained.ts';
 import { withInference } from '@thaw/trainer/inference/inference-process.ts';

@@ -11,10 +11,11 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import { indexByName } from '@thaw/common/text/same-name.ts';
+import { InputLedger } from '@thaw/datasets/formats/accounting/input-ledger.ts';
 import { remapClasses } from '@thaw/datasets/formats/annotations/classes/remap-classes.ts';
 import { requireSameKeypoints } from '@thaw/datasets/formats/annotations/keypoints/resolve-skeleton.ts';
 import { misplacedWarnings, missingWarnings } from '@thaw/datasets/formats/tables/missing.ts';
-import { readNumbers } from '@thaw/datasets/formats/tables/number-labels.ts';
+import { readNumbers } from '@thaw/datasets/formats/tables/numbers/number-labels.ts';
 import { type LabelColumn, timeRangesOf } from '@thaw/datasets/sample-list.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import type { LabeledSamples } from '@thaw/trainer/inference/messages.ts';
@@ -31,6 +32,8 @@ export interface DataOptions extends WithDownloadListener {
   readonly warn?: (warning: string) => void;
   /** Column names accepted in addition to the defaults. */
   readonly columns?: ColumnNames | undefined;
+  /** The job's `data.ignore`. */
+  readonly ignore?: readonly string[] | undefined;
   /** The model's end-of-text marker, accepted in addition to the default. */
   readonly endMark?: string | undefined;
   /** Whether the model takes text pairs. */
@@ -53,8 +56,14 @@ export async function readLabeledData(data: string, options: DataOptions): Promi
   const { cwd: baseDirectory, cacheDirectory, fetching, labels, warn } = options;
   const location = await locate(source, 'DATA', { baseDirectory, cacheDirectory, fetching });
   const { labels: kind } = objectiveOf(options.task);
-  const { columns, endMark, hasPairs } = options;
-  const reading = { columns, endMark, hasPairs: hasPairs === true, cacheDirectory };
+  const { columns, ignore, endMark, hasPairs } = options;
+  const reading = {
+    columns,
+    endMark,
+    hasPairs: hasPairs === true,
+    cacheDirectory,
+    ledger: new InputLedger({ ignore }),
+  };
   const sampleOptions = { labels: kind, of: modalityOf(options.task), ...reading };
   const { samples, column, warnings, areParts } = await listPieces(location, 'DATA', sampleOptions);
   const labelWarnings = [...missingWarnings(column), ...misplacedWarnings(column, { missingMax: 1, labels: kind })];

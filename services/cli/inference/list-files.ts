@@ -53,7 +53,10 @@ export async function listFiles(
   const unreadable: UnreadableName[] = [];
   for (const name of names) {
     const file = path.resolve(options.cwd, name);
-    const isTable = of.canBeInline && tableExtensions.has(path.extname(name).toLowerCase()) && existsSync(file);
+    const isTable =
+      (of.canBeInline || /\.parquet$/i.test(name)) &&
+      tableExtensions.has(path.extname(name).toLowerCase()) &&
+      existsSync(file);
     const found = isTable
       ? await samplesIn(file, name, { labels: 'none', of, ...options })
       : namesTars(file)
@@ -65,7 +68,7 @@ export async function listFiles(
   return { files, unreadable };
 }
 
-export const tableExtensions: ReadonlySet<string> = new Set(['.csv', '.tsv', '.json', '.jsonl', '.ndjson']);
+export const tableExtensions: ReadonlySet<string> = new Set(['.csv', '.tsv', '.json', '.jsonl', '.ndjson', '.parquet']);
 
 /** Returns the samples that a table contains or references. Throws DataInvalid. */
 export async function samplesIn(file: string, name: string, options: PieceOptions): Promise<NamedFile[]> {

@@ -46,6 +46,8 @@ export interface TrainedModel {
   readonly loss: Loss;
   /** Custom column names used in training; absent for the defaults. */
   readonly columns?: ColumnNames | undefined;
+  /** The job's `data.ignore`. */
+  readonly ignore?: readonly string[] | undefined;
   /** Label format of the training data. Absent if Thaw cannot write that format, and for models from older releases. */
   readonly labelForm?: string | undefined;
   /** Test-time views whose predictions are averaged; absent for a single view. */
@@ -64,6 +66,7 @@ const reportSchema = z.object({
   weightsDigest: z.string(),
   task: z.enum(taskNames).default('imageClassification'),
   loss: z.looseObject({ kind: z.string() }).default(plainCrossEntropy),
+  ignore: z.array(z.string()).optional(),
   columns: z.record(z.string(), z.union([z.string(), z.array(z.string())])).optional(),
   labelForm: z.string().optional(),
   testViews: testViewsSchema.optional(),
@@ -94,11 +97,11 @@ export async function openTrainedModel(
   requireMatchingShapes({ files, graph, labels, task: report.task, inputShape: modality.inputShape(preprocessing) });
   const { weights, file } = await readWeights(files, graph);
   const found = weightsDigest(weights, weightDigestCache(cache));
-  const { name, task, columns, labelForm, testViews } = report;
+  const { name, task, columns, ignore, labelForm, testViews } = report;
   const loss = storedLoss(report, files.report);
   const inference = { preprocessing, testViews, temperature, thresholds, confidenceThreshold };
   if (found === report.weightsDigest)
-    return { name, task, graph, weights, labels, ...inference, loss, columns, labelForm };
+    return { name, task, graph, weights, labels, ...inference, loss, columns, ignore, labelForm };
   throw new ThawError(
     'ModelInvalid',
     `${file}: found weights with digest ${found}; expected ${report.weightsDigest} (weightsDigest in ${files.report}). ` +

@@ -2,6 +2,7 @@
 // each stage's length and rules. It contains no tensors or sample data.
 
 import type { ClassSizes } from '../data/class-counts.ts';
+import type { DataReading } from '../data/data-reading.ts';
 import type { PerSplit, SplitName } from '../data/manifest.ts';
 import type { ThroughputUnit } from '../modalities/modality.ts';
 import type { OutputScale } from '../objectives/objective.ts';
@@ -48,6 +49,8 @@ export interface JobPlan {
   readonly maxBadSamples: number;
   /** Number of listed samples that are left out because their files are missing; absent when there are none. */
   readonly missingSamples?: number;
+  /** How the dataset was read; absent for a run that an earlier version started. */
+  readonly reading?: DataReading;
   /** Which weights are exported: those of the last stage's best epoch, or the final ones. */
   readonly weights: 'best' | 'last';
   /** Seconds between checkpoints within an epoch. */

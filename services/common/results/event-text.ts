@@ -1,6 +1,7 @@
 // Formats a run's events for the terminal and the live page.
 
 import { classSizesText } from '../data/class-counts.ts';
+import { readingLines } from '../data/data-reading.ts';
 import { assertNever } from '../errors/thaw-error.ts';
 import { bytesText, metricValueText, plural, secondsText, shareText, shortText } from '../text/number-text.ts';
 import type { JobEvent } from './job-event.ts';
@@ -31,10 +32,12 @@ export function isMinor({ kind }: JobEvent): boolean {
 export function eventText(event: JobEvent, run: ObservedRun): EventText {
   switch (event.kind) {
     case 'jobStarted': {
-      const { name, trainers, shards, stages, classes, warnings = [] } = event;
+      const { name, trainers, shards, stages, classes, reading, warnings = [] } = event;
       const data = classes ? `, ${classSizesText(classes)}` : '';
       const text = `job ${name}: ${plural(stages.length, 'stage')}, ${plural(trainers, 'trainer')}, ${plural(shards, 'shard')}${data}`;
-      return warnings.length > 0 ? prose(`${text}. warning: ${warnings.join('. ')}`, 'warning') : oneLine(text);
+      const summary = [text, ...(reading ? readingLines(reading) : []).map((line) => line.join(': '))].join('. ');
+      if (warnings.length > 0) return prose(`${summary}. warning: ${warnings.join('. ')}`, 'warning');
+      return reading ? prose(summary, 'plain') : oneLine(text);
     }
     case 'jobResumed':
       return prose(resumedText(event, run), event.damaged ? 'warning' : 'good');

@@ -2,6 +2,7 @@
 
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type { ClassSizes } from '../data/class-counts.ts';
+import type { DataReading } from '../data/data-reading.ts';
 import { ThawError } from '../errors/thaw-error.ts';
 import type {
   BadSamples,
@@ -59,6 +60,7 @@ export type LogEntry =
       readonly stages: readonly string[];
       /** The sizes of the classes; absent in events of earlier versions. */
       readonly classes?: ClassSizes;
+      readonly reading?: DataReading;
       /** Warnings for the user, one sentence each. */
       readonly warnings?: readonly string[];
     }

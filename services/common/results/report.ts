@@ -2,6 +2,7 @@
 // field's meaning changes.
 
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
+import type { DataReading } from '../data/data-reading.ts';
 import type { SplitName } from '../data/manifest.ts';
 import type { ColumnNames, Loss } from '../job/resolved-job.ts';
 import type { TestViews } from '../modalities/test-views.ts';
@@ -37,6 +38,10 @@ export interface Report {
   readonly probeDigest: string;
   /** Warnings shown before training, one sentence each; absent if there were none. */
   readonly warnings?: readonly string[];
+  /** How the dataset was read; absent for a run that an earlier version started. */
+  readonly reading?: DataReading;
+  /** The job's `data.ignore`, which also applies to `thaw evaluate`. */
+  readonly ignore?: readonly string[];
   readonly trainers: readonly string[];
   readonly shards: number;
   /** The number of trainer groups formed during the job. */

@@ -95,7 +95,7 @@ function onStarted(state: JobState, now: number): Decision {
     const isWaiting = state.engine !== null && !state.reuseKnown && !isTerminal(state);
     return { state, effects: isWaiting ? [{ kind: 'findStages' }] : [] };
   }
-  const { name, jobDigest, replicas, shards, stages, classSizes, warnings } = state.plan;
+  const { name, jobDigest, replicas, shards, stages, classSizes, reading, warnings } = state.plan;
   return noEffects(
     record({ ...state, startedAt: now }, now, {
       kind: 'jobStarted',
@@ -106,6 +106,7 @@ function onStarted(state: JobState, now: number): Decision {
       shards,
       stages: stages.map((stage) => stage.name),
       ...(classSizes && { classes: classSizes }),
+      ...(reading && { reading }),
       ...(warnings && { warnings }),
     }),
   );

@@ -103,9 +103,13 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   const concerns = concernsOf(measured);
   const baseReport = { ...measured, ...(concerns.length > 0 && { concerns }) };
   const advice = adviceFor(prepared.job, baseReport, prepared.hasPreset);
-  const { columns, testViews } = prepared.job.data;
+  const { columns, ignore, testViews } = prepared.job.data;
   const { labelForm } = prepared;
-  const datasetFields = { ...(columns && { columns }), ...(labelForm !== undefined && { labelForm }) };
+  const datasetFields = {
+    ...(columns && { columns }),
+    ...(ignore && { ignore }),
+    ...(labelForm !== undefined && { labelForm }),
+  };
   const report = { ...baseReport, ...(testViews && { testViews }), ...datasetFields, ...(advice && { advice }) };
   const plain = withoutPackedAttention(withoutAdapters(withoutStandardization(prepared.graph)));
   const { job, manifest, tokenizer, transformersConfig } = prepared;

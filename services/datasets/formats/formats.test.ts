@@ -6,6 +6,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { listSamplesAt } from '../list-samples.ts';
 import { DataPath } from './data-path.ts';
 import { findData, formats, supportsTables, supportsTars, writersOf } from './formats.ts';
+import { sampleTable, tableFolder } from './tables/table-formats.ts';
 
 type Task = Parameters<typeof modalityOf>[0];
 
@@ -120,11 +121,11 @@ test('texts without labels in folders that are splits are rejected, so that nobo
 });
 
 test('each label type is read from all formats that support it, most informative first', () => {
-  const [inTars, list] = ['tar shards', 'a CSV/JSONL file of samples'];
+  const [inTars, tables, list] = ['tar shards', tableFolder.title, sampleTable.title];
   for (const [kind, ...titles] of [
-    ['classes', inTars, 'one folder per class', list],
-    ['numbers', inTars, 'one folder per class', list],
-    ['none', inTars, 'texts', list],
+    ['classes', inTars, tables, 'one folder per class', list],
+    ['numbers', inTars, tables, 'one folder per class', list],
+    ['none', inTars, tables, 'texts', list],
     ['boxes', 'COCO', 'Pascal VOC', 'YOLO', 'LabelMe', 'PNG masks', 'CVAT'],
     ['points', 'COCO', 'YOLO'],
     ['outlines', 'COCO', 'LabelMe', 'YOLO', 'CVAT'],

@@ -28,15 +28,15 @@ import { fileKinds } from './folders/skipped-files.ts';
 import type { LabelWriter } from './label-writer.ts';
 import { answers } from './question-answering/list-answers.ts';
 import type { FoundData, SampleFormat, SampleReadOptions } from './sample-format.ts';
-import { sampleTable } from './tables/sample-table.ts';
+import { sampleTable, tableFolder } from './tables/table-formats.ts';
 import { tarShards } from './tars/tar-shards.ts';
 import { plainTexts } from './texts/plain-texts.ts';
 
 /** If several formats match a path, the first one wins: each list starts with the most informative format. */
 export const formats = {
-  classes: [tarShards, classFolder, sampleTable],
-  tags: [sampleTable],
-  numbers: [tarShards, classFolder, sampleTable],
+  classes: [tarShards, tableFolder, classFolder, sampleTable],
+  tags: [sampleTable, tableFolder],
+  numbers: [tarShards, tableFolder, classFolder, sampleTable],
   boxes: [coco, voc, yolo, labelme, masks, cvat, boxTable],
   points: [coco, yolo],
   outlines: [coco, labelme, yolo, cvat],
@@ -45,7 +45,7 @@ export const formats = {
   replies: [conversations],
   answers: [answers],
   entities: [entities],
-  none: [tarShards, plainTexts, sampleTable],
+  none: [tarShards, tableFolder, plainTexts, sampleTable],
 } as const satisfies Readonly<Record<Objective['labels'], readonly SampleFormat[]>>;
 
 /**
@@ -102,6 +102,7 @@ export async function findData(given: DataPath, options: SampleReadOptions): Pro
     : [dataPath.location, fileKinds((await dataPath.listing()).files) || 'nothing'];
   const titles = new Intl.ListFormat('en', { type: 'disjunction' }).format(known.map(({ title }) => title));
   const kind = options.labels === 'points' ? 'keypoint annotations' : 'annotations';
-  const expected = known.length > 1 ? `${kind} in one of these formats: ${titles}` : titles;
+  const expected =
+    known.length > 1 && !supportsTables(options.labels) ? `${kind} in one of these formats: ${titles}` : titles;
   throw new ThawError('DataInvalid', `${dataPath.field}: ${folder}: found ${found}; expected ${expected}`);
 }

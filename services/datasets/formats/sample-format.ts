@@ -30,6 +30,8 @@ export interface SampleFormat {
 }
 
 export interface FoundData {
+  /** Set if a folder's samples are rows or records, so that a job can name a group column. */
+  readonly hasColumns?: true;
   /** The folder whose files belong to the dataset, if the path is a file that represents it, such as data.yaml. */
   readonly folder?: DataPath | undefined;
   /** Lists the samples with their labels. Throws SourceNotFound or DataInvalid. */

@@ -7,6 +7,7 @@ import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { InputLedger } from '../formats/accounting/input-ledger.ts';
+import { unusedWarnings } from '../formats/accounting/unused-warnings.ts';
 import { findSamples, indexDataset } from '../index-dataset.ts';
 import type { DataSpec } from '../list-samples.ts';
 import { listRemote } from './remote-source.ts';
@@ -19,13 +20,15 @@ const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
 async function listed(context: TestContext, objects: Parameters<typeof smallBucket>[1], spec: Partial<DataSpec> = {}) {
   const s3 = { endpoint: await smallBucket(context, objects) };
   const told: string[] = [];
+  const ledger = new InputLedger();
   const found = await listRemote(
     { source: 's3://data', split, of: imageModality, ...spec },
-    { ledger: new InputLedger(), s3, fetching: (what) => void told.push(what) },
+    { ledger, s3, fetching: (what) => void told.push(what) },
   );
   return {
     ...found,
     told,
+    warnings: [...found.warnings, ...unusedWarnings(ledger)],
     lines: Array.from(found.samples, ({ id, label, set }) => [id, label, set].join(' ').trim()),
   };
 }
@@ -43,7 +46,7 @@ test('classes of a bucket are listed over several pages, with the size of each s
   const { lines, looked, warnings, told } = await listed(context, { ...cats, ...others });
   assert.deepEqual(lines, [...Object.keys(cats).map((id) => `${id} cat`), 'dog/deep/1.jpg dog']);
   assert.deepEqual([[...looked.bytes], told], [[1, 2, 3, 4, 5, 5], ['the listing of s3://data']]);
-  assert.match(warnings.join(), /^skipped 1 of 7 files in data .*: 1 \.tga$/);
+  assert.match(warnings.join(), /^not used: .*\.tga/);
 });
 
 test('split folders in a bucket define the splits, and files outside their classes are skipped', async (context) => {

@@ -9,6 +9,8 @@ import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { type ListedObject, listObjects } from '@thaw/fetching/list-objects.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
+import type { InputLedger } from '../formats/accounting/input-ledger.ts';
+import { accountForFiles, withoutIgnoredFiles } from '../formats/accounting/unused-files.ts';
 import { type FolderListing, isSystemEntry } from '../formats/data-path.ts';
 import { readClasses } from '../formats/folders/class-folder.ts';
 import { splitInName } from '../formats/shared/split-names.ts';
@@ -28,16 +30,19 @@ interface BucketOptions {
   /** The job field to name in errors. */
   readonly field: string;
   readonly of: SampleFiles;
+  readonly ledger: InputLedger;
   readonly dataRules: EarlierRules | undefined;
 }
 
 /** Lists the samples in class folders, which may be nested in split folders. Throws SourceNotFound or DataInvalid. */
 export async function readBucketFolder(
   root: BucketRoot,
-  { field, of, dataRules }: BucketOptions,
+  { field, of, dataRules, ledger }: BucketOptions,
 ): Promise<RemoteSamples> {
   const all = await listingOf(root, field);
-  const listed = readClasses(all, { root: root.shown, field, of, dataRules });
+  const listing = withoutIgnoredFiles(all, ledger);
+  const listed = readClasses(listing, { root: root.shown, field, of, dataRules, ledger });
+  accountForFiles({ root: root.shown, files: listing.files, samples: listed.samples.files }, ledger);
   const [bytes, fileStamps]: [number[], TextList] = [[], new TextList()];
   // Samples come in the order of the files, so one pass finds them all.
   let index = 0;

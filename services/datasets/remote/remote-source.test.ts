@@ -86,7 +86,7 @@ describe('a bucket', () => {
       [...(looks ?? [])],
       Array.from(ids, (id) => md5(files[id] as string)),
     );
-    assert.match(found.warnings.join(), /skipped 1 image in one /);
+    assert.match(found.warnings.join(), /^not used: .*the file lone\.png/);
   });
 
   for (const name of Object.keys(asObjects)) {
@@ -118,7 +118,8 @@ describe('a bucket', () => {
     assert.deepEqual(missing, ['cat/gone.png', 'no/such.png', 'cat/6.png']);
     const whole = await indexed('s3://data/sets/one/set.csv', server.reader);
     assert.deepEqual(manifest, whole.manifest);
-    const message = /3 of 13 .*: 2 are missing \(cat\/gone\.png, no\/such\.png\), and 1 lacks .*maxBadSamples=0\.24`/;
+    const message =
+      /3 of 13 .*: 2 are missing \(cat\/gone\.png, no\/such\.png; searched .*\), and 1 lacks .*maxBadSamples=0\.24`/;
     await assert.rejects(indexed(address, server.reader, 0.2), { message });
   });
 
@@ -188,11 +189,11 @@ describe('a table on a web server', () => {
       labels: 'numbers',
       of: modalityOf('imageClassification'),
     } as const;
-    const { warnings } = await indexDataset(spec, {
+    const { reading } = await indexDataset(spec, {
       baseDirectory: folder,
       cacheDirectory: path.join(folder, 'cache'),
     });
-    assert.match(warnings.join(), /keeping 40 groups .*"Durchgang"/);
+    assert.match(reading.splits ?? '', /keeping 40 groups .*"Durchgang"/);
   });
 
   for (const location of ['../secret.png', '/etc/passwd', 'http://HOST/x.png', 'a/../../x.png']) {

@@ -9,7 +9,9 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ListedObject } from '@thaw/fetching/list-objects.ts';
 import { type RemoteFile, readRemote } from '@thaw/fetching/read-remote.ts';
 import { type BucketRoot, bucketRoot, type RemoteRoot, webRoot } from '@thaw/fetching/remote-root.ts';
+import { withInvalidRows } from '../formats/accounting/invalid-rows.ts';
 import { supportsTars } from '../formats/formats.ts';
+import { parquetFileNames } from '../formats/records/parquet-file.ts';
 import { readSampleTable } from '../formats/tables/sample-table.ts';
 import { isTar } from '../formats/tars/tar-names.ts';
 import type { DataSpec } from '../list-samples.ts';
@@ -31,7 +33,11 @@ export function isRemoteData(source: string): boolean {
 /** Lists the samples. Throws JobInvalid, SourceNotFound, DataInvalid or SetupMissing. */
 export async function listRemote(spec: DataSpec, options: RemoteOptions): Promise<RemoteListing> {
   const { source, format } = spec;
-  const { s3 = {}, fetching, dataRules } = options;
+  const { s3 = {}, fetching, dataRules, ledger } = options;
+  if (parquetFileNames.test(source)) {
+    const found = `${source} is remote, but Parquet files can only be read locally`;
+    throw new ThawError('NotSupported', `${field}: ${found}; download the file and use file:PATH`);
+  }
   const isInBucket = source.startsWith('s3:');
   const isNamedList = !isInBucket || tableNames.test(source);
   const isList = !isTar(source) && (format === 'csv' || (format === undefined && isNamedList));
@@ -51,7 +57,7 @@ export async function listRemote(spec: DataSpec, options: RemoteOptions): Promis
   }
   const root = bucketRoot(source, field, s3);
   fetching?.(`the listing of ${root.shown}`);
-  const { samples, warnings, bytes, looks } = await readBucketFolder(root, { field, of: spec.of, dataRules });
+  const { samples, warnings, bytes, looks } = await readBucketFolder(root, { field, of: spec.of, dataRules, ledger });
   const looked = { bytes: Float64Array.from(bytes), looks: digestsOf(looks), isFromServer: true };
   const { shown } = root;
   return { place: shown, format: 'imageFolder', samples, warnings, looked, root: shown, remote: filesOf(root, true) };
@@ -95,13 +101,15 @@ interface ListOptions extends Omit<RemoteOptions, 's3'> {
   readonly spec: DataSpec;
 }
 
-async function samplesOf(list: RemoteFile, { root, spec, dataRules, fetching }: ListOptions) {
+async function samplesOf(list: RemoteFile, { root, spec, dataRules, fetching, ledger }: ListOptions) {
   const { split, labels, columns, encoding, of, missingMax } = spec;
   fetching?.(list.shown);
   const { bytes } = await readRemote(list, field, { bytesMax: tableBytesMax, fetching });
   const group = split.kind === 'hash' ? split.group : undefined;
   const remote = { bytes, root: root.shown };
   const options = { labels, of, group, columns, encoding, mayMiss: missingMax !== undefined, dataRules };
-  const listed = await readSampleTable(list.shown, field, { ...options, remote });
+  const listed = await withInvalidRows(ledger, () =>
+    readSampleTable(list.shown, field, { ...options, remote, ledger }),
+  );
   return { ...listed, digest: createHash('sha256').update(bytes).digest('hex').slice(0, contentDigits) };
 }

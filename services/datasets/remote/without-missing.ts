@@ -17,6 +17,7 @@ export function withoutMissing(listed: SampleList, { root, isThere }: RemoteLook
   const remaining = new SampleList(root);
   remaining.groupColumn = listed.groupColumn;
   remaining.annotationClasses = listed.annotationClasses;
+  remaining.searched = root;
   remaining.labelForm = listed.labelForm;
   remaining.lacking.push(...listed.lacking);
   const [list] = listed.lists;

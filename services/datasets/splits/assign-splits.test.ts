@@ -29,14 +29,14 @@ function tornOf({ sets }: AssignedSplits, groupOf: (i: number) => string): numbe
 
 const film = (i: number): string => `film ${i >> 2}`;
 
-test('a column named group is used automatically, with a warning', () => {
+test('a column named group is used automatically', () => {
   const likely = samples(64, (i) => ({ likelyGroup: film(i) }));
   likely.groupColumn = 'Group';
   const divided = assignSplits(likely, { split, of: anySample });
   const named = samples(64, (i) => ({ group: film(i) }));
   assert.deepEqual(divided.sets, assignSplits(named, { split: { ...split, group: 'x' }, of: anySample }).sets);
   assert.equal(tornOf(divided, film), 0);
-  assert.match(divided.warnings.join(), /^keeping 16 groups .*"Group".*data\.split/);
+  assert.match(divided.notes.join(), /keeping 16 groups .*"Group".*data\.split/);
   const earlier = assignSplits(likely, { split, of: anySample, dataRules: 2 });
   assert.deepEqual([earlier.warnings, tornOf(earlier, film) > 0], [[], true]);
 });
@@ -46,7 +46,7 @@ test('clips that published datasets have cut out of one video stay together', ()
   const list = samples(64, (i) => ({ file: name(i) }));
   const divided = assignSplits(list, { split, of: clipModality });
   assert.equal(tornOf(divided, film), 0);
-  assert.match(divided.warnings.join(), /^keeping 16 groups of clips .*"v_Run_g10_c00\.avi"/);
+  assert.match(divided.notes.join(), /keeping 16 groups of clips .*"v_Run_g10_c00\.avi"/);
   const byItself = assignSplits(list, { split: { ...split, group: 'path' }, of: clipModality });
   assert.deepEqual([byItself.warnings, tornOf(byItself, film) > 0], [[], true]);
 });
@@ -87,9 +87,10 @@ test('samples without a likely group are not counted as a group', () => {
   const warnings = (more: (i: number) => Partial<ListedSample>) => {
     const list = samples(30, (i) => ({ ...((i === 0 || i === 3) && { likelyGroup: 'pair' }), ...more(i) }));
     list.groupColumn = 'group';
-    return assignSplits(list, { split, of: anySample }).warnings;
+    const { notes, warnings } = assignSplits(list, { split, of: anySample });
+    return [...notes, ...warnings];
   };
-  assert.match(warnings(() => ({})).join(), /^keeping 1 group .*"group"/);
+  assert.match(warnings(() => ({})).join(), /keeping 1 group .*"group"/);
   assert.deepEqual(
     warnings((i) => ({ set: sets[i % 3] as SplitName })),
     [],
@@ -105,9 +106,9 @@ for (const [other, counts, warning] of [
 ] as const) {
   test(`data with splits for train and ${other} gets its third one`, () => {
     const list = samples(120, (i) => ({ set: i < 40 ? other : 'train' }));
-    const { sets, warnings, dividedBy } = assignSplits(list, { split, of: anySample });
+    const { sets, notes, dividedBy } = assignSplits(list, { split, of: anySample });
     assert.deepEqual([countsOf(sets), dividedBy], [counts, 'column']);
-    assertMessages(warnings, [warning]);
+    assertMessages(notes, [warning]);
     assert.equal(countsOf(sets.slice(0, 40))[0], 0);
     assert.equal(countsOf(sets.slice(40))[2], 0);
   });
@@ -184,7 +185,7 @@ test('samples that have their splits are rejected for cross-validation, with wha
     message: /^spec\.data\.split\.fold: found split folders.*data\.source$/,
   });
   list.lists.push({ file: 'list.csv', lines: [] });
-  assert.throws(divide, /split column; .*remove/);
+  assert.throws(divide, /split column.*; .*without/);
 });
 
 test('likely groups stay intact in folds if there are enough, or else cause a leakage warning', () => {

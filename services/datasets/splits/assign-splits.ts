@@ -2,7 +2,9 @@
 // intact if that leaves samples for every split; a warning reports either outcome.
 
 import { classesIn } from '@thaw/common/data/annotations.ts';
+import { allowedText } from '@thaw/common/data/bad-sample-limit.ts';
 import { type Column, eachOf } from '@thaw/common/data/columns.ts';
+import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -22,6 +24,8 @@ export interface AssignedSplits {
   readonly dividedBy: 'fractions' | 'column' | 'folders';
   /** The inferred group column, if the job specifies none. */
   readonly groupColumn?: string | undefined;
+  /** How Thaw made or completed the splits, for the summary of the dataset. */
+  readonly notes: readonly string[];
   /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
 }
@@ -38,15 +42,20 @@ export function assignSplits(
     if (split.kind === 'hash' && split.fold) throw presplitFoldsError(listed);
     const given = Array.from(listed, ({ set = 'train' }) => set);
     const complete = withMissingSplit(listed, given, { split, groups, labels, dataRules, duplicates });
-    const { sets, warnings } = labels === 'answers' ? withIntactContexts(listed, complete) : complete;
+    const { sets, warnings } =
+      labels === 'answers' ? withIntactContexts(listed, complete.sets) : { ...complete, warnings: [] };
     return {
       sets,
       dividedBy: split.kind === 'explicit' ? 'folders' : 'column',
+      notes: complete.notes,
       warnings: [...warnings, ...groupLeakageWarnings(listed, sets, groups)],
     };
   }
   const hasClasses = labels === 'classes';
   const { fold } = split;
+  const method = fold
+    ? 'cross-validation folds, by hash'
+    : `${splitNames.map((set) => `${allowedText(split[set])} ${set}`).join(', ')}, by hash`;
   const stratified = (samples: Column<ListedSample>): Column<SplitSample> =>
     stratificationView(samples, { labels, names: listed.annotationClasses, isForFolds: fold !== undefined });
   // In multi-label data, rare labels may be missing from the training set.
@@ -63,10 +72,28 @@ export function assignSplits(
       emptySplit(given) === undefined && (!hasClasses || missingClasses(listed, given).train.length === 0);
     const { column: groupColumn } = groups;
     if (sets && (fold || hasAll(sets)))
-      return { sets, dividedBy: 'fractions', groupColumn, warnings: [intactGroupsNotice(listed, groups)] };
+      return {
+        sets,
+        dividedBy: 'fractions',
+        groupColumn,
+        notes: [method, intactGroupsNotice(listed, groups)],
+        warnings: [],
+      };
   }
   const sets = divide(stratified(listed));
-  return { sets, dividedBy: 'fractions', warnings: groupLeakageWarnings(listed, sets, groups) };
+  return { sets, dividedBy: 'fractions', notes: [method], warnings: groupLeakageWarnings(listed, sets, groups) };
+}
+
+/** Completes the summary of a dataset with its splits and its skipped rows. */
+export function completeReading(
+  reading: DataReading,
+  listed: SampleList,
+  { dividedBy, notes }: AssignedSplits,
+): DataReading {
+  const given = dividedBy === 'fractions' ? [] : [reading.splits ?? 'defined by the dataset'];
+  const count = listed.missing.length + listed.lacking.length + listed.misplaced.length;
+  const bad = count > 0 ? [{ kind: 'row', name: 'bad', count, status: 'reported' } as const] : [];
+  return { ...reading, splits: [...given, ...notes].join('; '), unused: [...bad, ...reading.unused] };
 }
 
 /** Returns the inferred groups; null if there are none, or if the job specifies a group column. */
@@ -77,8 +104,8 @@ export function inferredGroups(listed: SampleList, { split, of, dataRules }: Spl
 
 function presplitFoldsError({ lists }: SampleList): ThawError {
   const isList = lists.length > 0;
-  const found = isList ? 'a split column' : 'split folders, such as train and test';
-  const remedy = isList ? 'remove the column' : 'use one of them as data.source';
+  const found = isList ? 'a split column or one table per split' : 'split folders, such as train and test';
+  const remedy = isList ? 'use one table without such a column' : 'use one of them as data.source';
   const expected = `cross-validation creates its own splits: ${remedy}`;
   return new ThawError('DataInvalid', `spec.data.split.fold: found ${found}; ${expected}`);
 }
@@ -99,10 +126,10 @@ function withMissingSplit(
   listed: SampleList,
   given: readonly SplitName[],
   { split, groups, labels, dataRules, duplicates }: MissingSplitOptions,
-): Pick<AssignedSplits, 'sets' | 'warnings'> {
+): Pick<AssignedSplits, 'sets' | 'notes'> {
   const missing = splitNames.filter((set) => !given.includes(set));
   const [set] = missing;
-  if (missing.length !== 1 || !set || set === 'train') return { sets: given, warnings: [] };
+  if (missing.length !== 1 || !set || set === 'train') return { sets: given, notes: [] };
   const { from, share, notice } = takenFrom[set];
   const grouped = groups ? regrouped(listed, groups) : listed;
   const indices = [...given.keys()].filter((index) => given[index] === from);
@@ -119,7 +146,7 @@ function withMissingSplit(
   );
   const sets = [...given];
   for (const [i, index] of indices.entries()) sets[index] = newSplits[i] as SplitName;
-  return { sets, warnings: [`there is no ${set} set: ${notice}`] };
+  return { sets, notes: [`there is no ${set} set: ${notice}`] };
 }
 
 /**
@@ -133,7 +160,7 @@ function stratifiedAs(labels: Objective['labels'], from: SplitName, dataRules?: 
 }
 
 /** Prevents leakage by moving all questions about a context into the first split that contains one of them. */
-function withIntactContexts(listed: SampleList, { sets: given, warnings }: Pick<AssignedSplits, 'sets' | 'warnings'>) {
+function withIntactContexts(listed: SampleList, given: readonly SplitName[]) {
   const first = new Map<string | undefined, number>();
   const groups = Array.from(listed, ({ group }) => group);
   for (const [index, group] of groups.entries()) {
@@ -142,18 +169,15 @@ function withIntactContexts(listed: SampleList, { sets: given, warnings }: Pick<
   }
   const sets = groups.map((group) => splitNames[first.get(group) as number] as SplitName);
   const moved = sets.filter((set, index) => set !== given[index]).length;
-  if (moved === 0) return { sets, warnings };
+  if (moved === 0) return { sets, warnings: [] };
   const found = `moved ${plural(moved, 'question')} to an earlier split`;
-  return { sets, warnings: [...warnings, `${found} that contains the same context`] };
+  return { sets, warnings: [`${found} that contains the same context`] };
 }
 
 function intactGroupsNotice(samples: SampleList, groups: LikelyGroups): string {
   const names = new Set(Array.from(samples, (sample) => groups.of(sample)));
   names.delete(undefined);
-  return (
-    `keeping ${plural(names.size, 'group')} ${groups.what} intact when splitting; ` +
-    'set data.split.group to another column, or to path for no grouping'
-  );
+  return `keeping ${plural(names.size, 'group')} ${groups.what} intact (data.split.group)`;
 }
 
 /** Warns about groups that span several splits. */

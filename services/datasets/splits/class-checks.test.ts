@@ -3,13 +3,7 @@ import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { SampleList } from '../sample-list.ts';
 import { assertMessages } from '../testing/assert-messages.ts';
-import {
-  emptySplit,
-  rejectSpreadsheetErrors,
-  requireClasses,
-  requireSamples,
-  requireTrainSamples,
-} from './class-checks.ts';
+import { emptySplit, requireClasses, requireSamples, requireTrainSamples } from './class-checks.ts';
 
 const listed = (...samples: readonly (readonly [id: string, label: string, group?: string])[]): SampleList =>
   new SampleList(
@@ -33,16 +27,6 @@ test('one class is rejected, and a folder of classes inside of it is proposed', 
   });
 });
 
-test("a spreadsheet's error is not a class in a table, and may be a folder's name", () => {
-  const samples = listed(['1', 'cat'], ['2', '#N/A']);
-  rejectSpreadsheetErrors(samples);
-  samples.lists.push({
-    file: '/data/list.csv',
-    lines: { length: 0, at: () => 0, [Symbol.iterator]: () => [][Symbol.iterator]() },
-  });
-  assert.throws(() => rejectSpreadsheetErrors(samples), /"#N\/A", a spreadsheet error/);
-});
-
 test('the first empty split is reported with its target size', () => {
   assert.equal(emptySplit(['test', 'train', 'validation']), undefined);
   assert.equal(emptySplit(['train', 'test']), 'validation');
@@ -58,7 +42,7 @@ test('the first empty split is reported with its target size', () => {
   );
   assert.throws(
     () => requireSamples(samples, { sets, split: byHash, dividedBy: 'column' }),
-    /"split" has no test sample; .* 3 samples/,
+    /splits have no test sample; .* 3 samples/,
   );
 });
 

@@ -6,7 +6,6 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ResolvedSplit } from '@thaw/common/job/resolved-job.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { whyNoValue } from '../formats/tables/missing-values.ts';
 import type { SampleList } from '../sample-list.ts';
 
 const classesListedMax = 5;
@@ -27,16 +26,6 @@ export function requireClasses(classes: readonly string[], samples: SampleList, 
   throw new ThawError('DataInvalid', `spec.data.source: ${found}; expected two or more${hint}`);
 }
 
-/** Rejects spreadsheet errors as class names in tables. Folder names are not checked. Throws DataInvalid. */
-export function rejectSpreadsheetErrors(samples: SampleList): void {
-  if (samples.lists.length === 0) return;
-  const wrong = samples.labels.find((label) => whyNoValue(label) !== null);
-  if (wrong === undefined) return;
-  const found = `found the label "${wrong}", ${whyNoValue(wrong)}`;
-  const expected = 'expected a class in every row: fix the cell, or delete the row';
-  throw new ThawError('DataInvalid', `spec.data.source: ${samples.locationOf(wrong)}: ${found}; ${expected}`);
-}
-
 export interface SplitAssignment {
   /** The split of each sample. */
   readonly sets: readonly SplitName[];
@@ -53,8 +42,8 @@ export function requireSamples(samples: SampleList, { sets, split, dividedBy }: 
   const empty = emptySplit(sets);
   if (empty === undefined) return;
   if (dividedBy === 'column') {
-    const found = `the column "split" has no ${empty} sample`;
-    const expected = `expected samples in every split, or rename the column to split all ${samples.length} samples by hash`;
+    const found = `the dataset's own splits have no ${empty} sample`;
+    const expected = `expected samples in every split, or data.ignore: [split] for a split column, to split all ${samples.length} samples by hash`;
     throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
   }
   const requested = split.kind === 'hash' ? `${split[empty]} of ${sampleCountText(samples)}` : split[empty];

@@ -10,7 +10,7 @@ import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { metricsIn } from '@thaw/common/results/metric-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { guessJob } from '@thaw/datasets/guess-job.ts';
+import { guessJob } from '@thaw/datasets/guessing/guess-job.ts';
 import { ownCache } from '../../support/own-cache.ts';
 import type { Python } from '../../support/python.ts';
 import { qualityPython } from '../../support/torch.ts';

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { copyFile, cp, mkdir, readdir, readFile, rename, symlink, unlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { guessJob } from '@thaw/datasets/guess-job.ts';
+import { guessJob } from '@thaw/datasets/guessing/guess-job.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import sharp from 'sharp';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';

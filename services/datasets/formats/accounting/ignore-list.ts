@@ -20,9 +20,13 @@ export class IgnoreList {
     return this.#patterns.length === 0;
   }
 
+  get patterns(): string[] {
+    return this.#patterns.map(({ text }) => text);
+  }
+
   /** The patterns that have matched nothing. */
   get unmatched(): string[] {
-    return this.#patterns.map(({ text }) => text).filter((text) => !this.#matched.has(text));
+    return this.patterns.filter((text) => !this.#matched.has(text));
   }
 
   /** Whether a column, field or annotation type is ignored. */

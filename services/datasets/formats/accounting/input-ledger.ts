@@ -44,6 +44,7 @@ export type LedgerEntry = SkippedInput & { count: number; status: UnusedInput['s
 
 /** Further names share one entry, because a file can have a new field name in every record. */
 const entriesMax = 1000;
+const [summarizedMax, nameCharactersMax] = [30, 100];
 const invalidRowsMax = 100_000;
 
 export class InputLedger {
@@ -57,6 +58,11 @@ export class InputLedger {
   constructor({ ignore = [], skipsRows = false }: LedgerOptions = {}) {
     this.ignore = new IgnoreList(ignore);
     this.#skipsRows = skipsRows;
+  }
+
+  /** Returns an empty ledger with the same settings, for inspecting a file that may not be read. */
+  scratch(): InputLedger {
+    return new InputLedger({ ignore: this.ignore.patterns, skipsRows: this.#skipsRows });
   }
 
   /** Records where the input, labels or splits come from. The first description of each wins. */
@@ -144,7 +150,13 @@ export class InputLedger {
   }
 
   get reading(): DataReading {
-    const unused = this.entries.map(({ kind, name, count, status }) => ({ kind, name, count, status }));
+    // The summary is part of the job state, which must stay small.
+    const unused = (['reported', 'ignored', 'metadata'] as const).flatMap((status) =>
+      this.entries
+        .filter((one) => one.status === status)
+        .slice(0, summarizedMax)
+        .map(({ kind, name, count }) => ({ kind, name: name.slice(0, nameCharactersMax), count, status })),
+    );
     return { ...this.#sources, unused };
   }
 }

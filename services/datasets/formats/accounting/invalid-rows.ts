@@ -1,4 +1,4 @@
-// Completes a reader's listing with the rows that it rejected.
+// Handles invalid input around a reader: its rejected rows, and files that turn out to have another format.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleListing } from '../../sample-list.ts';
@@ -17,4 +17,10 @@ export async function withInvalidRows<Listing extends SampleListing>(
   });
   for (const row of ledger.takeInvalidRows()) listing.samples.lacking.push(row);
   return listing;
+}
+
+/** A handler for attempts to read data in a format that it may not have. */
+export function nullIfInvalid(thrown: unknown): null {
+  if (thrown instanceof ThawError && thrown.code === 'DataInvalid') return null;
+  throw thrown;
 }

@@ -6,17 +6,20 @@ import type { InputLedger, LedgerEntry } from './input-ledger.ts';
 
 const [examplesMax, namesMax, valueCharactersMax] = [3, 12, 40];
 
-export function unusedWarnings({ entries, ignore }: InputLedger): string[] {
+export function unusedWarnings({ entries }: InputLedger): string[] {
   const groups = new Map<string, LedgerEntry[]>();
   for (const entry of entries) {
     if (entry.status !== 'reported') continue;
     const key = `${entry.kind} ${entry.remedy}`;
     groups.set(key, [...(groups.get(key) ?? []), entry]);
   }
-  return [
-    ...Array.from(groups.values(), warningFor),
-    ...ignore.unmatched.map((pattern) => `data.ignore: ${JSON.stringify(pattern)} matches nothing in the dataset`),
-  ];
+  return Array.from(groups.values(), warningFor);
+}
+
+/** Warns about likely typos in `data.ignore`. Files are excepted, because `thaw upload` does not send ignored ones. */
+export function unmatchedWarnings({ ignore }: InputLedger): string[] {
+  const names = ignore.unmatched.filter((pattern) => !/[./*]/.test(pattern));
+  return names.map((name) => `data.ignore: ${JSON.stringify(name)} matches nothing in the dataset`);
 }
 
 function warningFor(entries: readonly LedgerEntry[]): string {

@@ -8,6 +8,7 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
+import { unusedWarnings } from '../accounting/unused-warnings.ts';
 import { DataPath } from '../data-path.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 import { beginsWithTags, entities } from './list-entities.ts';
@@ -32,13 +33,15 @@ async function named(
   const texts: string[] = [];
   const add = (text: string) => ({ file, offset: texts.push(text), bytes: text.length });
   const dataPath = await DataPath.at(path.join(folder, file), 'spec.data.source');
+  const ledger = new InputLedger();
   const found = await entities.find(dataPath, {
-    ledger: new InputLedger(),
+    ledger,
     of: modalityOf('tokenClassification'),
     written: { add },
     dataRules,
   });
-  const { samples, warnings = [] } = (await found?.read()) ?? assert.fail('found nothing');
+  const { samples, warnings: own } = (await found?.read()) ?? assert.fail('found nothing');
+  const warnings = [...own, ...unusedWarnings(ledger)];
   const names = Array.from(samples, ({ regions }, i) => {
     const { boxes } = unpackAnnotations(regions as Uint8Array) as Extract<Annotations, { kind: 'boxes' }>;
     const text = normalizeNewlines(texts[i] as string);
@@ -93,7 +96,7 @@ test('Label Studio entities come from the first annotation that was not canceled
     { data, annotations: [] },
   ]);
   assert.deepEqual(names, [both, []]);
-  assertMessages(warnings, [/^skipped 2 texts /]);
+  assertMessages(warnings, [/^not used: 2 unlabeled rows /]);
   const short = { text: ada, annotation_id: 3, kind: labels, note: 'sure', choice: ['news', 'mail'] };
   assert.deepEqual((await named(context, [short, { text: ada, annotation_id: 4 }])).names, [both, []]);
   const page = [{ type: 'hypertextlabels', value: { start: '/p[1]/text()[1]', hypertextlabels: ['PER'] } }];
@@ -227,7 +230,7 @@ test('texts that were rejected or ignored in Prodigy are skipped', async (contex
     ['reject', 'accept', 'ignore'].map((answer) => ({ text: ada, spans, answer })),
   );
   assert.deepEqual(names, [['LOC Rome']]);
-  assertMessages(warnings, [/^skipped 2 texts /]);
+  assertMessages(warnings, [/^not used: 2 unlabeled rows /]);
 });
 
 test('an entity ends with its last tag, and tags without a class have one', async (context) => {

@@ -3,18 +3,21 @@
 
 import { packAnnotations } from '@thaw/common/data/annotations.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { splitNames } from '@thaw/common/data/manifest.ts';
 import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
-import { plural } from '@thaw/common/text/number-text.ts';
 import { SampleList } from '../../sample-list.ts';
 import type { DataPath } from '../data-path.ts';
 import { classNameWarnings } from '../folders/class-names.ts';
 import { entityTasks } from '../label-studio/write-tasks.ts';
 import { jsonFileNames, objectsOf } from '../records/json-objects.ts';
 import { parquetFileNames } from '../records/parquet-file.ts';
+import type { RecordOptions } from '../records/read-records.ts';
+import { readRecords } from '../records/read-records.ts';
 import { textOf } from '../records/read-text.ts';
+import { recordSplits } from '../records/record-roles.ts';
 import type { SplitFile } from '../records/split-files.ts';
 import { splitFileFormat } from '../records/split-files.ts';
-import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
+import type { ReaderOptions, SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import { type AlignedText, EntityAligner } from './align-entities.ts';
 import { isEarlierConll, parseEarlierObject, readEarlierConll } from './earlier-entities.ts';
@@ -25,10 +28,17 @@ import { isTagged, readTaggedLines } from './read-tagged-lines.ts';
 import { type TaggedWords, textsOfTags } from './read-tags.ts';
 import { conllWriter, doccanoWriter } from './write-entities.ts';
 
+/** CSV files come late, because they often contain only notes about the other files. */
+export const entityFileNames = [
+  /\.(jsonl?|ndjson|conll|conll2003|bio|iob2?|txt|tsv)$/i,
+  parquetFileNames,
+  /\.csv$/i,
+  /\.(train|dev|test[ab]?)$/,
+];
+
 export const entities: SampleFormat = splitFileFormat({
   title: 'texts with named entities: JSONL, or tagged words in CoNLL format',
-  // CSV files are tried last, because they often contain only notes about the other files.
-  names: [/\.(jsonl?|ndjson|conll|conll2003|bio|iob2?|txt|tsv)$/i, parquetFileNames, /\.csv$/i],
+  names: entityFileNames,
   writers: [doccanoWriter, conllWriter, entityTasks],
   begins: hasEntities,
   read: listEntities,
@@ -48,63 +58,68 @@ type ParsedFile = {
   readonly texts: readonly ListedText[];
 };
 
-async function listEntities(lists: readonly SplitFile[], dataPath: DataPath, options: SampleReadOptions) {
+async function listEntities(lists: readonly SplitFile[], dataPath: DataPath, options: ReaderOptions) {
   if (isReadBy(3, options.dataRules)) return listByEarlierRules(lists, dataPath, options);
+  const { ledger } = options;
   const all: ParsedFile[] = [];
-  let skipped = 0;
   for (const list of lists) {
-    const text = await textOf(list.file, options);
-    const found = await readAll({ ...list, text }, dataPath, options);
-    skipped += found.filter((one) => one === null).length;
-    const tagged = found.filter((one) => one !== null && 'words' in one);
-    const texts = found.filter((one) => one !== null && 'names' in one);
-    all.push({
-      form: writerNameOf(text, list.file),
-      list,
-      texts: tagged.length > 0 ? [...texts, ...textsOfTags(tagged, list.file)] : texts,
-    });
+    const { form, found } = await readAll(list.file, { ...options, field: dataPath.field });
+    const count = found.filter((one) => one === null).length;
+    if (count > 0) ledger.skip({ kind: 'row', name: 'unlabeled', location: list.file, count });
+    const read = found.flatMap((one) => one ?? []);
+    const [tagged, texts] = [read.filter((one) => 'words' in one), read.filter((one) => 'names' in one)];
+    all.push({ form, list, texts: [...texts, ...textsOfTags(tagged, list.file)] });
   }
-  const aligner = new EntityAligner(all.flatMap(({ texts }) => texts));
+  ledger.describe({ format: 'texts with named entities' });
+  const allTexts = all.flatMap(({ texts }) => texts);
+  const [aligner, splitOf] = [new EntityAligner(allTexts), recordSplits(allTexts, dataPath.location, options)];
   const samples = new EntitySamples(dataPath.location, options);
   for (const { list, texts } of all) {
     for (const one of texts) {
       const aligned = aligner.align(one, `${list.name}:${one.line}`);
-      samples.add(list, { line: one.line, text: normalizeNewlines(one.text) }, aligned);
+      samples.add({ ...list, set: list.set ?? splitOf(one) }, { ...one, text: normalizeNewlines(one.text) }, aligned);
     }
   }
-  const unlabeled =
-    skipped === 1
-      ? 'skipped 1 text that is unlabeled or was skipped during annotation'
-      : `skipped ${plural(skipped, 'text')} that are unlabeled or were skipped during annotation`;
   const listed = samples.done();
   listed.labelForm = all[0]?.form;
   const classWarnings = classNameWarnings({ locationOf: () => dataPath.location }, listed.annotationClasses);
-  return { samples: listed, warnings: [...(skipped > 0 ? [unlabeled] : []), ...aligner.warnings(), ...classWarnings] };
+  return { samples: listed, warnings: [...undividedWarnings(all), ...aligner.warnings(), ...classWarnings] };
 }
 
-/** Returns the name of the label writer for this file's format. */
-function writerNameOf(text: string, file: string): string {
-  if (isTagged(text) || !/^\s*[[{]/.test(text)) return conllWriter.name;
-  const [first] = objectsOf(text, file, { expected: expectedObject });
-  return first && 'annotations' in first.object ? entityTasks.name : doccanoWriter.name;
+/** A single sentence is shorter than this. */
+const sentenceCharactersMax = 1000;
+
+/** Warns about a CoNLL dataset whose files are one long sentence each, unless there are enough files to be documents. */
+function undividedWarnings(all: readonly ParsedFile[]): string[] {
+  return (all.length > splitNames.length ? [] : all).flatMap(({ form, list, texts: [first, second] }) => {
+    const isUndivided = form === conllWriter.name && first && !second && first.text.length > sentenceCharactersMax;
+    return isUndivided ? [`${list.name} is read as one text; put an empty line between its sentences`] : [];
+  });
 }
 
-/** Returns the texts of a file, with null for each unlabeled text. */
+/** Returns the texts of a file, with null for each unlabeled text, and the name of its format's label writer. */
 async function readAll(
-  { text, file }: SplitFile & { readonly text: string },
-  { field }: DataPath,
-  { encoding, of }: SampleReadOptions,
-): Promise<(ListedText | TaggedWords | null)[]> {
-  if (isTagged(text)) return [...readTaggedLines(text, file)];
-  if (jsonFileNames.test(file) || /^\s*[[{]/.test(text)) {
-    return Array.from(objectsOf(text, file, { expected: expectedObject }), ({ object, line }) =>
-      parseEntityObject(object, { file, line }),
+  file: string,
+  options: ReaderOptions & RecordOptions,
+): Promise<{ readonly form: string; readonly found: readonly (ListedText | TaggedWords | null | undefined)[] }> {
+  const { ledger } = options;
+  const text = parquetFileNames.test(file) ? null : await textOf(file, options);
+  if (text === null || (!isTagged(text) && (jsonFileNames.test(file) || /^\s*[[{]/.test(text)))) {
+    const records = [...(await readRecords(file, { ...options, expected: expectedObject }))];
+    const found = records.map(({ object, line, place = line }) =>
+      ledger.parseRow({ file, line: place }, () => parseEntityObject(object, { file, line }, options)),
     );
+    return { form: records[0]?.object.annotations ? entityTasks.name : doccanoWriter.name, found };
   }
-  const table = entityTableLayout(text);
-  if (table === 'rows') return [...readEntityTable(await readRows({ file, field, encoding, of }), file)];
+  const [form, table] = [conllWriter.name, isTagged(text) ? null : entityTableLayout(text)];
+  if (table === 'rows')
+    return {
+      form,
+      found: [...readEntityTable(await readRows({ ...options, file, encoding: options.encoding }), file, options)],
+    };
+  ledger.describe({ format: 'CoNLL', labels: 'the tag of each word' });
   // Blank the header instead of removing it, to preserve line numbers.
-  return [...readTaggedLines(table === 'lines' ? text.replace(/\S.*/, '') : text, file)];
+  return { form, found: [...readTaggedLines(table === 'lines' ? text.replace(/\S.*/, '') : text, file, ledger)] };
 }
 
 class EntitySamples {
@@ -119,7 +134,7 @@ class EntitySamples {
 
   add(
     { file, name, set }: ParsedFile['list'],
-    { line, text }: Pick<ListedText, 'line' | 'text'>,
+    { line, text, group }: Pick<ListedText, 'line' | 'text' | 'group'>,
     aligned: AlignedText,
   ): void {
     const id = `${name}:${line}`;
@@ -132,7 +147,15 @@ class EntitySamples {
       return { label: this.#numbers.get(label) as number, edges: [start, 0, end, 1] as const, isIgnored: false };
     });
     const regions = packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes });
-    this.#samples.push({ id, label: '', regions, file, ...this.#written?.add(text), ...(set && { set }) });
+    this.#samples.push({
+      id,
+      label: '',
+      regions,
+      file,
+      ...this.#written?.add(text),
+      ...(set && { set }),
+      ...(group && { group }),
+    });
   }
 
   done(): SampleList {

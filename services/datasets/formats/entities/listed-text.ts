@@ -1,6 +1,7 @@
 // Types returned by the NER readers. Entities have their offsets as listed; align-entities.ts aligns them with the text.
 
 import type { OffsetConvention } from '@thaw/common/text/characters.ts';
+import type { RecordRoles } from '../records/record-roles.ts';
 
 export interface ListedEntity {
   /** The classes that the file assigns to this span. */
@@ -12,7 +13,7 @@ export interface ListedEntity {
   readonly text?: string;
 }
 
-export interface ListedText {
+export interface ListedText extends RecordRoles {
   /** The 1-based line on which the text starts. */
   readonly line: number;
   readonly text: string;

@@ -1,13 +1,21 @@
 // Reads NER samples from JSON objects: exports of Label Studio, Doccano and Prodigy, the output of spaCy and Hugging
 // Face datasets, and tagged words.
 
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { OffsetConvention } from '@thaw/common/text/characters.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import type { KnownFields } from '../accounting/input-ledger.ts';
+import { InputLedger } from '../accounting/input-ledger.ts';
+import { isMetadataField } from '../accounting/metadata.ts';
+import type { TaskPosition } from '../label-studio/account-task.ts';
+import { accountForTask } from '../label-studio/account-task.ts';
+import { roleFields, rolesOf } from '../records/record-roles.ts';
+import type { ReaderOptions } from '../sample-format.ts';
+import type { Fields } from '../shared/cell-values.ts';
+import { isFields, numberIn } from '../shared/cell-values.ts';
 import type { ListedEntity, ListedText } from './listed-text.ts';
 import type { TaggedWords } from './read-tags.ts';
-
-type Fields = Readonly<Record<string, unknown>>;
 
 export const expectedObject =
   'expected "text" with "entities", such as [[0, 5, "PER"]], or "tokens" with "tags", such as ["B-PER", "O"]';
@@ -26,18 +34,65 @@ export function hasEntities(object: Fields): boolean {
  * Extracts the NER fields. Tokens count as words only if they are scalars: some tools also write token objects with
  * offsets.
  */
-function fieldsIn(object: Fields) {
-  const tokens = object.tokens ?? object.words;
-  const areWords = Array.isArray(tokens) && tokens.every((one) => typeof one !== 'object');
-  return {
-    tokens: areWords ? (tokens as unknown[]) : null,
-    tags: object.tags ?? object.ner_tags ?? object.labels,
-    text: object.text ?? (object.data as Fields | undefined)?.text,
-    entities:
-      'annotation_id' in object
-        ? jsonMinEntities(object)
-        : (object.entities ?? object.spans ?? object.label ?? object.labels ?? labelStudioEntities(object)),
-  };
+function fieldsIn(object: Fields, { columns: named, dataRules }: Partial<EntityOptions> = {}) {
+  const columns = isReadBy(4, dataRules) ? undefined : named;
+  const nameIn = (record: Fields, ...names: readonly (string | undefined)[]): string =>
+    names.find((name) => name !== undefined && (record[name] ?? undefined) !== undefined) ?? '';
+  const tokensName = nameIn(
+    object,
+    Array.isArray(object[columns?.text ?? '']) ? columns?.text : undefined,
+    'tokens',
+    'words',
+  );
+  const tokens = object[tokensName];
+  if (Array.isArray(tokens) && tokens.every((one) => typeof one !== 'object')) {
+    const tagsName = nameIn(object, columns?.label, 'tags', 'ner_tags', 'labels');
+    return { tokens: tokens as unknown[], tags: object[tagsName], used: [tokensName, tagsName] };
+  }
+  const data = object.text === undefined && isFields(object.data) ? object.data : object;
+  const isExport = data !== object || 'annotation_id' in object;
+  const textName = nameIn(data, columns?.text, 'text', isExport ? onlyTextField(data) : undefined);
+  const text = textName ? data[textName] : undefined;
+  if ('annotation_id' in object) {
+    const controls = Object.keys(object).filter((name) => [object[name]].flat().some(hasLabels));
+    return { text, entities: jsonMinEntities(object), used: [textName, ...controls] };
+  }
+  const name = nameIn(object, columns?.label, 'entities', 'spans', 'label', 'labels');
+  const entities = name ? object[name] : labelStudioEntities(object);
+  return { text, entities, used: [textName, name || 'annotations'] };
+}
+
+/** Label Studio keeps the name of the imported column. */
+function onlyTextField(data: Fields): string | undefined {
+  const names = Object.keys(data).filter(
+    (name) => typeof data[name] === 'string' && !isMetadataField(name, data[name]),
+  );
+  return names.length === 1 ? names[0] : undefined;
+}
+
+export type EntityOptions = Pick<ReaderOptions, 'ledger' | 'columns' | 'group' | 'dataRules'>;
+
+/** Other notations of the same text, the syntactic layers of CoNLL-2003, and Prodigy's decision. */
+const metadata = ['text', 'tokens', 'pos_tags', 'chunk_tags', 'langs', 'answer', '_is_binary'];
+const entityFields: KnownFields = {
+  parent: 'entities',
+  used: ['start', 'start_offset', 'end', 'end_offset', 'labels', 'label', 'type', 'text'],
+  metadata: ['token_start', 'token_end', 'input_hash', 'score', 'user'],
+};
+
+function accountFor(
+  object: Fields,
+  { used, entities }: { readonly used: readonly string[]; readonly entities: unknown },
+  options: EntityOptions & TaskPosition,
+): void {
+  const { ledger, location } = options;
+  const [input, labels] = used;
+  ledger.describe({ input: `the field "${input}"`, ...(labels && { labels: `the field "${labels}"` }) });
+  if (isFields(object.data) && annotationsOf(object)) {
+    accountForTask(object, ({ value }) => hasLabels(value), options);
+    ledger.useFields(object.data, { used }, location);
+  } else ledger.useFields(object, { used: [...used, ...roleFields(options)], metadata }, location);
+  for (const one of [entities].flat().filter(isFields)) ledger.useFields(one, entityFields, location);
 }
 
 /**
@@ -46,22 +101,26 @@ function fieldsIn(object: Fields) {
 export function parseEntityObject(
   object: Fields,
   { file, line }: { readonly file: string; readonly line: number },
+  options: EntityOptions = { ledger: new InputLedger() },
 ): ListedText | TaggedWords | null {
   const refuse = (found: string): never => {
     throw new ThawError('DataInvalid', `${file}:${line}: found ${found}; ${expectedObject}`);
   };
   if (isSkipped(object)) return null;
-  const { tokens, tags, text, entities } = fieldsIn(object);
+  const { tokens, tags, text, entities, used } = fieldsIn(object, options);
+  accountFor(object, { used, entities }, { ...options, location: `${file}:${line}` });
+  const roles = rolesOf(object, options);
   if (tokens) {
     if (!Array.isArray(tags) || tags.length !== tokens.length)
       return refuse(`${plural(tokens.length, 'token')} without a tag for each`);
     if (tags.some((tag) => typeof tag !== 'string')) return refuse('numeric tags without class names');
-    return { line, words: tokens.map(String), tags: tags as string[] };
+    return { line, ...roles, words: tokens.map(String), tags: tags as string[] };
   }
-  if (typeof text !== 'string') return refuse('an object without a text');
+  if (typeof text !== 'string')
+    return refuse('an object without a text (name its field in data.columns: {text: NAME})');
   if (!Array.isArray(entities)) return refuse('a text without entities');
   const names = entities.map((one: unknown) => entityOf(one) ?? refuse(`the entity ${JSON.stringify(one)}`));
-  return { line, text, names, counting: offsetUnitOf(object) };
+  return { line, ...roles, text, names, counting: offsetUnitOf(object) };
 }
 
 /** Doccano, which is recognized by its field names, counts UTF-16 code units by default. */
@@ -86,8 +145,8 @@ function annotationsOf({ annotations, completions }: Fields): Fields[] | undefin
 const isSubmitted = ({ was_cancelled: wasCancelled }: Fields): boolean => wasCancelled !== true;
 
 /**
- * Returns the entities of the first annotation in a Label Studio export. Ignores other results, such as relations,
- * comments and choices.
+ * Returns the entities of the first annotation in a Label Studio export. Other results, such as relations,
+ * are reported.
  */
 function labelStudioEntities(object: Fields): unknown[] | undefined {
   return resultOf(object)
@@ -121,7 +180,7 @@ function entityOf(one: unknown): ListedEntity | null {
         fields.labels ?? fields.label ?? fields.type,
       ];
   const all = Array.isArray(classes) ? classes : [classes];
-  const [from, to] = [start, end].map((one) => (typeof one === 'string' && /^\d+$/.test(one) ? Number(one) : one));
+  const [from, to] = [start, end].map(numberIn);
   if (!Number.isInteger(from) || !Number.isInteger(to)) return null;
   if (all.length === 0 || all.some((name) => typeof name !== 'string')) return null;
   const { text } = fields;

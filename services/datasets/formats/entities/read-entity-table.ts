@@ -3,8 +3,12 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
+import { InputLedger } from '../accounting/input-ledger.ts';
+import { structureIn } from '../shared/cell-values.ts';
+import { accountForColumns } from '../tables/account-columns.ts';
 import type { CsvRows, Row } from '../tables/table-rows.ts';
 import type { ListedText } from './listed-text.ts';
+import type { EntityOptions } from './read-entities.ts';
 import { parseEntityObject } from './read-entities.ts';
 import { isBioTag, type TaggedWords } from './read-tags.ts';
 
@@ -63,11 +67,22 @@ function headerOf(text: string): string[] {
   return first.replaceAll('"', '').split(/[,;\t|]/);
 }
 
-/** Throws DataInvalid. */
-export function* readEntityTable({ header, rows }: CsvRows, file: string): Generator<ListedText | TaggedWords | null> {
+/** Yields null for an unlabeled text, and undefined for a row that the ledger has as invalid. Throws DataInvalid. */
+export function* readEntityTable(
+  table: CsvRows,
+  file: string,
+  options: EntityOptions = { ledger: new InputLedger() },
+): Generator<ListedText | TaggedWords | null | undefined> {
+  const { header, rows } = table;
+  const { ledger } = options;
   const [word, tag, sentence] = [columnOf(header, 'word'), columnOf(header, 'tag'), columnOf(header, 'sentence')];
   const words = word >= 0 ? word : textColumn(header);
   const areLists = hasLists(rows, tag);
+  if (areLists || (word >= 0 && tag >= 0)) {
+    ledger.describe({ input: `the column "${header[words]}"`, labels: `the column "${header[tag]}"` });
+    const isMetadata = (name: string): boolean => /^(text|pos|chunk)(_?tags?)?$/i.test(name);
+    accountForColumns(table, { file, ledger, used: [words, tag, sentence], isMetadata });
+  }
   if (word >= 0 && tag >= 0 && !areLists) {
     if (sentence >= 0) return yield* sentencesOf(rows, { word, tag, sentence }, file);
     throw new ThawError('DataInvalid', `${file}:1: found columns ${header.join(', ')}; ${expected}`);
@@ -76,11 +91,13 @@ export function* readEntityTable({ header, rows }: CsvRows, file: string): Gener
     const location = { file, line };
     if (areLists) {
       const tokens = listIn(values[words]) ?? (values[words] ?? '').split(/\s+/);
-      yield parseEntityObject({ tokens, tags: listIn(values[tag]) ?? [values[tag]] }, location);
+      yield ledger.parseRow(location, () =>
+        parseEntityObject({ tokens, tags: listIn(values[tag]) ?? [values[tag]] }, location),
+      );
       continue;
     }
-    const fields = header.map((name, i) => fieldOf(nameKey(name).toLowerCase(), values[i] ?? ''));
-    const read = parseEntityObject(Object.fromEntries(fields), location);
+    const fields = header.map((name, i) => fieldOf(name, values[i] ?? ''));
+    const read = ledger.parseRow(location, () => parseEntityObject(Object.fromEntries(fields), location, options));
     // The CSV reader normalizes line endings to \n, but the offsets may count \r\n. Alignment decides by word
     // boundaries.
     const isText = read && 'names' in read;
@@ -131,40 +148,18 @@ function* sentencesOf(
 }
 
 function fieldOf(name: string, cell: string): readonly [string, unknown] {
-  return [name, name === 'text' ? cell : cellOf(cell)];
+  const key = nameKey(name).toLowerCase();
+  if (key === 'text') return [key, cell];
+  return [
+    columnOf([key], 'entities') === 0 || ['answer', 'annotation_id', 'split'].includes(key) ? key : name,
+    structureIn(cell),
+  ];
 }
 
 /** Parses a cell as a list of words or tags, including space-separated tags; null for any other cell. */
 function listIn(cell = ''): readonly unknown[] | null {
-  const value = cellOf(cell);
+  const value = structureIn(cell);
   if (Array.isArray(value)) return value.every((one) => typeof one !== 'object') ? value : null;
   const parts = cell.trim().split(/\s+/);
   return parts.length > 1 && parts.every(isBioTag) ? parts : null;
-}
-
-/** Tokenizes JSON and Python literals into strings, brackets, separators and other values. */
-const parts = /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|[[\](){}:,]|[^\s'"[\](){}:,]+/g;
-const inJson: Readonly<Record<string, string>> = { '(': '[', ')': ']', None: 'null', True: 'true', False: 'false' };
-
-/** Returns the parsed literal in a cell, or else the cell's text. */
-function cellOf(cell: string): unknown {
-  if (!/^\s*[[({]/.test(cell)) return cell;
-  let json = '';
-  for (const [part] of cell.matchAll(parts)) {
-    // NumPy separates values with only a space.
-    const needsComma = /[^[{:,]$/.test(json) && !/^[\])}:,]/.test(part);
-    const isEnd = /^[\])}]/.test(part);
-    json = `${isEnd ? json.replace(/,$/, '') : json}${needsComma ? ',' : ''}${inJson[part] ?? toJsonString(part)}`;
-  }
-  try {
-    return JSON.parse(json);
-  } catch {
-    return cell;
-  }
-}
-
-/** Converts a single-quoted string to a JSON string. */
-function toJsonString(part: string): string {
-  if (!part.startsWith("'")) return part;
-  return `"${part.slice(1, -1).replace(/\\'|"/g, (character) => (character === '"' ? '\\"' : "'"))}"`;
 }

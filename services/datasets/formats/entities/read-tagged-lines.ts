@@ -1,7 +1,9 @@
 // Reads the CoNLL and Stanford NER formats: one word and its tag per line, with a blank line between sentences.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { InputLedger } from '../accounting/input-ledger.ts';
 import { linesOf, type TextLine } from '../records/text-lines.ts';
+import { positionalName } from '../tables/missing-header.ts';
 import { isBioTag, type TaggedWords } from './read-tags.ts';
 
 const expectedForms =
@@ -20,7 +22,7 @@ export function isTagged(text: string): boolean {
 }
 
 /** Reads the sentences. Throws DataInvalid. */
-export function* readTaggedLines(text: string, file: string): Generator<TaggedWords> {
+export function* readTaggedLines(text: string, file: string, ledger = new InputLedger()): Generator<TaggedWords> {
   const { cellsOf, word, tag: tagAt } = columnsIn(text);
   if (!isTagged(text) && !/[ \t]O[^\S\n]*$/m.test(text)) {
     const found = 'found no word with the tag O, which marks words outside entities';
@@ -28,25 +30,45 @@ export function* readTaggedLines(text: string, file: string): Generator<TaggedWo
   }
   let words: string[] = [];
   let tags: string[] = [];
-  let [first, line] = [1, 0];
+  let [first, line, isValid] = [1, 0, true];
   for (const content of [...text.split('\n'), '']) {
     line += 1;
     if (words.length === 0 && isComment(content)) continue;
     if (content.trim() === '' || content.startsWith(documentStart)) {
-      if (words.length > 0) yield { line: first, words, tags };
-      [words, tags] = [[], []];
+      if (words.length > 0 && isValid) yield { line: first, words, tags };
+      [words, tags, isValid] = [[], [], true];
       continue;
     }
     const cells = cellsOf(content.trimEnd());
     const [found, tag] = [cells[word]?.trim(), cells.at(tagAt)?.trim()];
     if (cells.length < word + 2 || !found || !tag || /\s/.test(tag)) {
       const expected = 'expected a word and its tag, such as "Paris B-LOC", or an empty line';
-      throw new ThawError('DataInvalid', `${file}:${line}: found "${content.slice(0, 40)}"; ${expected}`);
+      const problem = `${file}:${line}: found "${content.slice(0, 40)}"; ${expected}`;
+      // The whole sentence is skipped.
+      if (isValid) ledger.rejectRow({ file, line }, new ThawError('DataInvalid', problem));
+      isValid = false;
+      continue;
+    }
+    for (let index = word + 1; index < cells.length; index++) {
+      const value = cells[index] as string;
+      if (index === (tagAt + cells.length) % cells.length || value === '') continue;
+      ledger.skip({
+        kind: 'column',
+        name: positionalName(index),
+        location: `${file}:${line}`,
+        value,
+        isMetadata: !isEntityTag(value),
+      });
     }
     if (words.length === 0) first = line;
     words.push(found);
     tags.push(tag);
   }
+}
+
+/** Whether a value in another column marks an entity, unlike a part of speech or a syntactic chunk such as B-NP. */
+function isEntityTag(value: string): boolean {
+  return value !== 'O' && isBioTag(value) && !/^.-([NVP]P|AD[JV]P|CONJP|UCP|SBAR|PRT|INTJ|LST|[NVP]C)$/.test(value);
 }
 
 /** Whether a line before a sentence is a comment. "#" can also be a tagged word. */

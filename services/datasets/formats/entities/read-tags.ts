@@ -3,9 +3,10 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isUnspaced } from '@thaw/common/modalities/texts/word-segmentation.ts';
+import type { RecordRoles } from '../records/record-roles.ts';
 import type { ListedEntity, ListedText } from './listed-text.ts';
 
-export interface TaggedWords {
+export interface TaggedWords extends RecordRoles {
   /** The 1-based line of the first word. */
   readonly line: number;
   readonly words: readonly string[];
@@ -29,7 +30,7 @@ export function isBioTag(tag: string): boolean {
 /** Joins tagged words into texts. Throws DataInvalid. */
 export function* textsOfTags(all: readonly TaggedWords[], file: string): Generator<ListedText> {
   const arePrefixed = requireOneScheme(all, file);
-  for (const { line, words, tags } of all) {
+  for (const { words, tags, ...source } of all) {
     const names: (ListedEntity & { end: number })[] = [];
     let text = '';
     let openClass: string | null = null;
@@ -45,7 +46,7 @@ export function* textsOfTags(all: readonly TaggedWords[], file: string): Generat
       openClass = arePrefixed && endPrefixes.includes(tag.charAt(0)) ? null : name;
       text += word;
     }
-    yield { line, text, names, counting: 'units' };
+    yield { ...source, text, names, counting: 'units' };
   }
 }
 

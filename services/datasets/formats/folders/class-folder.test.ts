@@ -11,7 +11,7 @@ import type { ListedSample } from '../../sample-list.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { DataPath, type FolderListing } from '../data-path.ts';
-import { classFolder } from './class-folder.ts';
+import { findData } from '../formats.ts';
 
 const field = 'spec.data.source';
 
@@ -123,13 +123,10 @@ class MadeUpFolder extends DataPath {
 
 test('a class may have very many files next to its samples', async () => {
   const notes = Array.from({ length: 150_000 }, (_, i) => `a/${i}.doc`);
-  const found = await classFolder.find(new MadeUpFolder(['a/1.png', ...notes]), {
-    ledger: new InputLedger(),
-    of: imageModality,
-  });
-  const { samples, warnings } = (await found?.read()) ?? assert.fail();
-  assert.equal(samples.length, 1);
-  assert.match(warnings.join(), /^skipped 150000 of 150001 files in up .*: 150000 \.doc$/);
+  const ledger = new InputLedger();
+  const found = await findData(new MadeUpFolder(['a/1.png', ...notes]), { ledger, of: imageModality });
+  assert.equal((await found.read()).samples.length, 1);
+  assert.deepEqual(ledger.reading.unused, [{ kind: 'file', name: '**.doc', count: 150_000, status: 'reported' }]);
 });
 
 test('splits are not taken for classes', async (context) => {
@@ -176,7 +173,7 @@ test('a split folder next to the classes is a split if it contains them, or else
     'test/cat/2.png cat test',
     'test/dog/2.png dog test',
   ]);
-  assert.match(warnings, /^using folders as splits [^:]*: test$/);
+  assert.equal(warnings, '');
   const before = ['cat/1.png cat', 'dog/1.png dog', 'test/cat/2.png test', 'test/dog/2.png test'];
   assert.deepEqual(
     (await read(3)).found,
@@ -226,26 +223,25 @@ test('a folder that may not be read is rejected', async (context) => {
   }
 });
 
-test('five empty classes are named with their contents, and only samples outside classes are reported', async (context) => {
+test('five empty classes are named with their contents, and files outside classes are reported', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a/1.png': '', 'notes.doc': '', 'z.png': '' });
   const { warnings } = await listSamplesAt(root, field, { of: imageModality });
-  assert.match(warnings.join(), /^skipped 1 image .*outside.*: z\.png$/);
+  assert.match(warnings.join(), /\["notes\.doc", "z\.png"\]$/);
   await writeFiles(root, { 'b/1.tga': '' });
   for (const name of 'cdefg') await mkdir(path.join(root, name));
   await assert.rejects(listed(root), /found no image in "b" \(1 \.tga\), "c", "d", "e", "f"; expected/);
 });
 
-test('warnings name the split folders, the skipped folders and the skipped files', async (context) => {
+test('the summary names the split folders, and a warning names the unused files', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'test/a/1.png': '', 'train/all/a/1.png': '', 'train/all/b/1.png': '' });
   const warned = async () => (await listSamplesAt(root, field, { of: imageModality })).warnings;
-  assertMessages(await warned(), [/folders test, train\/all as splits$/]);
+  const ledger = new InputLedger();
+  assert.deepEqual((await listSamplesAt(root, field, { of: imageModality, ledger })).warnings, []);
+  assert.equal(ledger.reading.splits, 'train from train/all/, test from test/');
   await writeFiles(root, { 'old/1.png': '', 'test/a/2.tga': '' });
-  assertMessages(await warned(), [
-    /folders test, train\/all .*skipping old$/,
-    /^skipped 1 of 2 files in test .*: 1 \.tga$/,
-  ]);
+  assertMessages(await warned(), [/\["old\/1\.png", "test\/a\/2\.tga"\]$/]);
 });
 
 test('only the source of a job has splits next to its classes', async (context) => {

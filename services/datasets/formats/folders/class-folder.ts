@@ -7,26 +7,22 @@ import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
+import type { InputLedger } from '../accounting/input-ledger.ts';
 import { type FolderListing, isSampleFile, listingBelow } from '../data-path.ts';
 import type { SampleFormat } from '../sample-format.ts';
-import { fileKinds, noClassesError, skippedFileWarnings } from './skipped-files.ts';
-import {
-  findSplitFolders,
-  rejectSplitFolders,
-  siblingSplits,
-  splitFoldersNotice,
-  splitNameWarnings,
-} from './split-folders.ts';
+import { splitFilesText } from '../shared/split-names.ts';
+import { fileKinds, noClassesError } from './skipped-files.ts';
+import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
 import { folderWriter } from './write-folders.ts';
 
 export const classFolder: SampleFormat = {
   title: 'one folder per class',
   writers: [folderWriter],
-  async find(options, { of, dataRules }) {
+  async find(options, { of, dataRules, ledger }) {
     if (options.isFile) return null;
     const { location: root, field } = options;
     const read = async (): Promise<SampleListing> =>
-      readClasses(await options.listing(), { root, field, of, dataRules });
+      readClasses(await options.listing(), { root, field, of, dataRules, ledger });
     return { read, files: async () => (await read()).samples.files };
   },
 };
@@ -38,11 +34,15 @@ interface FolderOptions {
   /** The job field to name in errors. */
   readonly field: string;
   readonly of: SampleFiles;
+  readonly ledger: InputLedger;
   readonly dataRules: EarlierRules | undefined;
 }
 
 /** The samples of a listing, in its order. Throws DataInvalid. */
-export function readClasses(listing: FolderListing, { root, field, of, dataRules }: FolderOptions): SampleListing {
+export function readClasses(
+  listing: FolderListing,
+  { root, field, of, dataRules, ledger }: FolderOptions,
+): SampleListing {
   const classes = listing.folders.filter((folder) => !folder.includes('/'));
   const samples = new SampleList(root);
   /** The files of each class that are not samples. */
@@ -62,17 +62,16 @@ export function readClasses(listing: FolderListing, { root, field, of, dataRules
   const empty = [...skippedByClass]
     .filter(([label]) => !nonEmptyClasses.has(label))
     .map(([label, others]) => (others.length === 0 ? `"${label}"` : `"${label}" (${fileKinds(others)})`));
-  const sets = field === sourceField ? findSplitFolders(classes, samples.ids) : null;
-  if (sets?.has('train')) return readSplits(sets, listing, { folders: classes, root, field, of, dataRules });
+  const sets = field === sourceField ? findSplitFolders(classes, samples.ids, dataRules) : null;
+  if (sets?.has('train')) return readSplits(sets, listing, { root, field, of, dataRules, ledger });
   rejectSplitFolders(classes, samples.ids, { root, field });
   if (samples.length > 0 && empty.length === 0) {
-    const topLevelSamples = topLevel.filter((file) => isSampleFile(of, file));
-    const others = [...skippedByClass.values()].flat();
-    const warnings = skippedFileWarnings({ root, of, read: samples.length, others, topLevel: topLevelSamples });
+    ledger.describe({ format: classFolder.title, labels: 'the folder names' });
     // Under data rules 3 and earlier, split folders next to the class folders count as classes.
-    const siblings = field === sourceField && !isReadBy(3, dataRules) ? siblingSplits(classes, samples.ids) : new Map();
-    if (siblings.size > 0) return withSplits(samples, { warnings, sets: siblings, root });
-    return { samples, warnings: [...warnings, ...splitNameWarnings(classes)] };
+    const siblings =
+      field === sourceField && !isReadBy(3, dataRules) ? siblingSplits(classes, samples.ids, dataRules) : new Map();
+    if (siblings.size > 0) return withSplits(samples, { ledger, sets: siblings, root });
+    return { samples, warnings: splitNameWarnings(listing.folders) };
   }
   const found =
     empty.length > 0
@@ -85,36 +84,32 @@ interface SiblingSplits {
   readonly root: string;
   /** Splits by folder name. */
   readonly sets: ReadonlyMap<string, SplitName>;
-  readonly warnings: readonly string[];
+  readonly ledger: InputLedger;
 }
 
 /** Labels the samples in split folders by their subfolder, and assigns all other samples to the training set. */
-function withSplits(samples: SampleList, { root, sets, warnings }: SiblingSplits): SampleListing {
+function withSplits(samples: SampleList, { root, sets, ledger }: SiblingSplits): SampleListing {
   const divided = new SampleList(root);
   for (const sample of samples) {
     const set = sets.get(sample.label);
     const label = set ? (sample.id.split('/')[1] as string) : sample.label;
     divided.push({ ...sample, label, set: set ?? 'train' });
   }
-  const notice = `using folders as splits because their subfolders match the classes: ${[...sets.keys()].join(', ')}`;
-  return { samples: divided, warnings: [...warnings, notice] };
-}
-
-interface SplitFolders extends FolderOptions {
-  /** Names of all folders in the source. */
-  readonly folders: readonly string[];
+  ledger.describe({ splits: `train from the class folders, ${splitFilesText(sets)}` });
+  return { samples: divided, warnings: [] };
 }
 
 /** Reads the layout ROOT/SPLIT/CLASS/…/FILE. */
 function readSplits(
   sets: ReadonlyMap<SplitName, string>,
   listing: FolderListing,
-  { folders, root, field, of, dataRules }: SplitFolders,
+  { root, field, of, dataRules, ledger }: FolderOptions,
 ): SampleListing {
   const samples = new SampleList(root);
-  const warnings = [splitFoldersNotice(sets, folders)];
+  const warnings: string[] = [];
+  ledger.describe({ splits: splitFilesText(new Map([...sets].map(([set, folder]) => [`${folder}/`, set]))) });
   for (const [set, folder] of sets) {
-    const options = { root: withSeparator(root) + folder, field: `${field} (${folder})`, of, dataRules };
+    const options = { root: withSeparator(root) + folder, field: `${field} (${folder})`, of, dataRules, ledger };
     const found = readClasses(listingBelow(listing, folder), options);
     for (const sample of found.samples) samples.push({ ...sample, id: `${folder}/${sample.id}`, set });
     warnings.push(...found.warnings);

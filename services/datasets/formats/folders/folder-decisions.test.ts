@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
-import { textModality } from '@thaw/common/modalities/texts/texts.ts';
-import { assertMessages } from '../../testing/assert-messages.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import { classNameWarnings } from './class-names.ts';
-import { fileKinds, skippedFileWarnings } from './skipped-files.ts';
+import { fileKinds } from './skipped-files.ts';
 import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
 
 test('suspicious class names are reported, three of each kind', () => {
@@ -29,27 +26,6 @@ test('files are counted by kind, the most frequent first', () => {
   const kinds = (count: number) => Array.from({ length: count }, (_, i) => `a.x${i}`);
   assert.doesNotMatch(fileKinds(kinds(5)), /other types/);
   assert.match(fileKinds(kinds(7)), /^1 \.x0, .*1 \.x4 and 2 other types$/);
-});
-
-test('skipped files are reported, except sidecar files', () => {
-  const warned = (
-    of: typeof imageModality | typeof textModality,
-    others: readonly string[],
-    beside: readonly string[] = [],
-  ) => skippedFileWarnings({ root: '/data/set', of: of as never, read: 8, others, topLevel: beside });
-  assert.deepEqual(warned(imageModality, ['a/notes.txt', 'a/Thumbs.db', 'labels.csv']), []);
-  assertMessages(warned(imageModality, ['a/b.tga', 'a/c.tga', 'a/notes.txt']), [
-    /^skipped 2 of 10 files in set .*: 2 \.tga$/,
-  ]);
-  // In a text dataset, a table may be intended as data.
-  assert.equal(warned(textModality, ['a/page.html', 'a/desktop.ini']).length, 1);
-  assert.match(warned(imageModality, [], ['x.png'])[0] ?? '', /^skipped 1 image in set .*: x\.png$/);
-  assert.match(warned(imageModality, [], ['x.png', 'y.png'])[0] ?? '', /^skipped 2 images in set .*such as x\.png$/);
-  const notes = 'md json jsonl tsv xml yml yaml htm html log py ipynb'.split(' ').map((ending) => `a/notes.${ending}`);
-  assert.deepEqual(
-    [warned(imageModality, [...notes, 'a/desktop.ini']), warned(textModality, ['a/desktop.ini', 'a/Thumbs.db'])],
-    [[], []],
-  );
 });
 
 test('split folders are detected by name and content, and a class may be named test', () => {
@@ -82,7 +58,7 @@ test('split folders are detected by name and content, and a class may be named t
     assert.equal(among(...ids.split(' '))?.train, train, ids);
   assert.deepEqual(
     ['Train', 'VAL', 'valid', 'testing', 'dev', 'trains'].map((name) => splitNamed(name)),
-    ['train', 'validation', 'validation', 'test', undefined, undefined],
+    ['train', 'validation', 'validation', 'test', 'validation', undefined],
   );
 });
 

@@ -63,6 +63,7 @@ export function noClassesError(
   found: string,
   { root, field, of }: Pick<SkippedFiles, 'root' | 'of'> & { readonly field: string },
 ): ThawError {
-  const expected = `expected one folder per class with ${[...of.extensions].join(' ')} files`;
+  const skip = found.startsWith('no ') ? '; list other folders in data.ignore' : '';
+  const expected = `expected one folder per class with ${[...of.extensions].join(' ')} files${skip}`;
   return new ThawError('DataInvalid', `${field}: ${root}: found ${found}; ${expected}`);
 }

@@ -3,9 +3,11 @@
 
 import path from 'node:path';
 import type { Column } from '@thaw/common/data/columns.ts';
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { splitInName, splitNamed } from '../shared/split-names.ts';
+import { splitInName, splitNamed, splitsOfFiles } from '../shared/split-names.ts';
 
 interface FolderLocation {
   readonly root: string;
@@ -15,7 +17,7 @@ interface FolderLocation {
 
 /** Throws DataInvalid with a remedy if the would-be class `folders` are splits. `ids` are their samples. */
 export function rejectSplitFolders(folders: readonly string[], ids: Column<string>, location: FolderLocation): void {
-  const sets = findSplitFolders(folders, ids);
+  const sets = findSplitFolders(folders, ids, 4);
   if (!sets) return;
   const { root } = location;
   const sourceOf = (folder: string) =>
@@ -32,11 +34,18 @@ export function rejectSplitFolders(folders: readonly string[], ids: Column<strin
 export function findSplitFolders(
   folders: readonly string[],
   ids: Column<string>,
+  dataRules?: EarlierRules,
 ): ReadonlyMap<SplitName, string> | null {
   const sets = new Map<SplitName, string>();
   for (const folder of folders) {
-    const set = splitInName(folder);
+    const set = splitInName(folder, 4);
     if (set && !sets.has(set)) sets.set(set, folder);
+  }
+  // The less common names, such as dev, can be classes. They are splits only next to train and if they contain classes.
+  const others = sets.has('train') && !isReadBy(4, dataRules) ? splitsOfFiles(folders) : null;
+  for (const [folder, set] of others ?? []) {
+    const isFree = !sets.has(set) && ![...sets.values()].includes(folder);
+    if (isFree && classesWithin(folder, ids).names.length > 1) sets.set(set, folder);
   }
   const named = [...sets.values()];
   if (named.length < 2) return null;
@@ -46,25 +55,27 @@ export function findSplitFolders(
   );
   const areSplitNames = folders.every((folder) => splitNamed(folder)) || named.every((folder) => splitNamed(folder));
   if (!shareClasses && !areSplitNames) return null;
-  return new Map([...sets.keys()].map((set, i) => [set, inner[i]?.folder ?? '']));
-}
-
-/** Returns the notice that names the split folders. `folders` are all top-level folders of the source. */
-export function splitFoldersNotice(sets: ReadonlyMap<SplitName, string>, folders: readonly string[]): string {
-  const used = [...sets.values()];
-  const skipped = folders.filter((folder) => !used.some((one) => one.split('/')[0] === folder));
-  return `using the folders ${used.join(', ')} as splits${skipped.length > 0 ? `, and skipping ${skipped.join(', ')}` : ''}`;
+  const found = [...sets].map(([set, name], i) => ({
+    set,
+    order: folders.indexOf(name),
+    folder: inner[i]?.folder ?? '',
+  }));
+  return new Map(found.sort((a, b) => a.order - b.order).map(({ set, folder }) => [set, folder]));
 }
 
 /**
  * Finds split folders that are siblings of the class folders and contain the same classes, such as test/cat next to cat
  * and dog. Returns the splits by folder name.
  */
-export function siblingSplits(folders: readonly string[], ids: Column<string>): ReadonlyMap<string, SplitName> {
+export function siblingSplits(
+  folders: readonly string[],
+  ids: Column<string>,
+  dataRules?: EarlierRules,
+): ReadonlyMap<string, SplitName> {
   const classes = new Set(folders);
   const found = new Map<string, SplitName>();
   for (const folder of folders) {
-    const set = heldOutSplitNamed(folder);
+    const set = heldOutSplitNamed(folder, dataRules);
     if (set) found.set(folder, set);
   }
   for (const id of found.size === 0 ? [] : ids) {
@@ -74,17 +85,24 @@ export function siblingSplits(folders: readonly string[], ids: Column<string>): 
   return found;
 }
 
-/** Warns about class folders whose names suggest an unlabeled split. */
-export function splitNameWarnings(classes: readonly string[]): string[] {
-  return classes.filter(heldOutSplitNamed).map((name) => {
-    const what = `the folder ${name} is treated as a class, but is named like a split`;
-    return `${what}; if it contains several classes, move it out of the dataset`;
-  });
+/** Warns about class folders, and folders inside them, that are named like a held-out split. */
+export function splitNameWarnings(folders: readonly string[]): string[] {
+  const named = folders.filter((folder) => heldOutSplitNamed(path.basename(folder)));
+  const warnings = named
+    .filter((name) => !name.includes('/'))
+    .map((name) => {
+      const what = `the folder ${name} is treated as a class, but is named like a split`;
+      return `${what}; if it contains several classes, move it out of the dataset`;
+    });
+  const inner = named.find((name) => name.includes('/'));
+  if (inner === undefined) return warnings;
+  const what = `the folder ${inner} is named like a split, but is mixed with the other samples of its class`;
+  return [...warnings, `${what}; to use it as a split, arrange the folders as SPLIT/CLASS`];
 }
 
 /** Returns the held-out split that a folder is named after, as in test or test_images. "train" can be a real class. */
-function heldOutSplitNamed(folder: string): SplitName | undefined {
-  const set = splitNamed(folder.replace(/[ _-]?(set|data|images?|imgs?|pictures|photos)$/i, ''));
+function heldOutSplitNamed(folder: string, dataRules?: EarlierRules): SplitName | undefined {
+  const set = splitNamed(folder.replace(/[ _-]?(set|data|images?|imgs?|pictures|photos)$/i, ''), dataRules);
   return set === 'train' ? undefined : set;
 }
 

@@ -36,7 +36,7 @@ test('a spreadsheet has a question in each row, and those about one text are a g
   assert.deepEqual(lines, ['a.csv:2 Ada', 'a.csv:3 -', 'a.csv:4 Rome']);
   assert.deepEqual(
     samples.map(({ group }) => group === samples[0]?.group),
-    [true, true, false],
+    [true, true, false, false],
   );
 });
 
@@ -80,8 +80,10 @@ test('a folder without questions, and a non-UTF-8 file, are rejected', async (co
 
 test('the format is detected by a question or SQuAD data, and only inference may lack answers', async (context) => {
   assert.deepEqual(
-    [{ question: 'Who?' }, { data: [] }, { data: {} }].map((first) => format.begins?.(first)),
-    [true, true, false],
+    [{ question: 'Who?', context: 'Ada' }, { data: [] }, { data: {} }, { question: 'Who?', label: 'a' }].map((first) =>
+      format.begins?.(first),
+    ),
+    [true, true, false, false],
   );
   const files = { 'a.csv': 'question,context\nWho?,Ada' };
   await assert.rejects(listed(context, files), /a\.csv:2: found a question without answers/);

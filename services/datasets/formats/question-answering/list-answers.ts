@@ -7,41 +7,86 @@ import { digestOf } from '@thaw/common/data/digest.ts';
 import { answer, noAnswer } from '@thaw/common/modalities/texts/question-text.ts';
 import type { LabeledBox } from '@thaw/common/objectives/label.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
+import type { SampleListing } from '../../sample-list.ts';
 import { SampleList } from '../../sample-list.ts';
+import type { KnownFields } from '../accounting/input-ledger.ts';
+import type { DataPath } from '../data-path.ts';
 import { parquetFileNames } from '../records/parquet-file.ts';
+import type { RecordOptions } from '../records/read-records.ts';
+import { csvFileNames, readRecords } from '../records/read-records.ts';
 import { textOf } from '../records/read-text.ts';
+import type { RecordRoles } from '../records/record-roles.ts';
+import { recordSplits, roleFields, rolesOf } from '../records/record-roles.ts';
 import type { SplitFile } from '../records/split-files.ts';
 import { splitFileFormat } from '../records/split-files.ts';
-import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
-import { readRows } from '../tables/csv-rows.ts';
-import type { CsvRows } from '../tables/table-rows.ts';
-import { type ListedQuestion, type QuestionOptions, questionOf, readQuestions } from './read-answers.ts';
+import type { ReaderOptions, SampleFormat, SampleReadOptions } from '../sample-format.ts';
+import type { Fields } from '../shared/cell-values.ts';
+import { isFields, structureIn } from '../shared/cell-values.ts';
+import { type ListedQuestion, questionOf, squadIn, usedFields } from './read-answers.ts';
 
 export const answers: SampleFormat = splitFileFormat({
   title: 'questions: SQuAD JSON, or JSONL with question, context and answers',
   names: [/\.(jsonl?|ndjson|csv|tsv)$/i, parquetFileNames],
-  begins: ({ question, data }) => typeof question === 'string' || Array.isArray(data),
-  async read(lists, { location, field }, { encoding, of, written, dataRules, isAsked = false }) {
-    const reading = { needsAnswers: !isAsked, dataRules };
-    const samples = new SampleList(location);
-    for (const list of lists) {
-      const questions = /\.[ct]sv$/i.test(list.name)
-        ? questionRows(await readRows({ file: list.file, field, encoding, of, dataRules }), list.file, reading)
-        : readQuestions(await textOf(list.file, { encoding, dataRules }), list.file, reading);
-      for (const one of questions) add(samples, one, { list, written });
-    }
-    samples.annotationClasses = [answer, noAnswer];
-    return { samples, warnings: [] };
-  },
+  begins: ({ question, context, answers: given, data }) =>
+    (typeof question === 'string' && (context ?? given) !== undefined) || Array.isArray(data),
+  read: listAnswers,
 });
 
-/** Reads questions from the rows of a table. */
-function* questionRows({ header, rows }: CsvRows, file: string, reading: QuestionOptions): Generator<ListedQuestion> {
-  const names = header.map((name) => nameKey(name).toLowerCase());
-  for (const { values, line } of rows) {
-    const fields = Object.fromEntries(names.map((name, i) => [name, values[i]]));
-    yield questionOf(fields, { file, place: String(line) }, reading);
+async function listAnswers(
+  lists: readonly SplitFile[],
+  { location, field }: DataPath,
+  options: ReaderOptions,
+): Promise<SampleListing> {
+  const { written, dataRules, isAsked = false, ledger } = options;
+  const reading = { needsAnswers: !isAsked, dataRules };
+  const found: (RecordRoles & { readonly list: SplitFile; readonly question: ListedQuestion })[] = [];
+  const [splitField] = roleFields(options);
+  for (const list of lists) {
+    const { file } = list;
+    for (const { fields, place } of await questionRecords(file, { ...options, field })) {
+      const question = ledger.parseRow({ file, line: place }, () => questionOf(fields, { file, place }, reading));
+      if (!question) continue;
+      const used = [...usedFields(fields), splitField];
+      ledger.useFields(fields, { used, metadata: ['title', 'plausible_answers'] }, `${file}:${place}`);
+      for (const one of [structureIn(fields.answers)].flat().filter(isFields))
+        ledger.useFields(one, answerFields, `${file}:${place}`);
+      found.push({ list, question, ...rolesOf(fields, options) });
+    }
   }
+  ledger.describe({ format: 'questions with contexts', labels: 'answer spans' });
+  const splitOf = recordSplits(found, location, options);
+  const samples = new SampleList(location);
+  for (const { list, question, ...roles } of found)
+    add(samples, question, { list: { ...list, set: list.set ?? splitOf(roles) }, written });
+  samples.annotationClasses = [answer, noAnswer];
+  return { samples, warnings: [] };
+}
+
+const answerFields: KnownFields = {
+  parent: 'answers',
+  used: ['text', 'answer_start'],
+  metadata: ['answer_end', 'answer_id', 'answer_category'],
+};
+
+/** Returns one record per question, from a SQuAD file or any file of records. */
+async function questionRecords(file: string, options: RecordOptions) {
+  const isCsv = csvFileNames.test(file);
+  const squad = isCsv || parquetFileNames.test(file) ? null : squadIn(await textOf(file, options));
+  if (squad)
+    return squad.map((one, i) => ({
+      fields: options.ledger.withoutIgnored(one, file),
+      place: String(one.id ?? i + 1),
+    }));
+  const lowercase = (object: Fields): Fields =>
+    Object.fromEntries(Object.entries(object).map(([name, value]) => [knownName(name), value]));
+  const knownName = (name: string): string =>
+    /^(question|context|text|answers?|answer_start|is_impossible|split|title)$/.exec(
+      nameKey(name).toLowerCase(),
+    )?.[0] ?? name;
+  return Array.from(await readRecords(file, options), ({ object, line }) => ({
+    fields: isCsv ? lowercase(object) : object,
+    place: String(line),
+  }));
 }
 
 interface From {

@@ -1,9 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ListedQuestion, readQuestions } from './read-answers.ts';
+import { objectsOf } from '../records/json-objects.ts';
+import type { QuestionOptions } from './read-answers.ts';
+import { type ListedQuestion, questionOf, squadIn } from './read-answers.ts';
 
 const context = 'Ada 🙂 lived in London, and died in London.';
 const question = 'Where did  Ada live?';
+function readQuestions(text: string, file: string, options: QuestionOptions): ListedQuestion[] {
+  const squad = squadIn(text)?.map((object, i) => ({ object, line: object.id ?? i + 1 }));
+  return (squad ?? [...objectsOf(text, file)]).map(({ object, line }) =>
+    questionOf(object, { file, place: String(line) }, options),
+  );
+}
+
 const read = (text: string, needsAnswers = true): ListedQuestion[] => [
   ...readQuestions(text, 'a.json', { needsAnswers }),
 ];

@@ -6,7 +6,8 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
 import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
 import { offsetConventions, offsetConverter } from '@thaw/common/text/characters.ts';
-import { objectsOf } from '../records/json-objects.ts';
+import type { Fields } from '../shared/cell-values.ts';
+import { booleanIn, isEmptyValue, structureIn } from '../shared/cell-values.ts';
 
 export interface ListedQuestion {
   /** The question's line number or id in its file. */
@@ -19,8 +20,6 @@ export interface ListedQuestion {
   /** The reason for each skipped answer. */
   readonly misplaced: readonly string[];
 }
-
-type Fields = Readonly<Record<string, unknown>>;
 
 interface QuestionLocation {
   readonly file: string;
@@ -38,28 +37,16 @@ export interface QuestionOptions {
   readonly dataRules?: EarlierRules | undefined;
 }
 
-/** Reads the questions of a JSON or JSONL file. Throws DataInvalid. */
-export function* readQuestions(text: string, file: string, reading: QuestionOptions): Generator<ListedQuestion> {
-  const squad = squadIn(text);
-  if (squad) {
-    for (const [i, fields] of squad.entries()) {
-      yield questionOf(fields, { file, place: String(fields.id ?? i + 1) }, reading);
-    }
-    return;
-  }
-  for (const { object, line } of objectsOf(text, file)) {
-    yield questionOf(object, { file, place: String(line) }, reading);
-  }
-}
-
-/** Flattens a SQuAD file to questions with their contexts; null for another format. */
-function squadIn(text: string): Fields[] | null {
+/** Flattens a SQuAD file to questions with the fields of their paragraphs and articles; null for another format. */
+export function squadIn(text: string): Fields[] | null {
   if (!/^\s*\{[^{]*"data"\s*:|"paragraphs"\s*:/.test(text.slice(0, headCharacters))) return null;
   try {
-    const { data } = JSON.parse(text) as { data?: unknown };
+    const { data, ...dataset } = JSON.parse(text) as Fields;
     if (!Array.isArray(data)) return null;
-    return data.flatMap(({ paragraphs }) =>
-      paragraphs.flatMap(({ context, qas }: Fields) => (qas as Fields[]).map((one) => ({ ...one, context }))),
+    return data.flatMap(({ paragraphs, ...article }) =>
+      paragraphs.flatMap(({ context, qas, ...paragraph }: Fields) =>
+        (qas as Fields[]).map((one) => ({ ...dataset, ...article, ...paragraph, id: undefined, ...one, context })),
+      ),
     );
   } catch {
     return null;
@@ -82,7 +69,8 @@ export function questionOf(
   };
   if (typeof question !== 'string' || question.trim() === '') return refuse('no question');
   if (typeof context !== 'string' || context.trim() === '') return refuse('a question without a context');
-  const listed = fields.is_impossible === true ? [] : answersIn(fields);
+  const isImpossible = isReadBy(4, dataRules) ? fields.is_impossible === true : booleanIn(fields.is_impossible);
+  const listed = isImpossible ? [] : answersIn(fields);
   if (needsAnswers && listed === null) return refuse('a question without answers');
   // Datasets normalize line endings to \n. Inference does not, because returned offsets refer to the caller's context.
   const linesOf = needsAnswers ? normalizeNewlines : (given: string): string => given;
@@ -110,14 +98,23 @@ interface Answer {
 }
 
 /** Returns a question's answers; null if it has no answer field. */
-function answersIn({ answers, answer, answer_start: start }: Fields): Answer[] | null {
-  if (typeof answer === 'string') return answer.trim() === '' ? [] : [answerOf(answer, start)];
+function answersIn({ answers: cell, answer, answer_start: start }: Fields): Answer[] | null {
+  const answers = isScalar(answer) ? answer : structureIn(cell ?? answer);
+  if (isScalar(answers)) return isEmptyValue(answers) ? [] : [answerOf(answers, start)];
   if (Array.isArray(answers)) {
-    return answers.map((one) => (typeof one === 'string' ? answerOf(one) : answerOf(one?.text, one?.answer_start)));
+    return answers.map((one) => (isScalar(one) ? answerOf(one) : answerOf(one?.text, one?.answer_start)));
   }
   const { text, answer_start: starts } = Object(answers) as Fields;
-  if (!Array.isArray(text)) return null;
-  return text.map((one, i) => answerOf(one, Array.isArray(starts) ? starts[i] : undefined));
+  if (text === undefined) return null;
+  return isEmptyValue(text) ? [] : [text].flat().map((one, i) => answerOf(one, [starts].flat()[i]));
+}
+
+const isScalar = (value: unknown): boolean => typeof value === 'string' || typeof value === 'number';
+
+/** Returns the fields that questionOf() reads in a record. */
+export function usedFields({ context, answer, answers }: Fields): string[] {
+  const answerField = isScalar(answer) || answers === undefined ? 'answer' : 'answers';
+  return ['question', context === undefined ? 'text' : 'context', answerField, 'answer_start', 'is_impossible'];
 }
 
 function answerOf(text: unknown, start?: unknown): Answer {

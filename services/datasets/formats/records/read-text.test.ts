@@ -14,7 +14,7 @@ test('a file has one kind of line end, and is rejected in an encoding that the j
   await assert.rejects(textOf(file), { code: 'DataInvalid', message });
 });
 
-test('the files of a folder are splits if there are several, and each is named after one', async (context) => {
+test('the files of a folder are splits if they are named so, and other files are reported', async (context) => {
   const folder = await temporaryFolder(context);
   const setsWith = async (name: string) => {
     await writeFiles(folder, { [name]: JSON.stringify({ prompt: name, completion: 'Yes' }) });
@@ -22,5 +22,12 @@ test('the files of a folder are splits if there are several, and each is named a
   };
   assert.deepEqual(await setsWith('train-v1.jsonl'), [undefined]);
   assert.deepEqual(await setsWith('chat_dev.jsonl'), ['validation', 'train']);
-  assert.deepEqual(await setsWith('more.jsonl'), [undefined, undefined, undefined]);
+  assert.deepEqual(await setsWith('more.jsonl'), ['validation', 'train']);
+  const reading = { of: textModality, labels: 'replies' } as const;
+  assert.match((await listSamplesAt(folder, 'data', reading)).warnings.join(), /^not used: the file more\.jsonl;/);
+  const { samples } = await listSamplesAt(folder, 'data', { ...reading, dataRules: 4 });
+  assert.deepEqual(
+    samples.map(({ set }) => set),
+    [undefined, undefined, undefined],
+  );
 });

@@ -104,7 +104,11 @@ export function splitFileFormat({ names, read, ...format }: SplitFileFormat): Sa
       const files = await splitFilesAt(dataPath, names, options.dataRules);
       if (files.length === 0) return null;
       useSplitFiles(files, options.ledger);
-      return { read: () => read(files, dataPath, options), files: async () => files.map(({ file }) => file) };
+      return {
+        hasColumns: true,
+        read: () => read(files, dataPath, options),
+        files: async () => files.map(({ file }) => file),
+      };
     },
   };
 }

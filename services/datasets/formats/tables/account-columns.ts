@@ -3,7 +3,9 @@
 import type { InputLedger } from '../accounting/input-ledger.ts';
 import { isMetadataField } from '../accounting/metadata.ts';
 import { isEmptyValue } from '../shared/cell-values.ts';
-import type { CsvRows } from './table-rows.ts';
+import { positionalName } from './missing-header.ts';
+import type { CsvRows, Row } from './table-rows.ts';
+import { withColumns } from './table-rows.ts';
 
 export interface UsedColumns {
   readonly file: string;
@@ -36,6 +38,18 @@ export function accountForColumns({ header, rows }: CsvRows, options: UsedColumn
     const name = header[index] as string;
     const remedy = options.remedyFor?.(name);
     const isMetadata = !remedy && (options.isMetadata?.(name) || isMetadataField(name, occurrences.value));
-    ledger.skip({ kind: 'column', name: name || `column ${index + 1}`, ...occurrences, isMetadata, remedy });
+    ledger.skip({ kind: 'column', name: name || positionalName(index), ...occurrences, isMetadata, remedy });
   }
+}
+
+/** Returns a table without the columns in `data.ignore`. */
+export function withoutIgnoredColumns(table: CsvRows, options: Pick<UsedColumns, 'file' | 'ledger'>): CsvRows {
+  const { header, rows } = table;
+  const used = [...header.keys()].filter((i) => !options.ledger.ignore.hasName(header[i] || positionalName(i)));
+  if (used.length === header.length) return table;
+  accountForColumns(table, { ...options, used });
+  const remaining = function* (): Generator<Row> {
+    for (const row of rows) yield withColumns(row, used);
+  };
+  return { ...table, header: used.map((index) => header[index] as string), rows: { [Symbol.iterator]: remaining } };
 }

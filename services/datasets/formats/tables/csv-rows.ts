@@ -1,6 +1,6 @@
 // Reads table rows as spreadsheets and editors save them: separated by commas, semicolons or tabs, in any encoding that
-// decode-text.ts supports, with any line endings, and with empty rows and columns. JSON and `PATH LABEL` files are
-// converted to rows too.
+// decode-text.ts supports, with any line endings, and with empty rows and columns. JSON, Parquet and
+// `PATH LABEL` files are converted to rows too.
 
 import { constants } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
@@ -12,9 +12,12 @@ import { type DecodeFailure, decodeText } from '@thaw/common/text/decode-text.ts
 import { knownFile } from '@thaw/common/text/known-files.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
-import type { InputLedger } from '../accounting/input-ledger.ts';
+import { InputLedger } from '../accounting/input-ledger.ts';
+import { parquetFileNames, readParquet } from '../records/parquet-file.ts';
+import { withoutIgnoredColumns } from './account-columns.ts';
 import { withEnclosedRows } from './enclosed-rows.ts';
-import { objectRows } from './json-rows.ts';
+import { objectRows, parquetRows } from './json-rows.ts';
+import { headerlessTable } from './missing-header.ts';
 import { separatedRows } from './separated-rows.ts';
 import { type CsvRows, pathLabelRows, type Row } from './table-rows.ts';
 
@@ -30,13 +33,25 @@ interface CsvSource {
   readonly dataRules?: EarlierRules | undefined;
   /** Receives the invalid rows; without it, the first one is an error. */
   readonly ledger?: InputLedger | undefined;
+  /** Whether to name the columns by position if the first line is a sample. */
+  readonly mayLackHeader?: boolean;
 }
 
 const separators = [',', ';', '\t', '|'];
 
-/** Reads the rows of a table. Throws SourceNotFound or DataInvalid; iterating the rows can also throw DataInvalid. */
-export async function readRows(source: CsvSource): Promise<CsvRows> {
-  const { file, field, encoding } = source;
+/**
+ * Reads the rows of a table, without the columns in `data.ignore`. Throws SourceNotFound or DataInvalid; iterating the
+ * rows can also throw DataInvalid.
+ */
+export async function readRows({ ledger = new InputLedger(), ...source }: CsvSource): Promise<CsvRows> {
+  const { file, bytes } = source;
+  const isParquet = parquetFileNames.test(file) && !bytes;
+  const table = isParquet ? parquetRows(await readParquet(file)) : await textRows({ ...source, ledger });
+  return withoutIgnoredColumns(table, { file, ledger });
+}
+
+async function textRows(source: CsvSource & { readonly ledger: InputLedger }): Promise<CsvRows> {
+  const { file, field, encoding, ledger } = source;
   const isByEarlierRules = isReadBy(3, source.dataRules);
   const read = (): Promise<Uint8Array> =>
     readFile(file).catch((cause: unknown) => {
@@ -55,18 +70,27 @@ export async function readRows(source: CsvSource): Promise<CsvRows> {
   const text = decoded.includes('\r') ? decoded.replace(/\r\n?/g, '\n') : decoded;
   const other = /^\s*[{[]/.test(text) ? objectRows(text, source) : pathLabelRows(text, source);
   if (other) return { ...other, warnings };
-  const { body, separator } = tableIn(text, !isByEarlierRules);
+  const { body, ...detected } = tableIn(text, !isByEarlierRules);
+  const mayLackHeader = source.mayLackHeader && !isReadBy(4, source.dataRules);
+  const headerless = mayLackHeader ? headerlessTable(body, ['\t', detected.separator, ';'], source.of) : null;
+  const { separator } = headerless ?? detected;
   const written = { [Symbol.iterator]: () => separatedRows(body, separator) };
   const mayEnclose = body.includes('"') && !isByEarlierRules;
   const all = mayEnclose ? withEnclosedRows(written, separator) : written;
-  const [header] = all;
+  const [first] = all;
+  const header = headerless?.header ?? first?.values ?? [];
   const hasEscapes = !isByEarlierRules && /'[=+\-@\t]/.test(body);
-  const rows = { [Symbol.iterator]: () => dataRows(all, { file, hasEscapes, mayRepeat: isByEarlierRules }) };
-  return { separator, header: header?.values ?? [], rows, warnings };
+  const options = { file, ledger, header, hasHeader: !headerless, hasEscapes, mayRepeat: isByEarlierRules };
+  const rows = { [Symbol.iterator]: () => dataRows(all, options) };
+  return { separator, header, rows, warnings, ...(headerless && { format: 'CSV without a header' }) };
 }
 
 interface RowOptions {
   readonly file: string;
+  readonly ledger: InputLedger;
+  readonly header: readonly string[];
+  /** Whether the header is the first row. */
+  readonly hasHeader: boolean;
   /** Whether a row that equals the header counts as a sample. */
   readonly mayRepeat: boolean;
   /** Whether cells may start with an apostrophe that escapes a spreadsheet formula. */
@@ -74,18 +98,20 @@ interface RowOptions {
 }
 
 /** Yields the data rows. Skips repeated headers, which occur in concatenated files. */
-function* dataRows(all: Iterable<Row>, { file, mayRepeat, hasEscapes }: RowOptions): Generator<Row> {
-  let header: Row | null = null;
+function* dataRows(all: Iterable<Row>, options: RowOptions): Generator<Row> {
+  const { file, ledger, header, mayRepeat, hasEscapes } = options;
+  let isFirst = options.hasHeader;
   for (const row of all) {
-    if (!header) header = row;
+    if (isFirst) isFirst = false;
     else if (mayRepeat || !isHeader(row, header)) {
-      const { values, line } = matchHeaderWidth(row, header, file);
-      yield { values: hasEscapes ? values.map(textOfCell) : values, line };
+      const { line } = row;
+      const values = ledger.parseRow({ file, line }, () => matchHeaderWidth(row, header, file));
+      if (values) yield { values: hasEscapes ? values.map(textOfCell) : values, line };
     }
   }
 }
 
-function isHeader({ values }: Row, { values: header }: Row): boolean {
+function isHeader({ values }: Row, header: readonly string[]): boolean {
   return header.length > 1 && header.every((name, index) => name === values[index]);
 }
 
@@ -164,10 +190,9 @@ function namesIn(line: string, separator: string): string[] {
 }
 
 /** Requires as many values as the header has. A mismatch means a missing value or an unquoted delimiter. */
-function matchHeaderWidth({ values, line }: Row, { values: header }: Row, file: string): Row {
+function matchHeaderWidth({ values, line }: Row, header: readonly string[], file: string): readonly string[] {
   const extra = values.slice(header.length);
-  if (values.length >= header.length && extra.every((value) => value === ''))
-    return { values: values.slice(0, header.length), line };
+  if (values.length >= header.length && extra.every((value) => value === '')) return values.slice(0, header.length);
   const remedy = 'as in the header; quote values that contain the delimiter';
   throw new ThawError(
     'DataInvalid',

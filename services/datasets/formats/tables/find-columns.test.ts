@@ -172,7 +172,7 @@ test('a column that is missing or in doubt is rejected with the remedy that help
     );
 });
 
-test('times and splits are identified by the names that datasets give them', () => {
+test('times are identified by the names that datasets give them', () => {
   const times =
     'start_timestamp|end_timestamp begin_time|stop_time segment_start|segment_end clip_start|clip_end begin|stop_timestamp';
   for (const pair of times.split(' '))
@@ -180,6 +180,4 @@ test('times and splits are identified by the names that datasets give them', () 
   const warned = (name: string, value: string): string => columnsOf(`path|label|${name}\na|b|${value}`).warnings.join();
   for (const name of ['start_ms', 'begin_frame', 'end_time_msec', 'stop_milliseconds'])
     assert.match(warned(name, '1'), /time ranges/, name);
-  for (const name of ['set', 'partition', 'usage', 'phase', 'fold'])
-    assert.match(warned(name, 'test'), /split names/, name);
 });

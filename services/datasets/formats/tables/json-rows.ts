@@ -1,38 +1,72 @@
-// Converts the objects of a JSON or JSONL file to rows. The first object defines the columns.
+// Converts the objects of a JSON, JSONL or Parquet file to rows. The first objects define the columns, and other fields
+// go to the ledger.
 
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { isConversation } from '@thaw/common/modalities/texts/conversation.ts';
+import { InputLedger } from '../accounting/input-ledger.ts';
+import type { ListedObject } from '../records/json-objects.ts';
 import { objectsOf } from '../records/json-objects.ts';
-import { taskColumns } from './label-studio-tasks.ts';
+import type { ParquetFile } from '../records/parquet-file.ts';
+import type { Fields } from '../shared/cell-values.ts';
+import { accountForChoices, taskColumns } from './label-studio-tasks.ts';
 import type { CsvRows, Row } from './table-rows.ts';
+import { firstRows } from './table-rows.ts';
 
 interface JsonList {
   readonly file: string;
+  readonly ledger?: InputLedger | undefined;
   /** The data rules that a resumed run started with. */
   readonly dataRules?: EarlierRules | undefined;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
+/** Number of objects that define the columns. */
+const definingObjects = 20;
 
-export function objectRows(text: string, { file, dataRules }: JsonList): CsvRows {
+export function objectRows(text: string, { file, dataRules, ledger = new InputLedger() }: JsonList): CsvRows {
   const isByEarlierRules = isReadBy(3, dataRules);
   const rowOf = isByEarlierRules ? plainRow : rowWithLists;
-  let [first, header]: [Fields, readonly string[]] = [{}, []];
-  let labelForm = 'doccano';
+  const fieldsOf = ({ object }: ListedObject): Fields => (isByEarlierRules ? object : taskColumns(object));
+  const head = firstRows(objectsOf(text, file, { ledger }), isReadBy(4, dataRules) ? 1 : definingObjects);
+  const [first = {}, ...others] = head.map(fieldsOf);
+  const header = columnsOf(first, others);
+  const known = { used: header };
+  let accounted = 0;
   const rows = function* (): Generator<Row> {
-    for (const listed of objectsOf(text, file)) {
-      const fields = isByEarlierRules ? listed.object : taskColumns(listed.object);
-      if (header.length === 0) {
-        [first, header] = [fields, Object.keys(fields)];
-        if (fields !== listed.object) labelForm = 'labelstudio';
+    let count = 0;
+    for (const listed of objectsOf(text, file, { ledger })) {
+      const fields = fieldsOf(listed);
+      // Rows are iterated several times.
+      if (++count > accounted) {
+        accounted = count;
+        const location = `${file}:${listed.line}`;
+        if (fields === listed.object) ledger.useFields(fields, known, location);
+        else accountForChoices(listed.object, known, { ledger, location });
       }
       const row = rowOf(fields, header, listed.line);
       yield listed.place === undefined ? row : { ...row, place: listed.place };
     }
   };
-  rows().next();
+  const [format, labelForm] = first === head[0]?.object ? ['JSON records', 'doccano'] : ['Label Studio', 'labelstudio'];
   const areConversations = isConversation(first);
-  return { header, rows: { [Symbol.iterator]: rows }, labelForm, ...(areConversations && { areConversations }) };
+  return {
+    format,
+    header,
+    rows: { [Symbol.iterator]: rows },
+    labelForm,
+    ...(areConversations && { areConversations }),
+  };
+}
+
+/** Returns the fields of the first object, and those that it lacks although most others have them. An id is optional. */
+function columnsOf(first: Fields, others: readonly Fields[]): string[] {
+  const isCommon = (key: string): boolean => 2 * others.filter((one) => key in one).length > others.length + 1;
+  const common = others.flatMap(Object.keys).filter((key) => key !== 'id' && isCommon(key));
+  return [...new Set([...Object.keys(first), ...common])];
+}
+
+export function parquetRows({ columns: header, records, ...binary }: ParquetFile): CsvRows {
+  const rows = records.map((fields, row) => rowWithLists(fields, header, row + 1));
+  return { format: 'Parquet', header, rows, binary, areConversations: isConversation(records[0] ?? {}) };
 }
 
 /** Builds a row under legacy data rules, where an array counts as an empty value. */

@@ -1,6 +1,10 @@
 // Flattens a Label Studio task to a row of its data and annotations, like Label Studio's own CSV export.
 
-type Fields = Readonly<Record<string, unknown>>;
+import type { KnownFields } from '../accounting/input-ledger.ts';
+import type { TaskPosition } from '../label-studio/account-task.ts';
+import { accountForTask } from '../label-studio/account-task.ts';
+import type { Fields } from '../shared/cell-values.ts';
+import { isFields } from '../shared/cell-values.ts';
 
 /** The Label Studio controls that label a whole sample. */
 const controls = ['choices', 'rating', 'number'];
@@ -28,6 +32,8 @@ export function taskColumns(task: Fields): Fields {
   return { ...data, ...byName, label: others.length === 0 ? only : byName };
 }
 
-function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
+/** Accounts for the parts of a task that are not among its columns. */
+export function accountForChoices(task: Fields, data: KnownFields, position: TaskPosition): void {
+  position.ledger.useFields(Object(task.data), data, position.location);
+  accountForTask(task, ({ type }) => controls.includes(String(type)), position);
 }

@@ -7,7 +7,8 @@ import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { ListedSample } from '../../sample-list.ts';
-import { readSampleTable, type TableReadOptions } from './sample-table.ts';
+import type { TableReadOptions } from './list-rows.ts';
+import { readSampleTable } from './sample-table.ts';
 
 async function listed(
   context: TestContext,
@@ -89,8 +90,8 @@ const refused: readonly (readonly [what: string, text: string, message: RegExp, 
   ['a split for some', 'path,label,split\n1.png,cat,train\n2.png,cat,\n', /set\.csv:3: column "split" is empty/],
   [
     'an unknown split',
-    'path,label,split\n1.png,cat,dev\n',
-    /set\.csv:2: split: found "dev"; expected train, validation, test/,
+    'path,label,split\n1.png,cat,soon\n',
+    /set\.csv:2: split: found "soon"; expected train, validation, test/,
   ],
   ['one file twice', 'path,label\n1.png,cat\n./1.png,cat\n', /set\.csv:3: the file ".*1\.png" is also on line 2/],
   ['a short row', 'path,label\n1.png,cat\n2.png\n', /set\.csv:3: found 1 value; expected 2, /],

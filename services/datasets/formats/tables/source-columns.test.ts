@@ -5,7 +5,8 @@ import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import type { TableColumns } from './column-names.ts';
-import { readSampleTable, type TableReadOptions } from './sample-table.ts';
+import type { TableReadOptions } from './list-rows.ts';
+import { readSampleTable } from './sample-table.ts';
 import { withSources } from './source-columns.ts';
 
 const actions = ['run', 'jump', 'stand', 'turn'];
@@ -21,7 +22,11 @@ async function listWith(
   const endings: (() => Promise<void>)[] = [];
   const folder = await temporaryFolder({ after: (ending: () => Promise<void>) => void endings.push(ending) });
   const order = Array.from({ length: 160 }, (_, i) => (isByAction ? (i % 40) * 4 + Math.floor(i / 40) : i));
-  const rows = order.map((i) => [`${i}.mp4`, actions[i % 4], ...Object.values(columns).map((value) => value(i))]);
+  const rows = order.map((i) => [
+    `${i}.mp4`,
+    wishes.labels === 'numbers' ? i % 4 : actions[i % 4],
+    ...Object.values(columns).map((value) => value(i)),
+  ]);
   const lines = [['file', 'action', ...Object.keys(columns)], ...rows].map((row) => row.join(';'));
   await writeFiles(folder, { 'films.csv': lines.join('\n') });
   const list = await readSampleTable(path.join(folder, 'films.csv'), 'spec.data.source', {

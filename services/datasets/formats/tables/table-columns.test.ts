@@ -6,7 +6,7 @@ import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { SampleListing } from '../../sample-list.ts';
-import { readSampleTable } from './sample-table.ts';
+import { readTable } from '../../testing/read-table.ts';
 
 interface Options {
   readonly columns?: ColumnNames;
@@ -19,7 +19,7 @@ async function read(context: TestContext, text: string, { seconds, ...wishes }: 
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'list.csv': text });
   const of: SampleFiles = { ...clipModality, secondsOf: async () => seconds ?? null };
-  return readSampleTable(path.join(folder, 'list.csv'), 'spec.data.source', { of, ...wishes });
+  return readTable(path.join(folder, 'list.csv'), 'spec.data.source', { of, ...wishes });
 }
 
 const listed = ({ samples }: SampleListing): unknown[] => Array.from(samples, ({ id, label }) => [id, label]);

@@ -1,5 +1,5 @@
 // Identifies a table's columns. For each role, the name in the job file wins, then the documented name, then other
-// common names. Two candidates are an error, and a recognized but unused column causes a warning.
+// common names. Two candidates are an error.
 
 import path from 'node:path';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
@@ -17,9 +17,10 @@ import {
   timeKey,
 } from './column-names.ts';
 import { completeRows } from './missing.ts';
+import { positionalName } from './missing-header.ts';
 import type { CsvRows, Row } from './table-rows.ts';
-import { defaultPairColumns, otherTexts, type PairColumns } from './text-pairs.ts';
-import { asSplitColumn, notSeconds, unusedSplitWarnings, unusedTimeWarnings } from './unused-columns.ts';
+import { defaultPairColumns, type PairColumns } from './text-pairs.ts';
+import { asSplitColumn, notSeconds, unusedTimeWarnings } from './unused-columns.ts';
 
 export interface ColumnOptions {
   readonly file: string;
@@ -47,8 +48,8 @@ const namesShownMax = 20;
 const nameLengthMax = 60;
 
 /** Finds the columns of a table. Throws DataInvalid. */
-export function findColumns({ header, rows }: CsvRows, options: ColumnOptions): TableColumns {
-  const { file, field, group, dataRules } = options;
+export function findColumns({ header, rows, binary }: CsvRows, options: ColumnOptions): TableColumns {
+  const { file, group, dataRules } = options;
   const ignoresAliases = isReadBy(2, dataRules);
   const twice = header.find((name, index) => name !== '' && header.indexOf(name) !== index);
   if (twice !== undefined)
@@ -60,7 +61,7 @@ export function findColumns({ header, rows }: CsvRows, options: ColumnOptions): 
     (ignoresAliases ? undefined : aliasedColumn(column, list, options)) ??
     refuse(column, header, options);
   const pair = pairColumns(list, options);
-  const sample = pair?.[0] ?? inlineTextColumn(list, options);
+  const sample = pair?.[0] ?? inlineTextColumn(list, options) ?? embeddedColumn(header, binary?.embedded, options);
   const indices = {
     path: sample ?? required('path'),
     hasInlineSamples: sample !== undefined,
@@ -82,18 +83,7 @@ export function findColumns({ header, rows }: CsvRows, options: ColumnOptions): 
   const likelyGroup =
     group === undefined && !ignoresAliases ? aliasedColumn('group', completeTable, options) : undefined;
   const stretch = options.of.hasTimeRanges ? timeRangeColumns(completeTable, options) : undefined;
-  const isPresplit = split !== undefined || field !== 'spec.data.source';
-  const warnings = [
-    ...(isPresplit ? [] : unusedSplitWarnings(completeTable)),
-    ...(stretch || !options.of.hasTimeRanges ? [] : unusedTimeWarnings(completeTable)),
-    ...(indices.hasInlineSamples && indices.label !== undefined
-      ? textWarnings(
-          completeTable,
-          { ...indices, others: [documentedColumn('id'), split, groupColumn, likelyGroup] },
-          options,
-        )
-      : []),
-  ];
+  const warnings = stretch || !options.of.hasTimeRanges ? [] : unusedTimeWarnings(completeTable);
   return {
     ...indices,
     id: documentedColumn('id'),
@@ -130,35 +120,6 @@ function pairColumns(list: CsvRows, options: ColumnOptions): PairColumns | undef
   return first !== undefined || hasOther || areFiles ? undefined : defaultColumns;
 }
 
-interface TextColumns extends Pick<TableColumns, 'path' | 'textPair' | 'label'> {
-  /** Indices of the id, split and group columns. */
-  readonly others: readonly (number | undefined)[];
-}
-
-/** Warns about an inferred text pair, or about an ignored text column. */
-function textWarnings(
-  list: CsvRows,
-  { path: first, textPair, label, others }: TextColumns,
-  options: ColumnOptions,
-): string[] {
-  const { header } = list;
-  const { field, named } = options;
-  if (!field.startsWith('spec.')) return [];
-  const name = `"${header[first]}"`;
-  if (textPair !== undefined) {
-    if (named?.textPair !== undefined) return [];
-    return [
-      `using the columns ${name} and "${header[textPair]}" as a text pair; ` +
-        `for a single text, set data.columns: {text: ${name}}`,
-    ];
-  }
-  const [other] = otherTexts(list, new Set([first, label, ...others]));
-  if (other === undefined) return [];
-  return [
-    `ignoring the text column "${other}"; for text pairs, set data.columns: {text: ${name}, textPair: "${other}"}`,
-  ];
-}
-
 /** Returns the column of inline texts; undefined if the table lists files. */
 function inlineTextColumn(list: CsvRows, options: ColumnOptions): number | undefined {
   const { header, rows } = list;
@@ -170,6 +131,16 @@ function inlineTextColumn(list: CsvRows, options: ColumnOptions): number | undef
   if (documentedColumn !== undefined) return documentedColumn;
   if (header.some((_, index) => holdsFiles(rows, index, of))) return undefined;
   return aliasedColumn('text', list, options) ?? refuse('text', header, options);
+}
+
+/** Returns the column of embedded files, unless the job names another one. */
+function embeddedColumn(
+  header: readonly string[],
+  embedded: readonly string[] | undefined,
+  options: ColumnOptions,
+): number | undefined {
+  const index = namedColumn('path', header, options) ?? header.findIndex((name) => embedded?.includes(name));
+  return embedded?.includes(header[index] ?? '') ? index : undefined;
 }
 
 function refuse(column: string, header: readonly string[], options: ColumnOptions): never {
@@ -184,7 +155,9 @@ function refuse(column: string, header: readonly string[], options: ColumnOption
     ? ', which look like conversations (use task: chat)'
     : header.some(isSample)
       ? ' in the first line, which looks like a sample instead of a header'
-      : '';
+      : header[0] === positionalName(0)
+        ? ' (named by position, because the file has no header)'
+        : '';
   const found = `found columns ${shown.join(', ')}${more}${remark}`;
   const isJobField =
     field.startsWith('spec.') && (column === 'text' || column === 'path' || column === 'label') && !near;

@@ -3,6 +3,8 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import { InputLedger } from '../accounting/input-ledger.ts';
+import type { ParquetFile } from '../records/parquet-file.ts';
 import { linesOf } from '../records/text-lines.ts';
 
 export interface Row {
@@ -16,6 +18,10 @@ export interface Row {
 }
 
 export interface CsvRows {
+  /** The file type for the summary of a dataset; absent for CSV. */
+  readonly format?: string;
+  /** The columns of embedded files, and access to them by a row's `line` - 1. */
+  readonly binary?: Pick<ParquetFile, 'embedded' | 'bytesAt'>;
   /** The delimiter, if the format has a single one. */
   readonly separator?: string;
   readonly header: readonly string[];
@@ -32,7 +38,21 @@ export interface CsvRows {
   readonly areConversations?: boolean;
 }
 
+/** Returns a row with only these columns. */
+export function withColumns(row: Row, indices: readonly number[]): Row {
+  const structures = [...(row.structures ?? [])].map(([index, value]) => [indices.indexOf(index), value] as const);
+  return { ...row, values: indices.map((index) => row.values[index] ?? ''), structures: new Map(structures) };
+}
+
+/** Returns the first `count` rows or records. */
+export function firstRows<Item>(rows: Iterable<Item>, count: number): Item[] {
+  const first: Item[] = [];
+  for (const row of rows) if (first.push(row) === count) break;
+  return first;
+}
+
 interface ListSource {
+  readonly ledger?: InputLedger | undefined;
   readonly file: string;
   readonly of: SampleFiles;
 }
@@ -45,7 +65,11 @@ export function pathLabelRows(text: string, source: ListSource): CsvRows | null 
     refuseOther(first, source);
     return null;
   }
-  return { header: ['path', 'label'], rows: { [Symbol.iterator]: () => labeledRows(text, source.file) } };
+  return {
+    format: 'lines of paths and labels',
+    header: ['path', 'label'],
+    rows: { [Symbol.iterator]: () => labeledRows(text, source) },
+  };
 }
 
 /** Rejects formats of other frameworks that resemble `PATH LABEL`. Throws DataInvalid. */
@@ -70,10 +94,13 @@ function splitPathAndLabel(line: string): readonly [location: string, label: str
   return location === undefined || label === undefined ? null : [location.replace(/[,;]$/, ''), label];
 }
 
-function* labeledRows(text: string, file: string): Generator<Row> {
+function* labeledRows(text: string, { file, ledger = new InputLedger() }: ListSource): Generator<Row> {
   for (const { content, line } of linesOf(text)) {
     const values = splitPathAndLabel(content);
-    if (!values) throw new ThawError('DataInvalid', `${file}:${line}: found "${content}"; expected a path and a label`);
-    yield { values, line };
+    if (values) yield { values, line };
+    else {
+      const problem = `${file}:${line}: found "${content}"; expected a path and a label`;
+      ledger.rejectRow({ file, line }, new ThawError('DataInvalid', problem));
+    }
   }
 }

@@ -4,7 +4,8 @@ import { type TestContext, test } from 'node:test';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import { readSampleTable, type TableReadOptions } from './sample-table.ts';
+import { readTable } from '../../testing/read-table.ts';
+import type { TableReadOptions } from './list-rows.ts';
 import { otherTexts } from './text-pairs.ts';
 
 const rows = [
@@ -23,7 +24,7 @@ async function read(
   await writeFiles(folder, { 'list.csv': [header, ...rows.map((row) => row.join(','))].join('\n') });
   const written: string[] = [];
   const add = (text: string) => ({ file: 'texts', offset: written.push(text), bytes: text.length });
-  const listed = await readSampleTable(path.join(folder, 'list.csv'), field, {
+  const listed = await readTable(path.join(folder, 'list.csv'), field, {
     of: textModality,
     written: { add },
     ...options,
@@ -41,11 +42,10 @@ for (const header of [
   'question,sentence,label',
   'text,text_pair,class',
 ]) {
-  test(`${header} is read as a text pair, with a warning`, async (context) => {
+  test(`${header} is read as a text pair`, async (context) => {
     const { written, warnings, arePairs } = await read(context, header);
     assert.deepEqual([written, arePairs], [both, true]);
-    const [first, second] = header.split(',');
-    assertMessages(warnings, [new RegExp(`"${first}" and "${second}" .*pair.*\\{text: "${first}"\\}$`)]);
+    assert.deepEqual(warnings, []);
   });
 }
 
@@ -60,7 +60,7 @@ test('a job that names its text columns gets no warning about them', async (cont
 test('an ignored text column causes a warning, but columns of names and numbers do not', async (context) => {
   const { written, warnings } = await read(context, 'text,summary,label');
   assert.deepEqual(written, firsts);
-  assertMessages(warnings, [/^ignoring .*"summary".*\{text: "text", textPair: "summary"\}$/]);
+  assertMessages(warnings, [/^not used: .*"summary".*\{text: "text", textPair: "summary"\};/]);
   const values = (i: number): string[] => ['Ann Lee', `2024-05-0${i}`, `sun ${i}`, 'made by the same old machine'];
   const list = [1, 2, 3, 4, 5].map((line) => ({ values: [...values(line), `There was sun on day ${line}`], line }));
   const header = ['author', 'date', 'topic', 'source', 'note'];
@@ -90,7 +90,7 @@ test('an array as the second text is rejected with its column', async (context) 
   await writeFiles(folder, { 'list.jsonl': JSON.stringify(pair) });
   const message =
     /list\.jsonl:1: column "answer" contains a list of 2 values \("It rained\.", "Yes\."\); expected one value/;
-  await assert.rejects(readSampleTable(path.join(folder, 'list.jsonl'), 'spec.data.source', { of: textModality }), {
+  await assert.rejects(readTable(path.join(folder, 'list.jsonl'), 'spec.data.source', { of: textModality }), {
     message,
   });
 });

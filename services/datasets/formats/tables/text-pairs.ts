@@ -2,6 +2,7 @@
 
 import { columnKey } from './column-names.ts';
 import type { CsvRows } from './table-rows.ts';
+import { firstRows } from './table-rows.ts';
 
 /** Names of the first and second text in GLUE, SNLI and the transformers example scripts. */
 const pairs: readonly (readonly [first: string, second: string])[] = [
@@ -33,15 +34,11 @@ const [rowsMax, wordsMin] = [200, 3];
 
 /** Returns the names of unused text columns: those whose values mostly have several words and are mostly unique. */
 export function otherTexts({ header, rows }: CsvRows, used: ReadonlySet<number | undefined>): string[] {
-  const firstRows: (readonly string[])[] = [];
-  for (const { values } of rows) {
-    firstRows.push(values);
-    if (firstRows.length === rowsMax) break;
-  }
+  const head = firstRows(rows, rowsMax);
   return header.filter((name, index) => {
     if (name === '' || used.has(index)) return false;
-    const values = firstRows.map((row) => row[index] ?? '');
+    const values = head.map((row) => row.values[index] ?? '');
     const texts = values.filter((value) => (value.match(/\p{L}{2,}/gu) ?? []).length >= wordsMin);
-    return 2 * texts.length > firstRows.length && 2 * new Set(texts).size > texts.length;
+    return 2 * texts.length > head.length && 2 * new Set(texts).size > texts.length;
   });
 }

@@ -8,13 +8,13 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { indexDataset } from '../../index-dataset.ts';
 import type { SampleListing } from '../../sample-list.ts';
-import { readSampleTable } from './sample-table.ts';
+import { readTable } from '../../testing/read-table.ts';
 
 async function read(context: TestContext, name: string, text: string, labels?: 'none'): Promise<SampleListing> {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { [name]: text });
   const options = { of: modalityOf('textClassification'), labels };
-  return readSampleTable(path.join(folder, name), 'spec.data.source', options);
+  return readTable(path.join(folder, name), 'spec.data.source', options);
 }
 
 const labelsOf = ({ samples }: SampleListing): (readonly [id: string, label: string])[] =>
@@ -28,7 +28,7 @@ test('a single-element array is a class, and unlabeled texts are skipped with a 
     ['a.jsonl:1', 'ham'],
     ['a.jsonl:2', 'spam'],
   ]);
-  assert.match(found.warnings.join(), /a\.jsonl: skipped 1 unlabeled row/);
+  assert.match(found.warnings.join(), /1 unlabeled row .*a\.jsonl:3/);
 });
 
 test('several labels of a text are rejected and listed', async (context) => {
@@ -105,7 +105,7 @@ test('frame folder lists and multi-label lists are recognized and rejected', asy
     ['frames.txt', /found "run\/v0 60 0", .*folder of frames/],
     ['labels.txt', /found "v0\.mp4 1 3", .* 2 labels/],
   ] as const) {
-    await assert.rejects(readSampleTable(path.join(folder, name), 'spec.data.source', { of }), { message });
+    await assert.rejects(readTable(path.join(folder, name), 'spec.data.source', { of }), { message });
   }
 });
 

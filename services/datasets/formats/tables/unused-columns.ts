@@ -1,8 +1,12 @@
-// Warns about columns that look meaningful but are not used, and explains how to enable them.
+// Accounts for the columns of a table of samples, and explains how to enable those that look meaningful.
 
+import type { ReaderOptions } from '../sample-format.ts';
 import { splitNamed } from '../shared/split-names.ts';
-import { columnKey, commonColumnNames, nonSecondTimeColumns, timeKey } from './column-names.ts';
+import { accountForColumns } from './account-columns.ts';
+import type { TableColumns } from './column-names.ts';
+import { columnKey, commonColumnNames, groupColumnNames, nonSecondTimeColumns, timeKey } from './column-names.ts';
 import type { CsvRows } from './table-rows.ts';
+import { otherTexts } from './text-pairs.ts';
 import { secondsFrom } from './time-ranges.ts';
 
 /** Returns the column index if the column contains only split names. */
@@ -12,18 +16,73 @@ export function asSplitColumn({ rows }: CsvRows, index: number | undefined): num
   return index;
 }
 
-/**
- * Warns about a split column with a non-standard name. It is not used automatically, because existing jobs split such
- * tables by fractions.
- */
-export function unusedSplitWarnings(list: CsvRows): string[] {
-  const [, names = []] = commonColumnNames('split');
-  const index = list.header.findIndex(
-    (name, at) => names.includes(columnKey(name)) && asSplitColumn(list, at) !== undefined,
-  );
-  const name = list.header[index];
-  if (name === undefined) return [];
-  return [`ignoring the split names in the column "${name}"; to use them, set data.columns: {split: "${name}"}`];
+interface TableAccount extends Pick<ReaderOptions, 'ledger' | 'of'> {
+  readonly file: string;
+}
+
+/** Properties of a file that Thaw reads from the file itself. */
+const fileProperties = /^(image|img|video|file)?(width|height|duration|fps|(num)?frames|bytes|filesize)$/;
+const boxColumns = /^([xy](min|max|[12]|center)|b?box(es)?[xywh]?|objects)$/;
+
+/** Records the role of each column that is used, and adds the others to the ledger. */
+export function accountForTable(table: CsvRows, columns: TableColumns, { file, ledger, of }: TableAccount): void {
+  const { header, format = 'CSV' } = table;
+  const { path: sample, textPair, label, id, split, group, likelyGroup, stretch, hasInlineSamples } = columns;
+  const named = (index: number): string => columnText(header[index] as string);
+  const range = stretch ? `, from "${header[stretch.start]}" to "${header[stretch.end]}"` : '';
+  const pair = `text pairs in the columns "${header[sample]}" and "${header[textPair ?? -1]}"`;
+  ledger.describe({
+    format,
+    input: textPair === undefined ? `${of.noun}s in ${named(sample)}${range}` : pair,
+    ...(label !== undefined && { labels: named(label) }),
+    ...(split !== undefined && { splits: named(split) }),
+  });
+  const used = new Set([sample, textPair, label, id, split, group, likelyGroup, stretch?.start, stretch?.end]);
+  const mayPair = of.canBeInline && hasInlineSamples && label !== undefined && textPair === undefined;
+  const texts = mayPair ? otherTexts(table, used) : [];
+  const remedyFor = (name: string): string | undefined => {
+    // A split column with another name is not used automatically, because existing jobs split such tables by fractions.
+    if (split === undefined && asSplitColumn(table, header.indexOf(name)) !== undefined)
+      return `to use it as the splits, set data.columns: {split: "${name}"}`;
+    if (texts.includes(name))
+      return `for text pairs, set data.columns: {text: "${header[sample]}", textPair: "${name}"}`;
+    return !of.canBeInline && boxColumns.test(columnKey(name))
+      ? 'to train on boxes, use task: objectDetection'
+      : undefined;
+  };
+  // `thaw label` writes the probability. source-columns.ts warns about a group column if it matters.
+  const isMetadata = (name: string): boolean =>
+    name === 'probability' ||
+    groupColumnNames.has(columnKey(name)) ||
+    (!of.canBeInline && isFileProperty(name)) ||
+    restatesLabel(table, name, label);
+  accountForColumns(table, { file, ledger, used, isMetadata, remedyFor });
+}
+
+export function isFileProperty(name: string): boolean {
+  return fileProperties.test(columnKey(name));
+}
+
+/** Refers to a column in a sentence. */
+export function columnText(name: string): string {
+  return /^column \d+$/.test(name) ? name : `the column "${name}"`;
+}
+
+/** Whether a column is a copy of the label, or another notation of it, such as label_text next to label. */
+function restatesLabel({ header, rows }: CsvRows, name: string, label: number | undefined): boolean {
+  if (label === undefined) return false;
+  const [index, mayDiffer] = [header.indexOf(name), /label|class|category|target/i.test(name)];
+  const byLabel = new Map<string, string>();
+  for (const { values, structures } of rows) {
+    const [one = '', other = JSON.stringify(structures?.get(index) ?? [])] = [
+      values[label],
+      values[index] || undefined,
+    ];
+    const isCopy = one === '' || one === other || one === JSON.stringify([other]);
+    if (!isCopy && (!mayDiffer || (byLabel.get(one) ?? other) !== other)) return false;
+    byLabel.set(one, other);
+  }
+  return true;
 }
 
 /** Warns about time columns that cannot be used, and shows an invalid value. */

@@ -2,10 +2,15 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import { InputLedger } from '../accounting/input-ledger.ts';
+import { booleanIn, isEmptyValue } from '../shared/cell-values.ts';
+import { accountForColumns } from '../tables/account-columns.ts';
 import { columnKey, commonColumnNames, timeKey } from '../tables/column-names.ts';
 import type { CsvRows, Row } from '../tables/table-rows.ts';
+import { withColumns } from '../tables/table-rows.ts';
 
 export interface FlagOptions {
+  readonly ledger?: InputLedger;
   readonly file: string;
   readonly columns?: ColumnNames | undefined;
   /** Whether the job's columns may be missing, because the names were specified for another table. */
@@ -15,22 +20,17 @@ export interface FlagOptions {
 }
 
 export interface LabeledTable extends CsvRows {
-  /** Notices about inferred label columns; absent if there is a single label column or the job names the columns. */
-  readonly notices?: readonly string[];
   /** Updated column names, if the job names no label column and the table has one with a plural name. */
   readonly columns?: ColumnNames;
 }
 
-// Spreadsheets write localized words for true and false.
-const yes = new Set('1 1.0 true yes y x ✓ ✔ wahr ja vrai oui vero verdadero sí verdadeiro waar'.split(' '));
-const no = new Set(['', ...'0 0.0 false no n - falsch nein faux non falso não onwaar'.split(' ')]);
 /** Maximum fraction of non-empty cells with other values. Those cells are then reported as errors. */
 const oddMax = 0.1;
 
 /** Returns the table with a merged "label" column, or unchanged if it has no multi-hot columns. Throws DataInvalid. */
 export function withLabelColumn(list: CsvRows, options: FlagOptions): LabeledTable {
   const { header, rows } = list;
-  const { file, mayLackNamed, columns: { labels, ...columns } = {} } = options;
+  const { file, mayLackNamed, ledger = new InputLedger(), columns: { labels, ...columns } = {} } = options;
   const named = mayLackNamed && !labels?.every((name) => header.includes(name)) ? undefined : labels;
   const indices = named ? namedColumns(header, named, file) : flagColumns(list, { ...options, columns });
   if (indices.length === 0) return withPlural(list, columns);
@@ -40,14 +40,19 @@ export function withLabelColumn(list: CsvRows, options: FlagOptions): LabeledTab
     const positive = indices.filter((columnIndex) => isTrue(row, { place: columnIndex, header, file }));
     const isBlank = row.values.every((value) => value === '');
     const label = isBlank ? '' : JSON.stringify(positive.map((index) => header[index]));
-    const values = [...remaining.map((index) => row.values[index] ?? ''), label];
-    const structures = new Map([...(row.structures ?? [])].map(([index, value]) => [remaining.indexOf(index), value]));
-    return { ...row, values, structures };
+    const others = withColumns(row, remaining);
+    return { ...others, values: [...others.values, label] };
   };
-  const all = { *[Symbol.iterator]() { for (const row of rows) yield joined(row); } }; // biome-ignore format: one thing
+  const all = function* (): Generator<Row> {
+    for (const row of rows) {
+      const found = ledger.parseRow({ file, line: row.place ?? row.line }, () => joined(row));
+      if (found) yield found;
+    }
+  };
+  ledger.describe({ labels: `the 0/1 columns ${previewList(names)}` });
+  accountForColumns(list, { file, ledger, used: [...indices, ...remaining] });
   const others = remaining.map((index) => header[index] as string);
-  const notice = `using the columns ${previewList(names)} as labels; to choose others, set data.columns: {labels: [NAME, …]}`;
-  return { ...list, header: [...others, 'label'], rows: all, ...(!named && { notices: [notice] }) };
+  return { ...list, header: [...others, 'label'], rows: { [Symbol.iterator]: all } };
 }
 
 /** Whether a column has a common name for labels, such as "class" or "category". */
@@ -87,9 +92,8 @@ interface Cell {
 }
 
 function isTrue({ values, line }: Row, { place, header, file }: Cell): boolean {
-  const value = (values[place] ?? '').trim().toLowerCase();
-  if (yes.has(value)) return true;
-  if (no.has(value)) return false;
+  const flag = isEmptyValue(values[place]) ? false : booleanIn(values[place]);
+  if (flag !== undefined) return flag;
   const expected = 'expected 1, 0 or an empty cell; to choose the label columns, set data.columns: {labels: [NAME, …]}';
   throw new ThawError(
     'DataInvalid',
@@ -111,9 +115,10 @@ function flagColumns({ header, rows }: CsvRows, { columns = {}, group }: FlagOpt
       const value = (values[index] ?? '').trim().toLowerCase();
       if (value === '') continue;
       count.filled += 1;
-      if (yes.has(value)) count.crosses += 1;
+      const flag = booleanIn(value);
+      if (flag) count.crosses += 1;
       // Some datasets mark uncertain labels with -1.
-      else if (!no.has(value) && !/^-1(\.0)?$/.test(value)) count.odd += 1;
+      else if (flag === undefined && !/^-1(\.0)?$/.test(value)) count.odd += 1;
     }
   }
   const areFlags = cells.map(({ crosses, filled, odd }) => crosses > 0 && odd <= oddMax * filled);

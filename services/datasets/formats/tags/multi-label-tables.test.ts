@@ -8,7 +8,7 @@ import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import type { Modality } from '@thaw/common/modalities/modality.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { readSampleTable } from '../tables/sample-table.ts';
+import { readTable } from '../../testing/read-table.ts';
 
 interface Wanted {
   readonly of?: Modality;
@@ -21,7 +21,7 @@ async function read(context: TestContext, text: string, { of, columns, name = 'l
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { [name]: text });
   const options = { labels: 'tags', of: of ?? (imageModality as unknown as Modality), columns } as const;
-  const { samples, warnings } = await readSampleTable(path.join(folder, name), 'spec.data.source', options);
+  const { samples, warnings, reading } = await readTable(path.join(folder, name), 'spec.data.source', options);
   const { annotationClasses: regionNames } = samples;
   const labels = Array.from(samples, ({ id, regions }) => {
     return [
@@ -32,7 +32,7 @@ async function read(context: TestContext, text: string, { of, columns, name = 'l
         .join(' '),
     ] as const;
   });
-  return { labels: Object.fromEntries(labels), said: warnings.join('; ') };
+  return { labels: Object.fromEntries(labels), source: reading.labels ?? '', said: warnings.join('; ') };
 }
 
 const expected = { 'a.png': 'jump run', 'b.png': 'run', 'c.png': '' };
@@ -73,7 +73,7 @@ it('texts with flags, and an id that comes again with the same text', async (con
   const of = textModality as unknown as Modality;
   const flags = await read(context, 'id,text,toxic,insult\n1,you fool,1,1\n2,well done,0,0\n', { of });
   assert.deepEqual(flags.labels, { 1: 'insult toxic', 2: '' });
-  assert.match(flags.said, /columns toxic, insult as labels; .*data\.columns/);
+  assert.match(flags.source, /columns toxic, insult$/);
   const rows = await read(context, 'id,text,label\n1,so good,joy\n1,so good,love\n2,so good,joy\n', { of });
   assert.deepEqual(rows.labels, { 1: 'joy love', 2: 'joy' });
 });
@@ -89,7 +89,7 @@ it('unannotated Label Studio tasks are skipped, but tasks annotated with no labe
   ];
   const { labels, said } = await read(context, JSON.stringify(tasks), { name: 'list.json' });
   assert.deepEqual(labels, expected);
-  assert.match(said, /skipped 1 unlabeled row/);
+  assert.match(said, /1 unlabeled row/);
   assert.match(said, /using 1 row without a label/);
 });
 
@@ -99,7 +99,7 @@ describe('rejects, with its location,', () => {
     ['an uncertain label', 'path,run,jump\na.png,1,1\nb.png,-1,0\n', /list\.csv:3: found "-1" .*"run"/],
     ['a file in two splits', 'path,label,split\na.png,run,train\na.png,jump,test\n', /list\.csv:3: found "test" .*"train" in line 2/],
     ['an error of a spreadsheet', 'path,label\na.png,run|#N/A\n', /list\.csv:2: .*"#N\/A", a spreadsheet error/],
-    ['an object in place of labels', '{"path": "a.png", "label": {"a": 1}}\n', /list\.csv:1: found an object with a; expected a list of labels/],
+    ['an object in place of labels', '{"path": "a.png", "label": {"a": "b"}}\n', /list\.csv:1: found an object with a; expected a list of labels/],
     ['a column that is not there', 'path,run\na.png,1\n', /columns path, run; .*"fly" .*data\.columns\.labels/, { labels: ['fly'] }],
   ]; // biome-ignore format: a table
   for (const [what, text, message, columns] of lists) {
@@ -129,6 +129,6 @@ it('rows that name a sample again are counted, and five of the columns that are 
   const again = await read(context, 'path,label\na.png,run\na.png,jump\na.png,fly\n');
   assert.deepEqual(again.labels, { 'a.png': 'fly jump run' });
   assert.match(again.said, /^merged .* 2 rows [^;]*$/);
-  const { said } = await read(context, 'path,a,b,c,d,e,f,g\na.png,1,1,1,1,1,1,1\n');
-  assert.match(said, /columns a, b, c, d, e and 2 more /);
+  const { source } = await read(context, 'path,a,b,c,d,e,f,g\na.png,1,1,1,1,1,1,1\n');
+  assert.match(source, /columns a, b, c, d, e and 2 more$/);
 });

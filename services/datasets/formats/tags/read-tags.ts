@@ -1,6 +1,9 @@
 // Parses a multi-label cell: "run|jump", "run; jump", "run, jump", or a list in JSON or Python notation.
 
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { booleanIn, structureIn } from '../shared/cell-values.ts';
 import type { Row } from '../tables/table-rows.ts';
 
 /** Common label separators. The space is excluded, because it can be part of a name. */
@@ -12,15 +15,16 @@ interface LabelCells {
   readonly place: number;
   /** The file and column name, for messages. */
   readonly column: string;
+  readonly dataRules?: EarlierRules | undefined;
 }
 
 /** Detects the label separator; null if no cell has several labels. Throws DataInvalid if two separators occur. */
-export function findSeparator({ rows, place, column }: LabelCells): string | null {
+export function findSeparator({ rows, place, column, dataRules }: LabelCells): string | null {
   const found = new Map<string, string>();
   let [areNumbers, haveSpaces] = [true, false];
   for (const { values, structures } of rows) {
     const cell = (values[place] ?? '').trim();
-    if (cell === '' || structures?.has(place) || listIn(cell)) continue;
+    if (cell === '' || structures?.has(place) || listIn(cell, dataRules)) continue;
     for (const one of separators) if (!found.has(one) && cell.includes(one)) found.set(one, cell);
     areNumbers &&= /^\d+( +\d+)*$/.test(cell);
     haveSpaces ||= cell.includes(' ');
@@ -34,13 +38,16 @@ export function findSeparator({ rows, place, column }: LabelCells): string | nul
 }
 
 /** Returns the distinct labels in a cell. */
-export function readTags(cell: string, separator: string | null): readonly string[] {
+export function readTags(cell: string, separator: string | null, dataRules?: EarlierRules): readonly string[] {
   const text = cell.trim();
-  return distinct(listIn(text) ?? (separator === null ? [text] : text.split(separator)));
+  return distinct(listIn(text, dataRules) ?? (separator === null ? [text] : text.split(separator)));
 }
 
-/** Returns the labels in a JSON array or a Label Studio `choices` object; null for anything else. */
+/** Returns the labels in an array, a Label Studio `choices` object, or an object of flags; null for anything else. */
 export function tagsInList(value: object): readonly string[] | null {
+  const flags = Array.isArray(value) ? null : Object.entries(value);
+  if (flags?.every(([, flag]) => booleanIn(flag) !== undefined))
+    return flags.flatMap(([name, flag]) => (booleanIn(flag) ? [name] : []));
   const list: unknown = 'choices' in value ? value.choices : value;
   const isList = Array.isArray(list) && list.every((one) => ['string', 'number', 'boolean'].includes(typeof one));
   return isList ? distinct(list.map(String)) : null;
@@ -51,14 +58,20 @@ function distinct(parts: readonly string[]): readonly string[] {
 }
 
 /**
- * Parses ["run", "jump"] (JSON), ['run', 'jump'] (Python) or {"choices": ["run", "jump"]} (Label Studio); null for
- * other text.
+ * Parses a list in JSON or Python notation, which may lack quotation marks: [run, jump]. Returns null for other text.
  */
-function listIn(cell: string): readonly string[] | null {
+function listIn(cell: string, dataRules: EarlierRules | undefined): readonly string[] | null {
+  // Numbers in a plain list keep their spelling, such as 01 or 1.0.
+  const parsed =
+    isReadBy(4, dataRules) || (/^\[([^\s,]+, *)*[^\s,]*\]$/.test(cell) && !/['"]/.test(cell))
+      ? cell
+      : structureIn(cell);
+  const tags = parsed instanceof Object && tagsInList(parsed);
+  if (tags) return tags;
   const text = /^\{"choices": *(\[.*\])\}$/s.exec(cell)?.[1] ?? cell;
   if (!/^\[.*\]$/s.test(text)) return null;
   const quoted = Array.from(text.matchAll(/"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'/g), ([item, double, single]) => {
-    return double === undefined ? (single ?? '').replace(/\\(.)/g, '$1') : (JSON.parse(item) as string);
+    return double === undefined ? (single ?? '').replace(/\\(.)/g, '$1') : String([structureIn(`[${item}]`)].flat()[0]);
   });
   return quoted.length > 0 ? quoted : text.slice(1, -1).split(',');
 }

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertMessages } from '../../testing/assert-messages.ts';
+import { InputLedger } from '../accounting/input-ledger.ts';
 import type { CsvRows } from '../tables/table-rows.ts';
 import { type FlagOptions, withLabelColumn } from './flag-columns.ts';
 import { findSeparator, readTags, tagsInList } from './read-tags.ts';
@@ -66,10 +67,10 @@ test('other columns keep their values and arrays, and an empty row stays empty',
   );
 });
 
-test('the columns that are labels are reported, unless the job names them', () => {
-  const list = listOf('a,b,c,d,e', '1,1,1,1,1');
-  assert.match(withLabelColumn(list, { file }).notices?.join() ?? '', /columns a, b, c, d, e as labels/);
-  assert.equal(withLabelColumn(list, { file, columns: { labels: ['a', 'b'] } }).notices, undefined);
+test('the summary names the columns that are labels', () => {
+  const ledger = new InputLedger();
+  withLabelColumn(listOf('a,b,c,d,e', '1,1,1,1,1'), { file, ledger });
+  assert.match(ledger.reading.labels ?? '', /columns a, b, c, d, e$/);
 });
 
 test('a usual name in the plural has the labels, if no other column may have them', () => {

@@ -1,14 +1,19 @@
 // Normalizes multi-label rows: the label cell becomes a JSON array of names, and rows for the same sample are merged
 // into the first one.
 
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
+import { InputLedger } from '../accounting/input-ledger.ts';
+import type { SampleReadOptions } from '../sample-format.ts';
 import type { TableColumns } from '../tables/column-names.ts';
 import { structureText } from '../tables/json-rows.ts';
 import { unannotated } from '../tables/label-studio-tasks.ts';
 import { whyNoValue } from '../tables/missing-values.ts';
 import type { CsvRows, Row } from '../tables/table-rows.ts';
+import { columnText } from '../tables/unused-columns.ts';
+import { multiHotNames, multiHotTags } from './multi-hot.ts';
 import { findSeparator, readTags, tagsInList } from './read-tags.ts';
 
 interface TaggedRows {
@@ -17,7 +22,7 @@ interface TaggedRows {
   readonly notices: readonly string[];
 }
 
-interface ListSource {
+interface ListSource extends Pick<SampleReadOptions, 'ledger' | 'dataRules'> {
   readonly file: string;
   /** The label separator, if the job specifies one. */
   readonly separator?: string | undefined;
@@ -27,31 +32,54 @@ interface ListSource {
 export function taggedRows(
   { header, rows }: CsvRows,
   columns: TableColumns,
-  { file, ...given }: ListSource,
+  { file, dataRules, ledger = new InputLedger(), ...given }: ListSource,
 ): TaggedRows {
   const columnIndex = columns.label as number;
-  const cells = { rows, place: columnIndex, column: `${file}, column "${header[columnIndex]}"` };
-  const separator = given.separator ?? findSeparator(cells);
+  const cells = { rows, dataRules, place: columnIndex, column: `${file}, column "${header[columnIndex]}"` };
+  const positions = isReadBy(4, dataRules) ? null : multiHotNames(rows, columnIndex);
+  if (positions)
+    ledger.describe({ labels: `multi-hot vectors in ${columnText(header[columnIndex] as string)}, named by position` });
+  const notation = {
+    file,
+    dataRules,
+    positions,
+    separator: positions ? null : (given.separator ?? findSeparator(cells)),
+  };
   const read = function* (): Generator<Row> {
-    for (const row of rows) yield withTags(row, columns, { file, separator });
+    for (const row of rows) {
+      const tagged = ledger.parseRow({ file, line: row.place ?? row.line }, () => withTags(row, columns, notation));
+      if (tagged) yield tagged;
+    }
   };
   return mergeRows({ [Symbol.iterator]: read }, columns, file);
+}
+
+interface CellNotation extends Pick<ListSource, 'file' | 'dataRules'> {
+  readonly separator: string | null;
+  /** The label at each position, if the cells are multi-hot vectors. */
+  readonly positions: readonly string[] | null;
 }
 
 /** Normalizes a row's label cell. An empty row stays empty, so that it does not become a sample. */
 function withTags(
   row: Row,
   { label, path }: TableColumns,
-  { file, separator }: { readonly file: string; readonly separator: string | null },
+  { file, separator, positions, dataRules }: CellNotation,
 ): Row {
   const index = label as number;
   const { values, structures, line } = row;
   const [cell = '', structure] = [values[index], structures?.get(index)];
   if (structure === unannotated || (cell === '' && !structure && (values[path] ?? '') === '')) return row;
-  const tags = structure ? tagsInList(structure) : readTags(cell, separator);
+  const tags = positions
+    ? multiHotTags(row, index, positions)
+    : structure
+      ? tagsInList(structure)
+      : readTags(cell, separator, dataRules);
   const refuse = (found: string, expected: string): never => {
     throw new ThawError('DataInvalid', `${file}:${line}: found ${found}; expected ${expected}`);
   };
+  if (positions && !tags)
+    refuse(JSON.stringify(structure ?? cell), `${positions.length} values of 0 or 1, as in other rows`);
   if (!tags) return refuse(structureText(structure as object), 'a list of labels, such as ["run", "jump"]');
   const wrong = tags.find((tag) => whyNoValue(tag) !== null);
   if (wrong !== undefined) refuse(`the label "${wrong}", ${whyNoValue(wrong)}`, 'labels, or an empty cell for none');

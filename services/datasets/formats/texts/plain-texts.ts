@@ -5,10 +5,16 @@ import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { documentSeparators } from '@thaw/common/modalities/texts/end-of-text.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
+import { isMetadataFile } from '../accounting/metadata.ts';
 import { type DataPath, isSampleFile } from '../data-path.ts';
-import { fileKinds, skippedFileWarnings } from '../folders/skipped-files.ts';
+import { fileKinds } from '../folders/skipped-files.ts';
 import { rejectSplitFolders } from '../folders/split-folders.ts';
-import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
+import type { ListingPart } from '../merge-listings.ts';
+import { mergeListings } from '../merge-listings.ts';
+import type { SplitFile } from '../records/split-files.ts';
+import { useSplitFiles } from '../records/split-files.ts';
+import type { ReaderOptions, SampleFormat, SampleReadOptions } from '../sample-format.ts';
+import { splitInName, splitsOfFiles } from '../shared/split-names.ts';
 import { readMarkedFiles, readTextParts } from './text-parts.ts';
 
 export const plainTexts: SampleFormat = {
@@ -27,8 +33,11 @@ export const plainTexts: SampleFormat = {
  * Reads the texts of a folder. A single file is split into parts, because one sample cannot fill three splits. A small
  * number of files is split at their end-of-text tokens.
  */
-async function readFolder(dataPath: DataPath, options: SampleReadOptions): Promise<SampleListing> {
+async function readFolder(dataPath: DataPath, options: ReaderOptions): Promise<SampleListing> {
   const found = await listFolder(dataPath, options);
+  const splits = isReadBy(4, options.dataRules) ? null : splitTexts(found.samples);
+  if (splits) return readSplits(splits, dataPath, options);
+  for (const file of found.samples.files) options.ledger.useFile(file);
   const [only] = found.samples;
   if (found.samples.length > 1 || !only) {
     const texts = await readMarkedFiles(found.samples, { ...options, marks: marksFor(options) });
@@ -36,6 +45,28 @@ async function readFolder(dataPath: DataPath, options: SampleReadOptions): Promi
   }
   const parts = await partsOf(only.file, dataPath, options);
   return { ...parts, warnings: [...found.warnings, ...parts.warnings] };
+}
+
+/** Returns the texts with their splits if all are named after one, such as train.txt and valid.txt; otherwise null. */
+function splitTexts(samples: SampleList): SplitFile[] | null {
+  const texts = [...samples].filter(({ id }) => !isMetadataFile(id));
+  const splits = texts.every(({ id }) => splitInName(id)) && splitsOfFiles(texts.map(({ id }) => id));
+  if (!splits || splits.size < texts.length) return null;
+  return texts.map(({ id, file }) => ({ file, name: id, set: splits.get(id) }));
+}
+
+async function readSplits(
+  files: readonly SplitFile[],
+  dataPath: DataPath,
+  options: ReaderOptions,
+): Promise<SampleListing> {
+  useSplitFiles(files, options.ledger);
+  const parts: ListingPart[] = [];
+  for (const { file, name, set } of files) {
+    const listing = { ...(await partsOf(file, dataPath, options)), warnings: [] };
+    parts.push({ name, set, listing, idOf: (id) => path.join(path.dirname(name), id) });
+  }
+  return mergeListings(dataPath.location, parts, dataPath.field);
 }
 
 async function partsOf(file: string, { field }: DataPath, options: SampleReadOptions): Promise<SampleListing> {
@@ -56,8 +87,7 @@ async function listFolder(dataPath: DataPath, { of }: SampleReadOptions): Promis
   const folders = new Set(files.flatMap((file) => (file.includes('/') ? [file.slice(0, file.indexOf('/'))] : [])));
   rejectSplitFolders([...folders], samples.ids, { root, field });
   const others = found.filter((file) => !isSampleFile(of, file));
-  if (files.length > 0)
-    return { samples, warnings: skippedFileWarnings({ root, of, read: files.length, others, topLevel: [] }) };
+  if (files.length > 0) return { samples, warnings: [] };
   const what = others.length === 0 ? 'no file' : `no ${of.noun} (${fileKinds(others)})`;
   throw new ThawError(
     'DataInvalid',

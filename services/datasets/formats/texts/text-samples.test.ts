@@ -69,7 +69,7 @@ test('a language model reads every text in a folder, and other files are reporte
   const files = { 'set/a.txt': 'a', 'set/b/c.txt': 'c', 'set/b/d/e.md': 'e', 'set/f.txt': 'f', 'set/page.html': 'g' };
   const data = await indexed(context, files, { labels: 'none' });
   assert.deepEqual(Object.keys(await contentsOf(data)).sort(), ['a.txt', 'b/c.txt', 'b/d/e.md', 'f.txt']);
-  assertMessages(data.warnings, [/^skipped 1 of 5 files in set .*: 1 \.html$/]);
+  assertMessages(data.warnings, [/^not used: the file page\.html;/]);
   assert.equal(data.areParts, undefined);
 });
 

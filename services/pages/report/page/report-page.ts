@@ -9,6 +9,7 @@ import { badSamplesSection } from './section/bad-samples.ts';
 import { calibrationSection } from './section/calibration.ts';
 import { completionsSection } from './section/completions.ts';
 import { curvesSection } from './section/curves.ts';
+import { datasetSection } from './section/dataset.ts';
 import { examplesSection } from './section/examples.ts';
 import { featureCacheSection } from './section/feature-cache.ts';
 import { forgettingSection } from './section/forgetting.ts';
@@ -32,6 +33,7 @@ export function reportPage(data: PageData): string {
     stagesSection(data),
     ...rankingSection(data),
     featureCacheSection(data),
+    ...datasetSection(data),
     nearDuplicatesSection(data),
     badSamplesSection(data),
     reproduceSection(data),

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { decodeCocoRle } from '@thaw/common/data/coco-rle.ts';
 import { type InstanceMask, maskArea, rleCountsOf } from '@thaw/common/data/instance-mask.ts';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
-import { guessJob } from '../../../guess-job.ts';
+import { guessJob } from '../../../guessing/guess-job.ts';
 import { drawnByCoco, drawnSize } from '../testing/drawn-by-coco.ts';
 import { loadImages, photograph } from '../testing/load-images.ts';
 import { rasterizeInstance } from './rasterize-instance.ts';
@@ -25,7 +25,7 @@ test('YOLO polygons become instance masks, and an object with only a box is igno
     ],
   );
   assert.match(warnings.join(), /1 object .*no polygon/);
-  assert.deepEqual((await guessJob(root)).beside, ['outlines']);
+  assert.deepEqual(Object.keys((await guessJob(root)).alternatives ?? {}), ['instanceSegmentation']);
 });
 
 test('a dataset with only boxes is rejected, suggesting object detection', async (context) => {

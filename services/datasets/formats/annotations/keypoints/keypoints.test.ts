@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
-import { guessJob } from '../../../guess-job.ts';
+import { guessJob } from '../../../guessing/guess-job.ts';
 import { listSamplesAt } from '../../../list-samples.ts';
 import { skeletonOfCategory } from '../coco/coco-keypoints.ts';
 import { boxLines, loadImages, photograph } from '../testing/load-images.ts';
@@ -66,8 +66,8 @@ test('COCO: occluded keypoints count, unlabeled ones do not, and objects without
     ],
   });
   assert.match(warnings.join('\n'), /1 object .*no labeled keypoint.*\n1 object .*class has no keypoints/);
-  const { task, beside } = await guessJob(root);
-  assert.deepEqual([task, beside], ['objectDetection', ['points']]);
+  const { task, alternatives = {} } = await guessJob(root);
+  assert.deepEqual([task, ...Object.keys(alternatives)], ['objectDetection', 'keypointDetection']);
 });
 
 test('COCO: a wrong number of keypoints is rejected only if the task needs keypoints', async (context) => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { LabelColumn } from '../../sample-list.ts';
+import type { LabelColumn } from '../../../sample-list.ts';
 import { parsePlainNumber, readNumbers } from './number-labels.ts';
 
 function column(labels: readonly string[], separator?: string): LabelColumn {

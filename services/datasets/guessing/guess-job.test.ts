@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import sharp from 'sharp';
-import { tarFile } from '../../test/support/fixtures/tar-file.ts';
-import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { writeVideos } from './formats/actions/testing/load-segments.ts';
-import { guessJob, isSampleTable } from './guess-job.ts';
+import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeVideos } from '../formats/actions/testing/load-segments.ts';
+import { guessJob } from './guess-job.ts';
 
 type Files = Readonly<Record<string, string | Buffer>>;
 
@@ -16,7 +16,15 @@ async function guessed(context: TestContext, files: Files, name = '.'): Promise<
   return `${task}: ${found}`;
 }
 
-const yolo = { 'images/1.jpg': '', 'images/2.jpg': '', 'labels/1.txt': '0 0.5 0.5 0.4 0.5\n', 'labels/2.txt': '' };
+const image = await sharp({ create: { width: 4, height: 4, channels: 3, background: 'white' } })
+  .png()
+  .toBuffer();
+const yolo = {
+  'images/1.jpg': image,
+  'images/2.jpg': image,
+  'labels/1.txt': '0 0.5 0.5 0.4 0.5\n',
+  'labels/2.txt': '',
+};
 const classes = { 'cat/1.jpg': '', 'cat/2.jpg': '', 'dog/3.jpg': '', 'dog/4.jpg': '' };
 const asked = { question: 'Who?', context: 'It is Ada', answers: { text: ['Ada'], answer_start: [6] } };
 
@@ -149,15 +157,15 @@ const refusals: readonly (readonly [what: string, files: Files, name: string, me
   ['images of one class', { 'cat/1.jpg': '' }, '.', /one class \("cat"\); expected two or more$/],
   [
     'a JSONL file of an unknown task',
-    { 'list.jsonl': '{"text": "It is Ada", "labels": ["science", "history"]}' },
+    { 'list.jsonl': '{"text": "It is Ada", "vector": {"x": 2}}' },
     'list.jsonl',
-    /list\.jsonl: cannot infer .*conversations.*questions.*entities/,
+    /list\.jsonl: found columns text, vector; .*--task/,
   ],
   [
     'a mistake in a list of questions',
-    { 'list.jsonl': [asked, { question: 'Who?' }].map((one) => JSON.stringify(one)).join('\n') },
+    { 'list.jsonl': [{ ...asked, context: '' }].map((one) => JSON.stringify(one)).join('\n') },
     'list.jsonl',
-    /list\.jsonl:2: found a question without a context; expected "question", "context"/,
+    /list\.jsonl:1: found a question without a context; expected "question", "context"/,
   ],
 ];
 
@@ -189,18 +197,19 @@ test('timeline exports are action segments, and a table of time ranges may be', 
       model: 'hf:timm/resnet18.a1_in1k',
       found: '2 videos with 2 action segments',
     };
-    assert.deepEqual(await guessJob(path.join(folder, name)), { ...job, missing: undefined }, name);
+    const { task, model, found } = await guessJob(path.join(folder, name));
+    assert.deepEqual({ task, model, found }, job, name);
   }
-  const { task, hasSegments } = await guessJob(path.join(folder, 'list.csv'));
-  assert.deepEqual([task, hasSegments], ['videoClassification', true]);
+  const { task, alternatives = {} } = await guessJob(path.join(folder, 'list.csv'));
+  assert.deepEqual([task, ...Object.keys(alternatives)], ['videoClassification', 'actionDetection']);
 });
 
 test('texts and tables of several labels are identified by their files', async (context) => {
   const tagged = 'path,label\n1.png,run|jump\n2.png,run\n3.png,jump\n';
   for (const [files, name, expected] of [
-    [{ 'a.txt': '', 'b.txt': '' }, '.', 'languageModeling: 2 texts'],
-    [{ 'a.txt': '', 'b.txt': '', 'cover.jpg': '' }, '.', 'languageModeling: 2 texts'],
-    [{ 'A.TXT': 'Once' }, 'A.TXT', 'languageModeling: a text file'],
+    [{ 'a.txt': 'Once', 'b.txt': '' }, '.', 'languageModeling: 2 texts'],
+    [{ 'a.txt': 'Once', 'b.txt': '', 'cover.jpg': '' }, '.', 'languageModeling: 2 texts'],
+    [{ 'A.TXT': 'Once' }, 'A.TXT', 'languageModeling: 1 text'],
     [{ 'ham/a.txt': '', 'spam/b.txt': '', 'notes.doc': '' }, '.', 'textClassification: 2 texts in 2 classes'],
     [
       { 'a.TSV': 'text\tlabel\nHi you\ta\nHi all\ta\nBuy it\tb\nBuy more\tb' },
@@ -213,7 +222,7 @@ test('texts and tables of several labels are identified by their files', async (
       '.',
       'textClassification: 2 texts in 2 classes',
     ],
-    [{ '0.tar': tarFile({ '1.txt': '' }), 'a.txt': '' }, '.', 'languageModeling: 1 text'],
+    [{ '0.tar': tarFile({ '1.txt': '' }), 'a.txt': 'Once' }, '.', 'languageModeling: 1 text'],
     [{ 'list.csv': tagged }, 'list.csv', 'imageTagging: 3 images with any of 2 labels'],
   ] as const)
     assert.equal(await guessed(context, files, name), expected);
@@ -222,7 +231,7 @@ test('texts and tables of several labels are identified by their files', async (
 test('a path without samples is rejected with its contents, and so is a broken JSON dataset', async (context) => {
   for (const [files, name, message] of [
     [{}, '.', /: found nothing; expected images/],
-    [{ 'a.json': '{"cut', 'b.doc': '' }, '.', /: found 1 \.\w+, 1 \.\w+; expected images/],
+    [{ 'a.bin': '', 'b.doc': '' }, '.', /: found 1 \.\w+, 1 \.\w+; expected images/],
     [{ 'a.jsonl': '{"cut' }, '.', /a\.jsonl:1: .*truncated/],
     [{ 'a.json': '{"cut' }, 'a.json', /a\.json:1: .*truncated/],
     [{ 'a.doc': 'text,label\nHi you,a\nHi all,a\nBuy it,b\nBuy more,b' }, 'a.doc', /a\.doc: found a file; expected/],
@@ -232,19 +241,16 @@ test('a path without samples is rejected with its contents, and so is a broken J
 });
 
 test('images with masks are identified by their folders', async (context) => {
-  const mask = await sharp({ create: { width: 2, height: 2, channels: 3, background: 'white' } })
-    .png()
-    .toBuffer();
-  const found = await guessed(context, { 'images/1.jpg': '', 'masks/1.png': mask });
-  assert.equal(found, 'semanticSegmentation: images with masks');
+  const found = await guessed(context, { 'images/1.jpg': image, 'masks/1.png': image });
+  assert.equal(found, 'semanticSegmentation: 1 image with masks');
 });
 
 test('each task gets a suitable model', async (context) => {
-  const outlined = `<annotation><object><name>cat</name><polygon>${'<x>1</x><y>1</y>'.repeat(3)}</polygon></object></annotation>`;
+  const outlined = `<annotation><object><name>cat</name><polygon><x>1</x><y>1</y><x>3</x><y>1</y><x>3</x><y>3</y></polygon></object></annotation>`;
   for (const [files, expected] of [
     [classes, { model: 'hf:timm/efficientnet_b0.ra_in1k' }],
     [{ 'ham/a.txt': '', 'spam/b.txt': '' }, { model: 'hf:sentence-transformers/all-MiniLM-L6-v2' }],
-    [{ 'a.txt': '' }, { model: 'hf:distilbert/distilgpt2' }],
+    [{ 'a.txt': 'Once' }, { model: 'hf:distilbert/distilgpt2' }],
     [{ 'a.jsonl': JSON.stringify(asked) }, { model: 'hf:distilbert/distilbert-base-cased-distilled-squad' }],
     [{ 'a.jsonl': '{"tokens": ["Ada"], "ner_tags": ["B-PER"]}' }, { model: 'hf:distilbert/distilbert-base-cased' }],
     [
@@ -252,12 +258,12 @@ test('each task gets a suitable model', async (context) => {
       { model: 'hf:HuggingFaceTB/SmolLM2-135M-Instruct', hasAdapters: true, shards: 4 },
     ],
     // Instance segmentation is not suggested, because it does not support Pascal VOC.
-    [{ '1.jpg': '', '1.xml': outlined }, { model: 'hf:timm/resnet50.a1_in1k' }],
+    [{ '1.jpg': image, '1.xml': outlined }, { model: 'hf:timm/resnet50.a1_in1k' }],
   ] as const) {
     const folder = await temporaryFolder(context);
     await writeFiles(folder, files);
-    const { task, found: _found, ...job } = await guessJob(folder);
-    assert.deepEqual(job, expected, task);
+    const { task, model, hasAdapters, shards } = await guessJob(folder);
+    assert.deepEqual({ model, ...(hasAdapters && { hasAdapters, shards }) }, expected, task);
   }
 });
 
@@ -274,16 +280,16 @@ test('conversations get fewer shards below 600 packed sequences, a long one coun
   assert.deepEqual([await shardsOf(600, 392), await shardsOf(600, 391), await shardsOf(599, 400)], [undefined, 4, 4]);
 });
 
-test('a mistake in a table is left to the commands that read it, and videos that are gone are reported', async (context) => {
+test('an invalid row is skipped, and videos that are gone are reported', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, {
     'list.csv': 'text,label,split\nHi you,a,train\nHi all,a,soon\nBuy it,b,test\nBuy more,b,val',
     'events.csv': 'Media file name,Behavior,Behavior type,Start (s),Stop (s)\ngone.mp4,run,STATE,1,2',
   });
-  assert.equal((await guessJob(path.join(folder, 'list.csv'))).found, '4 texts in 2 classes');
-  const { task, missing } = await guessJob(path.join(folder, 'events.csv'));
+  assert.equal((await guessJob(path.join(folder, 'list.csv'))).found, '3 texts in 2 classes');
+  const { task, warnings } = await guessJob(path.join(folder, 'events.csv'));
   assert.equal(task, 'actionDetection');
-  assert.match(missing ?? '', /^1 of 1 .*missing \(gone\.mp4\)$/);
+  assert.match(warnings.join(), /^1 of 1 .*missing \(gone\.mp4/);
 });
 
 test('keypoints and instance masks are reported in addition to boxes', async (context) => {
@@ -294,11 +300,9 @@ test('keypoints and instance masks are reported in addition to boxes', async (co
     categories: [{ id: 1, name: 'fish', keypoints: ['eye'] }],
     annotations: [{ image_id: 1, category_id: 1, ...object }],
   };
-  await writeFiles(folder, { '1.jpg': '', 'labels.json': JSON.stringify(coco) });
-  assert.deepEqual((await guessJob(folder)).beside?.toSorted(), ['outlines', 'points']);
-});
-
-test('CSV and JSONL files are sample tables, but possible job files are not', () => {
-  const lists = ['a.csv', 'a.TSV', 'a.jsonl', 'a.ndjson'];
-  assert.deepEqual([...lists, 'a.json', 'a.yaml', 'a.csv.yaml'].filter(isSampleTable), lists);
+  await writeFiles(folder, { '1.jpg': image, 'labels.json': JSON.stringify(coco) });
+  assert.deepEqual(Object.keys((await guessJob(folder)).alternatives ?? {}), [
+    'keypointDetection',
+    'instanceSegmentation',
+  ]);
 });

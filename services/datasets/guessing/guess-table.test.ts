@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { guessJob } from './guess-job.ts';
 import { guessTable } from './guess-table.ts';
 
 async function guessed(context: TestContext, ...lines: readonly string[]) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'list.csv': `${lines.join('\n')}\n` });
-  return guessTable(path.join(folder, 'list.csv'), 'the data');
+  const { task, columns } = await guessTable(path.join(folder, 'list.csv'), 'the data');
+  return { task, ...(columns && { columns }) };
 }
 
 test('the longest column has the texts, and the one with the fewest values the classes', async (context) => {
@@ -22,9 +23,6 @@ test('the longest column has the texts, and the one with the fewest values the c
   ];
   assert.deepEqual(await guessed(context, 'no,letter,language,topic', ...rows.map((row) => row.join(','))), {
     task: 'textClassification',
-    arePairs: false,
-    samples: 6,
-    classes: 2,
     columns: { text: 'letter', label: 'topic' },
   });
 });
@@ -38,34 +36,28 @@ test('files of images and of videos decide the task, and a column called label t
     );
   assert.deepEqual(await list('PNG', 'label'), {
     task: 'imageClassification',
-    arePairs: false,
-    samples: 6,
-    classes: 3,
   });
   assert.deepEqual(await list('mp4', 'kind'), {
     task: 'videoClassification',
-    arePairs: false,
-    samples: 6,
-    classes: 2,
     columns: { path: 'path', label: 'side' },
   });
 });
 
 test('several labels for a sample are found if that is certain', async (context) => {
   const rows = (...labels: readonly string[]) => [...labels, ...labels].map((label, i) => `${i}.png,${label}`);
-  const tagged = { task: 'imageTagging', arePairs: false };
+  const tagged = { task: 'imageTagging' };
   const several = await guessed(context, 'path,label', ...rows('run|jump', 'run', 'jump', ''));
-  assert.deepEqual(several, { ...tagged, samples: 8, classes: 2 });
+  assert.deepEqual(several, { ...tagged });
   const flags = await guessed(context, 'picture,run,jump,swim', ...rows('1,1,0', '0,1,1', '0,0,0'));
-  assert.deepEqual(flags, { ...tagged, samples: 6, classes: 3, columns: { path: 'picture' } });
+  assert.deepEqual(flags, { ...tagged, columns: { path: 'picture' } });
   const other = await guessed(context, 'path,findings', ...rows('mass|cyst', 'mass', 'cyst', ''));
-  assert.deepEqual(other, { ...tagged, samples: 8, classes: 2, columns: { path: 'path', label: 'findings' } });
+  assert.deepEqual(other, { ...tagged, columns: { path: 'path', label: 'findings' } });
   const unsure = guessed(context, 'path,mass,cyst,node', ...rows('1,0,1', '-1,0,0', '0,1,1'));
-  await assert.rejects(unsure, /list\.csv:3: found "-1" .*"mass"/);
+  assert.deepEqual(await unsure, tagged);
   const places = await guessed(context, 'path,label', ...rows('"Lyon, France"', '"Rome, Italy"'));
-  assert.deepEqual([places.task, places.classes], ['imageClassification', 2]);
+  assert.equal(places.task, 'imageClassification');
   const text = await guessed(context, 'text,toxic,insult,threat', 'you fool,1,1,0', 'well done,0,0,0', 'I come,0,1,1');
-  assert.deepEqual(text, { task: 'textTagging', arePairs: false, samples: 3, classes: 3 });
+  assert.deepEqual(text, { task: 'textTagging' });
 });
 
 test('a column with another value in most rows, or with one only, has no classes', async (context) => {
@@ -120,6 +112,6 @@ for (const [what, header, cells, task, columns] of tables) {
   test(`in a table, ${what}`, async (context) => {
     const rows = [...cells, ...cells].map((row, i) => row.replaceAll('#', String(i)));
     const found = await guessed(context, header, ...rows);
-    assert.deepEqual([found.task, found.columns, found.samples, found.classes], [task, columns, 4, 2]);
+    assert.deepEqual([found.task, found.columns], [task, columns]);
   });
 }

@@ -4,10 +4,12 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { findColumns } from './formats/tables/table-columns.ts';
-import type { CsvRows } from './formats/tables/table-rows.ts';
-import { hasUsualLabel, withLabelColumn } from './formats/tags/flag-columns.ts';
-import { taggedRows } from './formats/tags/tagged-rows.ts';
+import { InputLedger } from '../formats/accounting/input-ledger.ts';
+import { findColumns } from '../formats/tables/table-columns.ts';
+import type { CsvRows } from '../formats/tables/table-rows.ts';
+import { firstRows } from '../formats/tables/table-rows.ts';
+import { hasUsualLabel, withLabelColumn } from '../formats/tags/flag-columns.ts';
+import { taggedRows } from '../formats/tags/tagged-rows.ts';
 
 interface TableOptions {
   readonly file: string;
@@ -18,9 +20,6 @@ interface TableOptions {
 }
 
 export interface GuessedTags {
-  readonly samples: number;
-  /** Number of distinct labels. */
-  readonly classes: number;
   /** Name of the label column, if it is not a common one. */
   readonly label?: string;
 }
@@ -29,17 +28,17 @@ export interface GuessedTags {
 const flagsMin = 3;
 
 /**
- * Returns null unless the table is clearly multi-label. Throws DataInvalid for an invalid value in multi-hot columns.
+ * Returns null unless the table is clearly multi-label.
  */
 export function guessTags(list: CsvRows, of: TableOptions): GuessedTags | null {
   const { columns = of.columns, ...labelled } = withLabelColumn(list, of);
   const flags = list.header.length - labelled.header.length + 1;
-  if (flags > 1) return flags >= flagsMin ? countTags(labelled, of) : null;
+  if (flags > 1) return flags >= flagsMin ? {} : null;
   if (columns.label !== undefined || hasUsualLabel(list.header)) return multiLabelColumn(list, { ...of, columns });
   const others = list.header.filter((name) => name !== '' && !Object.values(columns).includes(name));
   const found = others.flatMap((label) => {
     const counted = multiLabelColumn(list, { ...of, columns: { ...columns, label } });
-    return counted ? [{ ...counted, label }] : [];
+    return counted ? [{ label }] : [];
   });
   return found.length === 1 ? (found[0] ?? null) : null;
 }
@@ -47,9 +46,10 @@ export function guessTags(list: CsvRows, of: TableOptions): GuessedTags | null {
 /** Counts the labels of a multi-label column; null for any other column. */
 function multiLabelColumn(list: CsvRows, of: TableOptions): GuessedTags | null {
   try {
-    const { most, combinations, ...counted } = countTags(list, of);
+    const { most, combinations, label, classes } = countTags(list, of);
     // Names such as "Lyon, France" yield more parts than combinations; real labels have at least as many combinations.
-    return most > 1 && counted.classes <= combinations ? counted : null;
+    const areLists = firstRows(list.rows, 200).some(({ structures }) => structures?.has(label));
+    return most > 1 && (areLists || classes <= combinations) ? {} : null;
   } catch (thrown) {
     if (thrown instanceof ThawError) return null;
     throw thrown;
@@ -59,15 +59,14 @@ function multiLabelColumn(list: CsvRows, of: TableOptions): GuessedTags | null {
 function countTags(list: CsvRows, { file, field, task, columns }: TableOptions) {
   const known = findColumns(list, { file, field, of: modalityOf(task), named: columns });
   const [all, combinations] = [new Set<string>(), new Set<string>()];
-  let [samples, most] = [0, 0];
-  for (const { values } of taggedRows(list, known, { file }).rows) {
+  let most = 0;
+  for (const { values } of taggedRows(list, known, { file, ledger: new InputLedger({ skipsRows: true }) }).rows) {
     const cell = values[known.label as number] ?? '';
     if (cell === '') continue;
     const tags = JSON.parse(cell) as readonly string[];
-    samples += 1;
     most = Math.max(most, tags.length);
     combinations.add(cell);
     for (const tag of tags) all.add(tag);
   }
-  return { samples, classes: all.size, most, combinations: combinations.size };
+  return { classes: all.size, most, combinations: combinations.size, label: known.label as number };
 }

@@ -1,6 +1,8 @@
 // Parses one number in both English and European notation. English notation accepts everything that JavaScript's
 // Number() does.
 
+import { numberIn } from '../../shared/cell-values.ts';
+
 /** How numbers are written: 1,234.5 is English, 1.234,5 is European. */
 export type Notation = 'english' | 'european';
 
@@ -24,7 +26,7 @@ const forms = {
 /** Reads a label; null for one that is a number in neither notation. */
 export function parseNumber(label: string): ParsedNumber | null {
   const plain = numberIn(label);
-  if (plain !== null && !/^\s*[-+]?[1-9]\d{0,2}\.\d{3}\s*$/.test(label)) {
+  if (plain !== undefined && !/^\s*[-+]?[1-9]\d{0,2}\.\d{3}\s*$/.test(label)) {
     return { english: plain, european: label.includes('.') ? null : plain, unit: '' };
   }
   // Fast path for most labels with a decimal comma; there may be a million.
@@ -39,13 +41,8 @@ export function parseNumber(label: string): ParsedNumber | null {
     if (!forms[notation].test(digits)) return null;
     const [groups, decimal] = notation === 'english' ? [/[,'’\s]/g, '.'] : [/[.'’\s]/g, ','];
     const value = numberIn(digits.replace(groups, '').replace(decimal, '.'));
-    return value === null ? null : sign * value;
+    return value === undefined ? null : sign * value;
   };
   const [english, european] = [read('english'), read('european')];
   return english === null && european === null ? null : { english, european, unit: before || after };
-}
-
-function numberIn(text: string): number | null {
-  const value = text.trim() === '' ? Number.NaN : Number(text);
-  return Number.isFinite(value) ? value : null;
 }

@@ -2,8 +2,8 @@
 // ambiguous label causes a warning or an error that suggests an unambiguous spelling.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { LabelColumn } from '../../sample-list.ts';
-import { mayBeMissingValue, whyNoValue } from './missing-values.ts';
+import type { LabelColumn } from '../../../sample-list.ts';
+import { mayBeMissingValue, whyNoValue } from '../missing-values.ts';
 import { type AmbiguousLabel, notationOf, surveyLabels } from './number-notation.ts';
 import { findOutliers } from './outliers.ts';
 import { type Notation, type ParsedNumber, parseNumber } from './parse-number.ts';
@@ -52,7 +52,8 @@ function valueIn(notation: Notation, written: ParsedNumber | null): number {
   return (notation === 'english' ? (english ?? european) : (european ?? english)) ?? Number.NaN;
 }
 
-function notANumberText(label: string): string {
+/** Returns the rest of a message that starts with a non-numeric label. */
+export function notANumberText(label: string): string {
   if (!mayBeMissingValue(label)) return '; expected a number';
   const why = whyNoValue(label) ?? 'a missing value';
   return `, ${why}; expected a number in every row: fix or delete the row`;

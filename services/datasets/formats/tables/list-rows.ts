@@ -1,0 +1,225 @@
+// Converts the rows of a table to samples. Each row becomes a sample, or is counted as missing, incomplete or invalid.
+
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { setImmediate as turn } from 'node:timers/promises';
+import { CountList, TextList } from '@thaw/common/data/columns.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import type { TimeRange } from '@thaw/common/data/manifest.ts';
+import { splitNames } from '@thaw/common/data/manifest.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
+import type { ListedSample } from '../../sample-list.ts';
+import { SampleList } from '../../sample-list.ts';
+import type { ReaderOptions, SampleReadOptions } from '../sample-format.ts';
+import type { FilesOnDisk } from '../shared/files-on-disk.ts';
+import { splitNamed } from '../shared/split-names.ts';
+import type { TagIndices } from '../tags/tag-indices.ts';
+import type { TableColumns, TimeRangeColumns } from './column-names.ts';
+import { structureText } from './json-rows.ts';
+import { isBlankRow, isUnlabeled, lackingColumn } from './missing.ts';
+import { whyNoValue } from './missing-values.ts';
+import { notANumberText } from './numbers/number-labels.ts';
+import { parseNumber } from './numbers/parse-number.ts';
+import type { CsvRows, Row } from './table-rows.ts';
+import { parseTimeRange } from './time-ranges.ts';
+
+export interface TableReadOptions extends SampleReadOptions {
+  /** For a remote table: its content, and the base URL of its paths. */
+  readonly remote?: { readonly bytes: Uint8Array; readonly root: string };
+}
+
+interface OpenedTable {
+  readonly file: string;
+  /** The folder or URL that paths are relative to. */
+  readonly root: string;
+  readonly list: CsvRows;
+  readonly columns: TableColumns;
+  readonly tags: TagIndices | null;
+  readonly onDisk: FilesOnDisk;
+}
+
+const rowsPerYield = 10_000;
+
+/** Returns the samples with their line numbers. Throws DataInvalid. */
+export async function listRows(table: OpenedTable, reading: TableReadOptions & ReaderOptions) {
+  const { file, root, list, columns, tags, onDisk } = table;
+  const { mayMiss, remote, written, ledger } = reading;
+  const { header, rows, binary } = list;
+  const read = new SampleList(root);
+  const [lines, locations] = [new CountList(), new TextList()];
+  const sampleColumn = header[columns.path] as string;
+  const embedded = written && binary?.embedded.includes(sampleColumn) ? binary : undefined;
+  const csv = { file, header, isRemote: remote !== undefined };
+  let unlabeled = 0;
+  for (const row of rows) {
+    const { line, place } = row;
+    if (isBlankRow(row, columns) || isUnlabeled(row, columns)) {
+      const isBlank = isBlankRow(row, columns);
+      ledger.skip({
+        kind: 'row',
+        name: isBlank ? 'blank' : 'unlabeled',
+        location: `${file}:${line}`,
+        isMetadata: isBlank,
+      });
+      if (!isBlank) unlabeled += 1;
+      continue;
+    }
+    const bytes = embedded && (await embedded.bytesAt(sampleColumn, line - 1));
+    const lacking = embedded && !bytes ? columns.path : lackingColumn(row, columns);
+    if (lacking !== undefined) {
+      const id = row.values[columns.id ?? (embedded ? -1 : columns.path)] || rowId(row, file);
+      read.lacking.push({ id, column: header[lacking] as string, line });
+      continue;
+    }
+    const parsed = ledger.parseRow({ file, line: place ?? line }, () => {
+      const sample = sampleOf(row, columns, csv);
+      requireLabel(sample.label, { file, row }, reading);
+      return sample;
+    });
+    if (!parsed) continue;
+    const listed = tags ? tags.tagged(parsed) : parsed;
+    const sample = columns.hasInlineSamples
+      ? { ...listed, file, ...written?.add(bytes ?? textOf(row, columns)) }
+      : remote
+        ? { ...listed, file: fileBelow(remote.root, listed.file, { file, row }) }
+        : asOnDisk(listed, onDisk, { file, row });
+    // A folder that cannot be listed may still have the file.
+    const isFile = !remote && !columns.hasInlineSamples;
+    if (mayMiss && isFile && onDisk.find(sample.file) === null && !existsSync(sample.file))
+      read.missing.push(sample.id);
+    else {
+      read.push(sample);
+      lines.push(line);
+      if (columns.id !== undefined) locations.push(place ?? '');
+    }
+    // Yield to the event loop, so that signals are handled.
+    if (lines.length % rowsPerYield === 0) await turn();
+  }
+  return { read, lines, locations, unlabeled };
+}
+
+/** Throws DataInvalid for a spreadsheet error as a class, and for a regression target that is not a number. */
+function requireLabel(
+  label: string,
+  { file, row }: RowLocation,
+  { labels = 'classes', dataRules }: TableReadOptions,
+): void {
+  if (isReadBy(2, dataRules)) return;
+  const refuse = (problem: string): never => {
+    throw new ThawError('DataInvalid', `${file}:${row.line}: found the label "${label}"${problem}`);
+  };
+  if (labels === 'numbers' && !parseNumber(label)) refuse(notANumberText(label));
+  const why = labels === 'classes' && whyNoValue(label);
+  if (why) refuse(`, ${why}; expected a class in every row: fix the cell, or delete the row`);
+}
+
+/** Returns the fallback id of a row: its file name and line. */
+function rowId({ place, line }: Row, file: string): string {
+  return `${path.basename(file)}:${place ?? line}`;
+}
+
+/** Returns the row's text or text pair. */
+function textOf({ values }: Row, { path: first, textPair }: TableColumns): string {
+  const text = values[first] ?? '';
+  return textPair === undefined ? text : joinQuestion(text, values[textPair] ?? '');
+}
+
+interface Csv {
+  readonly file: string;
+  readonly header: readonly string[];
+  /** True for a remote table, whose paths are left unresolved. */
+  readonly isRemote: boolean;
+}
+
+/** Converts a complete row to a sample. Throws DataInvalid if a cell contains several values. */
+function sampleOf(row: Row, columns: TableColumns, { file, header, isRemote }: Csv): ListedSample {
+  const { values, line, structures } = row;
+  const value = (index: number): string => {
+    const structure = structures?.get(index);
+    if (!structure) return values[index] ?? '';
+    const found = `column "${header[index]}" contains ${structureText(structure)}`;
+    const holdsText = columns.hasInlineSamples && index === columns.path;
+    const several = index === columns.label && Array.isArray(structure);
+    const multiLabelHint = several ? '; for multi-label data, use imageTagging, videoTagging or textTagging' : '';
+    const expected = holdsText
+      ? 'expected one string; for conversations, use task: chat'
+      : `expected one value${multiLabelHint}`;
+    throw new ThawError('DataInvalid', `${file}:${line}: ${found}; ${expected}`);
+  };
+  const optional = (index: number | undefined): string | undefined => (index === undefined ? undefined : value(index));
+  // An inline text is identified by its line. An empty text is a bad sample, like an empty file.
+  const isText = columns.hasInlineSamples && !structures?.has(columns.path);
+  const location = isText ? rowId(row, file) : value(columns.path);
+  // Throws if the second text of a pair is an array or object.
+  optional(columns.textPair);
+  const [label = '', split] = [optional(columns.label), optional(columns.split)];
+  const set = split === undefined ? undefined : splitNamed(split);
+  if (split !== undefined && !set) {
+    throw new ThawError('DataInvalid', `${file}:${line}: split: found "${split}"; expected ${splitNames.join(', ')}`);
+  }
+  const stretch = columns.stretch && timeRangeIn(values, columns.stretch, { place: `${file}:${line}`, header });
+  // Time ranges of one video are correlated, so they belong in the same split.
+  const ownGroup = optional(columns.group) ?? (stretch && location);
+  const likelyGroup = columns.likelyGroup === undefined ? '' : (values[columns.likelyGroup] ?? '');
+  return {
+    id: optional(columns.id) ?? (stretch ? `${location} ${stretch.start}-${stretch.end ?? ''}` : location),
+    file: isRemote ? location : path.resolve(path.dirname(file), location),
+    label,
+    ...(ownGroup !== undefined && { group: ownGroup }),
+    ...(likelyGroup !== '' && { likelyGroup }),
+    ...(set && { set }),
+    ...(stretch && { stretch }),
+  };
+}
+
+function timeRangeIn(
+  values: readonly string[],
+  columns: TimeRangeColumns,
+  { place, header }: { readonly place: string; readonly header: readonly string[] },
+): TimeRange {
+  const [start = '', end = ''] = [values[columns.start], values[columns.end]];
+  const timeRange = parseTimeRange(start, end);
+  if (timeRange) return timeRange;
+  const [first, last] = [`"${header[columns.start]}"`, `"${header[columns.end]}"`];
+  const expected = `expected seconds from the start of the file, such as 12.5, with ${first} before ${last}`;
+  throw new ThawError('DataInvalid', `${place}: invalid time range from "${start}" to "${end}"; ${expected}`);
+}
+
+interface RowLocation {
+  readonly file: string;
+  readonly row: Row;
+}
+
+/**
+ * Returns the URL of a file in a remote table. The file must be inside the table's folder, so that the table's author
+ * cannot make this machine request other URLs.
+ */
+function fileBelow(root: string, location: string, { file, row }: RowLocation): string {
+  const normal = path.posix.normalize(location);
+  if (!/^(\/|\.\.(\/|$)|[a-z][a-z0-9+.-]*:)/i.test(normal)) return `${root}/${normal}`;
+  const expected = "expected a path inside the table's folder, such as images/1.png";
+  throw new ThawError('DataInvalid', `${file}:${row.line}: found ${location}; ${expected}`);
+}
+
+/**
+ * Resolves the sample's path to its spelling on disk. Windows backslashes are converted, so the sample gets the same id
+ * on every platform.
+ */
+function asOnDisk(sample: ListedSample, onDisk: FilesOnDisk, { file, row }: RowLocation): ListedSample {
+  const found = onDisk.find(sample.file);
+  if (found !== null) return found === sample.file ? sample : { ...sample, file: found };
+  const location = path.relative(path.dirname(file), sample.file);
+  if (/^[a-z]:[\\/]/i.test(location)) {
+    const expected = "expected a path relative to the table's folder, such as images/1.png";
+    throw new ThawError('DataInvalid', `${file}:${row.line}: found ${location}, an absolute Windows path; ${expected}`);
+  }
+  if (!location.includes('\\')) return sample;
+  const posix = location.replaceAll('\\', '/');
+  const moved = path.resolve(path.dirname(file), posix);
+  return {
+    ...sample,
+    ...(sample.id === location && { id: posix }),
+    file: onDisk.find(moved) ?? moved,
+  };
+}

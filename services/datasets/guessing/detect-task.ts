@@ -1,0 +1,202 @@
+// Infers the task from a dataset's file names and first records. No sample is decoded.
+
+import path from 'node:path';
+import { manualPage } from '@thaw/common/environment/manual-page.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
+import { taskNames } from '@thaw/common/task-names.ts';
+import { anySample, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { InputLedger } from '../formats/accounting/input-ledger.ts';
+import { nullIfInvalid } from '../formats/accounting/invalid-rows.ts';
+import { isMetadataFile } from '../formats/accounting/metadata.ts';
+import { boris } from '../formats/actions/boris.ts';
+import { masks } from '../formats/annotations/masks/masks.ts';
+import { isInClassFolder } from '../formats/annotations/pair-files.ts';
+import { DataPath, isSampleFile } from '../formats/data-path.ts';
+import { beginsWithTags, entityFileNames } from '../formats/entities/list-entities.ts';
+import { classFolder } from '../formats/folders/class-folder.ts';
+import { fileKinds } from '../formats/folders/skipped-files.ts';
+import { detectableFormats, formats } from '../formats/formats.ts';
+import { parquetFileNames } from '../formats/records/parquet-file.ts';
+import { csvFileNames, readRecords, recordFileNames } from '../formats/records/read-records.ts';
+import { headOf } from '../formats/records/read-text.ts';
+import type { SplitFile } from '../formats/records/split-files.ts';
+import { splitFilesAt } from '../formats/records/split-files.ts';
+import type { FoundData, SampleFormat } from '../formats/sample-format.ts';
+import { structureIn } from '../formats/shared/cell-values.ts';
+import { tablesIn } from '../formats/tables/table-formats.ts';
+import { firstRows } from '../formats/tables/table-rows.ts';
+import { defaultPairColumns } from '../formats/tables/text-pairs.ts';
+import { firstTarMembers } from '../formats/tars/tar-shards.ts';
+import type { DetectedTask } from './guess-table.ts';
+import { guessTable } from './guess-table.ts';
+
+const nameTask = `name the task with --task (${manualPage('data.md')})`;
+
+/** Throws SourceNotFound or DataInvalid. */
+export async function detectTask(dataPath: DataPath): Promise<DetectedTask> {
+  const inTars = await taskInTars(dataPath);
+  if (inTars) return { task: inTars };
+  if (dataPath.isFile) return taskOfFile(dataPath);
+  const all = [...(await dataPath.listing()).files];
+  const files = all.filter((file) => !isMetadataFile(file));
+  const { task, most } = dominantTask(files);
+  // A YOLO dataset has one text file per image, and often one more for the classes.
+  const hasImages = task !== 'videoClassification' && files.some((file) => isSampleFile(imageModality, file));
+  const annotated = hasImages ? await annotationTask(dataPath, files) : {};
+  if ('task' in annotated) return annotated;
+  const listed = await taskOfDataFiles(dataPath, most === 0 ? null : task).catch((thrown: unknown) => {
+    if (most === 0) throw thrown;
+    return nullIfInvalid(thrown);
+  });
+  if (listed) return listed;
+  if (most === 0) {
+    const expected = 'expected images, videos or texts in one folder per class, or CSV, JSONL or Parquet files';
+    throw new ThawError('DataInvalid', `${dataPath.location}: found ${fileKinds(all) || 'nothing'}; ${expected}`);
+  }
+  if (annotated.error && task === 'imageClassification' && !(await hasClasses(dataPath, files))) throw annotated.error;
+  const isFlat = task === 'textClassification' && files.every((file) => !file.includes('/'));
+  return { task: isFlat ? 'languageModeling' : task };
+}
+
+const classTasks = ['imageClassification', 'videoClassification', 'textClassification'] as const;
+
+/** Returns the task whose modality matches the most files, and their number. */
+function dominantTask(files: readonly string[]) {
+  const counts = classTasks.map((task) => files.filter((file) => isSampleFile(modalityOf(task), file)).length);
+  const most = Math.max(...counts);
+  return { task: classTasks[counts.indexOf(most)] ?? 'imageClassification', most };
+}
+
+/**
+ * Returns the task for the samples in the tars at a path; null if there are none, or if extracted samples are next to
+ * them.
+ */
+async function taskInTars(dataPath: DataPath): Promise<(typeof classTasks)[number] | null> {
+  const extensions = new Set(classTasks.slice(0, 2).flatMap((task) => [...modalityOf(task).extensions]));
+  const names = await firstTarMembers(dataPath, { extensions });
+  const { task, most } = dominantTask(names ?? []);
+  const hasTexts = !dataPath.isFile && dominantTask([...(await dataPath.listing()).files]).most > 0;
+  return most === 0 || (task === 'textClassification' && hasTexts) ? null : task;
+}
+
+/** Tries a format without accounting for the input. */
+function findFormat(format: SampleFormat, dataPath: DataPath, task: TaskName): Promise<FoundData | null> {
+  const ledger = new InputLedger({ skipsRows: true });
+  return format.find(dataPath, { labels: objectiveOf(task).labels, of: modalityOf(task), ledger });
+}
+
+const extraTasks = {
+  points: ['keypointDetection', 'the objects also have keypoints'],
+  outlines: ['instanceSegmentation', 'the objects also have masks'],
+} as const;
+
+/** Returns the task for annotated images, or else the error of a format that the files resemble. */
+async function annotationTask(
+  dataPath: DataPath,
+  files: readonly string[],
+): Promise<DetectedTask | { readonly error?: unknown }> {
+  let error: unknown;
+  for (const format of formats.boxes) {
+    const found = await findFormat(format, dataPath, 'objectDetection').catch((thrown: unknown) => {
+      // Masks are detected only by name, and a class folder could have such a name too.
+      if (format !== masks || !files.some(isClassImage)) error ??= thrown;
+      return null;
+    });
+    if (!found) continue;
+    if (format === masks) return { task: 'semanticSegmentation' };
+    const kinds = ((await found.extraAnnotations?.()) ?? []).filter((kind) => formats[kind].includes(format));
+    return { task: 'objectDetection', alternatives: Object.fromEntries(kinds.map((kind) => extraTasks[kind])) };
+  }
+  return { error };
+}
+
+const isClassImage = (file: string): boolean => isSampleFile(imageModality, file) && isInClassFolder(file);
+
+/** Whether the images are in class folders, next to which other files may only resemble annotations. */
+async function hasClasses(dataPath: DataPath, files: readonly string[]): Promise<boolean> {
+  if (!files.some(isClassImage)) return false;
+  const listing = await (await findFormat(classFolder, dataPath, 'imageClassification'))?.read().catch(nullIfInvalid);
+  return (listing?.samples.labels.length ?? 0) > 1;
+}
+
+/** Returns the task of a folder's tables or CoNLL files. `dominant` is the task that its sample files suggest. */
+async function taskOfDataFiles(dataPath: DataPath, dominant: TaskName | null): Promise<DetectedTask | null> {
+  const hasMedia = dominant !== null && !modalityOf(dominant).canBeInline;
+  const tables = await tablesIn(dataPath, { of: modalityOf(dominant ?? 'textClassification') });
+  const table = mainFile(tables, dataPath);
+  if (table) {
+    const found = await taskOfFile(table);
+    // Texts in class folders and a folder of images may both have unrelated tables.
+    const isUnrelated = hasMedia && modalityOf(found.task).canBeInline && !tables[0]?.set;
+    return isUnrelated ? null : found;
+  }
+  const tagged = hasMedia ? undefined : mainFile(await splitFilesAt(dataPath, entityFileNames), dataPath);
+  return tagged && beginsWithTags(String(await headOf(tagged.location))) ? { task: 'tokenClassification' } : null;
+}
+
+/** Returns the file that represents a dataset of several files. */
+export function mainFile(files: readonly SplitFile[], { field }: DataPath): DataPath | undefined {
+  const main = files.find(({ set }) => set === 'train') ?? files[0];
+  return main && new DataPath(main.file, { field, isFile: true });
+}
+
+async function taskOfFile(dataPath: DataPath): Promise<DetectedTask> {
+  const { location, field } = dataPath;
+  const head = parquetFileNames.test(location) ? '' : String(await headOf(location));
+  if (beginsWithTags(head)) return { task: 'tokenClassification' };
+  const hasRecords = recordFileNames.some((names) => names.test(location));
+  if (!hasRecords && !/\.(xml|ya?ml)$/i.test(location)) {
+    const table = await guessTable(location, field).catch(nullIfInvalid);
+    const isText = /\.txt$/i.test(location);
+    // Prose can have as many commas in every line, but not as many tabs or semicolons.
+    if (
+      table &&
+      (isText || path.extname(location) === '') &&
+      table.separator !== ',' &&
+      table.task !== 'languageModeling'
+    )
+      return table;
+    if (isText) return { task: 'languageModeling' };
+  } else {
+    if (csvFileNames.test(location) && (await findFormat(boris, dataPath, 'actionDetection')))
+      return { task: 'actionDetection' };
+    const annotated = await annotationTask(dataPath, []);
+    if ('task' in annotated) return annotated;
+    // The annotations were recognized, but their images are missing.
+    if (annotated.error instanceof ThawError && (!hasRecords || annotated.error.code === 'SourceNotFound'))
+      throw annotated.error;
+    if (hasRecords) return taskOfRecords(dataPath);
+  }
+  const expected = `expected a folder, a CSV, JSONL or Parquet file, or a job file; or ${nameTask}`;
+  throw new ThawError('DataInvalid', `${location}: found a file; ${expected}`);
+}
+
+/** Number of records that decide the format, so that one odd record does not. */
+const inspectedMax = 100;
+
+async function taskOfRecords({ location, field }: DataPath): Promise<DetectedTask> {
+  const ledger = new InputLedger({ skipsRows: true });
+  const read = firstRows(await readRecords(location, { field, of: anySample, ledger }), inspectedMax);
+  const [invalid] = ledger.takeInvalidRows();
+  if (read.length === 0 && invalid?.problem) throw new ThawError('DataInvalid', invalid.problem);
+  const parsed = read.map(({ object }) =>
+    Object.fromEntries(Object.entries(object).map(([name, value]) => [name, structureIn(value)])),
+  );
+  // An empty list of labels fits several formats.
+  const labeled = parsed.filter(({ label, labels }) => JSON.stringify(label ?? labels) !== '[]');
+  const records = labeled.length > 0 ? labeled : parsed;
+  const format = detectableFormats.find(
+    ({ begins }) => 2 * records.filter((one) => begins(one)).length >= Math.max(1, records.length),
+  );
+  const task = format && taskNames.find((name) => objectiveOf(name).labels === format.labels);
+  const names = Object.keys(records[0] ?? {});
+  const isLabeledPair = defaultPairColumns(names) && names.some((name) => /^(label|class)$/i.test(name));
+  if (task && !isLabeledPair) return { task };
+  const table = await guessTable(location, field).catch((thrown: unknown) => {
+    if (!(thrown instanceof ThawError)) throw thrown;
+    throw new ThawError(thrown.code, `${thrown.message}; for other data, ${nameTask}`, { cause: thrown });
+  });
+  return task ? { ...table, alternatives: { [task]: 'the rows also are questions with answers' } } : table;
+}

@@ -1,0 +1,183 @@
+// Proposes a minimal job for a dataset, and checks the proposal by listing the dataset as the job would.
+
+import type { DataReading } from '@thaw/common/data/data-reading.ts';
+import { resolveSplit } from '@thaw/common/job/resolve.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
+import { defaultSequenceLength } from '@thaw/common/modalities/texts/text-settings.ts';
+import type { Objective } from '@thaw/common/objectives/objective.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
+import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
+import { InputLedger } from '../formats/accounting/input-ledger.ts';
+import { nullIfInvalid } from '../formats/accounting/invalid-rows.ts';
+import { unusedWarnings } from '../formats/accounting/unused-warnings.ts';
+import { DataPath, isSampleFile } from '../formats/data-path.ts';
+import { findData, supportsTables } from '../formats/formats.ts';
+import { missingText, requireFewMissing } from '../formats/tables/missing.ts';
+import { tablesIn } from '../formats/tables/table-formats.ts';
+import { tarsAt } from '../formats/tars/tar-shards.ts';
+import type { SampleList } from '../sample-list.ts';
+import { assignSplits, completeReading } from '../splits/assign-splits.ts';
+import { requireClasses } from '../splits/class-checks.ts';
+import { labelWarnings } from '../splits/label-checks.ts';
+import { detectTask, mainFile } from './detect-task.ts';
+import type { DetectedTask } from './guess-table.ts';
+import { guessTable } from './guess-table.ts';
+
+export interface GuessedJob extends DetectedTask {
+  /** A small model that can be trained for the task on a laptop. */
+  readonly model: string;
+  /** The input size, if the default is too small for the dataset's objects. */
+  readonly input?: { readonly width: number; readonly height: number };
+  /** The reason for the model, as a sentence, if it was chosen from the data. */
+  readonly choice?: string;
+  /** A description of the dataset, as a phrase to follow "found". */
+  readonly found: string;
+  /** The number of shards, if a small dataset needs a smaller global batch than the default. */
+  readonly shards?: number;
+  /** The column to group by when splitting. */
+  readonly group?: string | undefined;
+  /** Whether to train LoRA adapters, because the model is large. */
+  readonly hasAdapters?: true;
+  readonly reading: DataReading;
+  /** Warnings about the dataset, one sentence each. */
+  readonly warnings: readonly string[];
+}
+
+/** Guesses the job for an absolute path, and its task unless one is given. Throws SourceNotFound or DataInvalid. */
+export async function guessJob(location: string, given?: TaskName): Promise<GuessedJob> {
+  const dataPath = await DataPath.at(location, 'spec.data.source');
+  const { task, columns, alternatives, doubt } = given
+    ? await withColumns(dataPath, given)
+    : await detectTask(dataPath);
+  const [of, { labels }] = [modalityOf(task), objectiveOf(task)];
+  const ledger = new InputLedger({ skipsRows: true });
+  const chat = task === 'chat' ? new ChatSize(location) : undefined;
+  const data = await findData(dataPath, { of, labels, columns, ledger, mayMiss: true, written: chat });
+  const { samples, warnings, arePairs } = await data.read();
+  samples.mergeEquivalentNames();
+  const isComplete = samples.missing.length + samples.lacking.length === 0;
+  if (samples.length === 0 && samples.missing.length === 0) requireFewMissing(samples, {});
+  if (labels === 'classes' && isComplete) requireClasses(samples.labels, samples, location);
+  const splits = assignSplits(samples, { split: resolveSplit({}), of, labels });
+  // A job that names the column would skip samples that have no value in it.
+  const isGrouped =
+    splits.groupColumn && samples.lists.length > 0 && [...samples].every(({ likelyGroup }) => likelyGroup);
+  const reading = completeReading(ledger.reading, samples, splits);
+  return {
+    task,
+    model: modelFor(task, arePairs),
+    found: descriptions[labels](samples, { noun: arePairs ? 'text pair' : of.noun, format: reading.format }),
+    columns,
+    doubt,
+    group: isGrouped ? splits.groupColumn : undefined,
+    alternatives: {
+      ...alternatives,
+      ...(!given && haveSegments(samples) && { actionDetection: 'most videos have several rows' }),
+    },
+    ...(chat && { hasAdapters: true }),
+    ...(chat?.isSmall && { shards: fewShards }),
+    reading,
+    warnings: [
+      ...labelWarnings(samples, labels, reading.labels),
+      ...warnings,
+      ...unusedWarnings(ledger),
+      ...(isComplete ? [] : [`${missingText(samples)}; \`thaw data check\` lists them all`]),
+    ],
+  };
+}
+
+/** Guesses the columns for a given task. If that fails, the task's reader reports what it expects. */
+async function withColumns(dataPath: DataPath, task: TaskName): Promise<DetectedTask> {
+  const { labels } = objectiveOf(task);
+  const of = modalityOf(task);
+  const isPlain = (labels === 'none' && isSampleFile(of, dataPath.location)) || (await tarsAt(dataPath, of));
+  if (isPlain || !supportsTables(labels)) return { task };
+  const table = dataPath.isFile ? dataPath : mainFile(await tablesIn(dataPath, { labels, of }), dataPath);
+  return (table && (await guessTable(table.location, table.field, task).catch(nullIfInvalid))) ?? { task };
+}
+
+type Description = (
+  samples: SampleList,
+  about: { readonly noun: string; readonly format: string | undefined },
+) => string;
+
+const annotated: Description = ({ length }, { format }) => `${plural(length, 'image')} with ${format} annotations`;
+
+/** Phrases to follow "found", by label type. */
+const descriptions: Readonly<Record<Objective['labels'], Description>> = {
+  classes: ({ length, labels }, { noun }) => `${plural(length, noun)} in ${labels.length} classes`,
+  tags: ({ length, annotationClasses }, { noun }) =>
+    `${plural(length, noun)} with any of ${plural(annotationClasses.length, 'label')}`,
+  numbers: ({ length }, { noun }) => `${plural(length, noun)} with numeric targets`,
+  boxes: annotated,
+  points: annotated,
+  outlines: annotated,
+  masks: ({ length }) => `${plural(length, 'image')} with masks`,
+  moments: ({ length, segmentCount }) => `${plural(length, 'video')} with ${plural(segmentCount, 'action segment')}`,
+  replies: ({ length }) => plural(length, 'conversation'),
+  answers: ({ length }) => `${plural(length, 'question')} with answers`,
+  entities: ({ length }) => `${plural(length, 'text')} with entities`,
+  none: ({ length }) => plural(length, 'text'),
+};
+
+/** Whether most files have several time ranges, which suggests action segments in long videos. */
+function haveSegments(samples: SampleList): boolean {
+  const rows = new Map<string, number>();
+  if (samples.stretches) for (const file of samples.files) rows.set(file, (rows.get(file) ?? 0) + 1);
+  return [...rows.values()].filter((count) => count > 1).length > rows.size / 2;
+}
+
+const [resnet18, resnet50] = ['hf:timm/resnet18.a1_in1k', 'hf:timm/resnet50.a1_in1k'];
+const models: Partial<Record<TaskName, string>> = {
+  languageModeling: 'hf:distilbert/distilgpt2',
+  chat: 'hf:HuggingFaceTB/SmolLM2-135M-Instruct',
+  tokenClassification: 'hf:distilbert/distilbert-base-cased',
+  questionAnswering: 'hf:distilbert/distilbert-base-cased-distilled-squad',
+  semanticSegmentation: resnet18,
+  keypointDetection: resnet18,
+  actionDetection: resnet18,
+  objectDetection: resnet50,
+  instanceSegmentation: resnet50,
+};
+
+/** The default frozen models. docs/benchmarks.md compares their accuracy and CPU time with alternatives. */
+function modelFor(task: TaskName, arePairs = false): string {
+  if (models[task]) return models[task];
+  const modality = modalityOf(task);
+  if (modality === clipModality) return 'hf:facebook/vjepa2-vitl-fpc64-256';
+  if (!modality.canBeInline) return 'hf:timm/efficientnet_b0.ra_in1k';
+  // A sentence encoder is not trained on two texts in one sequence.
+  return arePairs ? 'hf:distilbert/distilbert-base-uncased' : 'hf:sentence-transformers/all-MiniLM-L6-v2';
+}
+
+/** Estimates the number of packed sequences while conversations are listed. */
+class ChatSize {
+  readonly #file: string;
+  #sequences = 0;
+
+  constructor(file: string) {
+    this.#file = file;
+  }
+
+  get isSmall(): boolean {
+    return trainFraction * this.#sequences < chatStepsMin * defaultStepSequences;
+  }
+
+  add(sample: string | Uint8Array) {
+    const turns = JSON.parse(String(sample)) as readonly Turn[];
+    const characters = turns.reduce((sum, { content }) => sum + content.length, turnCharacters);
+    // A long conversation takes exactly one sequence, however long it is.
+    this.#sequences += Math.min(1, characters / sequenceCharacters);
+    return { file: this.#file, offset: 0, bytes: sample.length };
+  }
+}
+
+/** Estimated characters per packed sequence, and the chat template's overhead per conversation. */
+const [sequenceCharacters, turnCharacters] = [4 * defaultSequenceLength, 120];
+/** The default number of sequences per step for a generative model, and the minimum number of steps per epoch. */
+const [defaultStepSequences, chatStepsMin] = [16, 30];
+const trainFraction = 0.8;
+/** Number of shards for a dataset that would have fewer steps per epoch. */
+const fewShards = 4;
