@@ -360,7 +360,7 @@ test('an error names the samples that were skipped before, which may be its caus
   const folder = await folderWith(context, { '1.png': '', 'set.csv': 'path,label\n1.png,a\ngone.png,b' });
   await assert.rejects(indexed(folder, { source: 'file:set.csv', missingMax: 0.5 }), {
     code: 'DataInvalid',
-    message: /one class \("a"\); .*; 1 of 2 .*missing \(gone\.png\)$/,
+    message: /one class \("a"\); .*; 1 of 2 .*missing \(gone\.png; searched .*\)$/,
   });
 });
 

@@ -5,6 +5,12 @@
  *
  * | Version | Subject              | Difference from the current rules                                              |
  * | ------- | -------------------- | ------------------------------------------------------------------------------ |
+ * | 4       | split names          | Only train, val and test are known; files are splits only if all are named so. |
+ * | 4       | folders              | A folder of tables is read as class folders, and train.txt as any other text.  |
+ * | 4       | tables               | The first line is the header, and the first JSON object defines the columns.   |
+ * | 4       | tables               | Files are searched only relative to the table's folder.                        |
+ * | 4       | multi-label cells    | A multi-hot vector has the labels 0 and 1; Python tuples and sets are text.    |
+ * | 4       | NER and QA records   | Split and group fields, data.columns and is_impossible as a string are ignored. |
  * | 4       | splits               | Exact duplicates are split independently of each other.                        |
  * | 4       | listed files         | Subfolders are not searched, and two listed paths can resolve to one file.     |
  * | 4       | conversations        | Records are read by earlier-conversations.ts, without tools or reasoning.      |

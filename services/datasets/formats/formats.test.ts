@@ -90,7 +90,7 @@ test('the error names keypoint formats, or the only format of a label type', asy
     findData(dataPath, { of, labels: 'points' }),
     /found nothing; expected keypoint .*: COCO.* or YOLO/,
   );
-  await assert.rejects(findData(dataPath, { of, labels: 'tags' }), /found nothing; expected a CSV\/JSONL [^:]*$/);
+  await assert.rejects(findData(dataPath, { of, labels: 'tags' }), /found nothing; expected a CSV\/JSONL[^:]*$/);
 });
 
 test('each kind of labels has the columns, tars and writers that fit it', () => {

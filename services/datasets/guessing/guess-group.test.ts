@@ -21,7 +21,7 @@ test('a column of groups is suggested if every sample has a value in it', async 
 
 test('files that are missing and rows without a label are reported', async () => {
   const { warnings } = await guessed('path,label', '0.png,a', '1.png,b', 'gone.png,a', '2.png,');
-  assert.match(warnings.join(), /^2 of 4 .*missing \(gone\.png\).*\(2\.png has no "label" in line 5\); /);
+  assert.match(warnings.join(), /^2 of 4 .*missing \(gone\.png; searched .*\).*\(2\.png has no "label" in line 5\); /);
 });
 
 test('time ranges may be segments if more than half of the videos have several', async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import type { TaskName } from '@thaw/common/task-names.ts';
 import sharp from 'sharp';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -223,7 +224,11 @@ test('texts and tables of several labels are identified by their files', async (
       'textClassification: 2 texts in 2 classes',
     ],
     [{ '0.tar': tarFile({ '1.txt': '' }), 'a.txt': 'Once' }, '.', 'languageModeling: 1 text'],
-    [{ 'list.csv': tagged }, 'list.csv', 'imageTagging: 3 images with any of 2 labels'],
+    [
+      { 'list.csv': tagged, '1.png': '', '2.png': '', '3.png': '' },
+      'list.csv',
+      'imageTagging: 3 images with any of 2 labels',
+    ],
   ] as const)
     assert.equal(await guessed(context, files, name), expected);
 });
@@ -305,4 +310,48 @@ test('keypoints and instance masks are reported in addition to boxes', async (co
     'keypointDetection',
     'instanceSegmentation',
   ]);
+});
+
+const lines = (header: string, row: (i: number) => string) =>
+  [header, ...Array.from({ length: 20 }, (_, i) => row(i))].join('\n').trim();
+
+test('files of splits, and tables of boxes, scores or instructions, get their own tasks', async (context) => {
+  const [tagged, labeled] = [
+    lines('', (i) => `Ada B-PER\n${i} O\n`),
+    lines('', (i) => `It is day ${i};${'ab'[i % 2]}`),
+  ];
+  for (const [files, expected] of [
+    [{ 'train.txt': tagged, 'dev.txt': tagged }, 'tokenClassification: 40 texts with entities'],
+    [{ 'train.txt': labeled, 'dev.txt': labeled }, 'textClassification: 40 texts in 2 classes'],
+    [
+      { 'a.csv': lines('question,label', (i) => `Is it day ${i}?,${i % 2}`) },
+      'textClassification: 20 texts in 2 classes',
+    ],
+    [{ 'a.csv': lines('text,score', (i) => `It is day ${i},${i}.5`) }, 'textRegression: 20 texts with numeric targets'],
+    [{ 'a.csv': lines('instruction,output', (i) => `Say ${i},It is ${i}`) }, 'chat: 20 conversations'],
+    [{ 'a.csv': lines('id,text', (i) => `${i},It is day ${i}`) }, 'languageModeling: 20 texts'],
+    [
+      { 'images/1.png': image, 'a.csv': 'filename,width,height,class,xmin,ymin,xmax,ymax\n1.png,4,4,cat,0,0,3,3' },
+      'objectDetection: 1 image',
+    ],
+  ] as const)
+    assert.equal((await guessed(context, files)).slice(0, expected.length), expected);
+});
+
+test('a column named label wins, a given task is used, and a second task or a doubt is mentioned', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeVideos(folder, { 'a.mp4': 20 });
+  await writeFiles(folder, {
+    'actions.csv': 'path,start,end,label\na.mp4,1,2,fight\na.mp4,3,4,fight',
+    'alike.csv': lines('text,day,label', (i) => `It is day ${i},${i % 2},a`),
+    'stars.csv': lines('text,stars', (i) => `It is day ${i},${i % 5}`),
+    'unnamed.csv': lines('text,kind,shop', (i) => `It is day ${i},${i % 2},${i % 3}`),
+  });
+  const guess = (name: string, task?: TaskName) => guessJob(path.join(folder, name), task);
+  assert.equal((await guess('actions.csv')).task, 'actionDetection');
+  await assert.rejects(guess('alike.csv'), /only one class \("a"\)/);
+  assert.deepEqual(Object.keys((await guess('stars.csv')).alternatives ?? {}), ['textRegression']);
+  const { task, reading } = await guess('stars.csv', 'textRegression');
+  assert.deepEqual([task, reading.labels], ['textRegression', 'the column "stars"']);
+  assert.match((await guess('unnamed.csv')).doubt ?? '', /"kind"/);
 });

@@ -1,21 +1,21 @@
 // Infers the task of a table, and which columns contain the samples and the labels. A column's name wins over its
 // values.
 
-import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { anySample, modalityOf } from '@thaw/common/tasks.ts';
 import { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { isMetadataField } from '../formats/accounting/metadata.ts';
 import { isSampleFile } from '../formats/data-path.ts';
-import { FilesOnDisk } from '../formats/shared/files-on-disk.ts';
 import { splitNamed } from '../formats/shared/split-names.ts';
-import { columnKey, commonColumnNames, nonSecondTimeColumns, timeKey } from '../formats/tables/column-names.ts';
+import { columnKey, commonColumnNames, isTimeColumn } from '../formats/tables/column-names.ts';
 import { readRows } from '../formats/tables/csv-rows.ts';
+import { listedFiles } from '../formats/tables/listed-files.ts';
 import { parseNumber } from '../formats/tables/numbers/parse-number.ts';
 import type { CsvRows } from '../formats/tables/table-rows.ts';
-import { defaultPairColumns } from '../formats/tables/text-pairs.ts';
+import { defaultPairColumns, otherTexts } from '../formats/tables/text-pairs.ts';
 import { columnText, isFileProperty } from '../formats/tables/unused-columns.ts';
 import { areMeasurements } from '../splits/label-checks.ts';
 import { guessTags } from './guess-tags.ts';
@@ -99,13 +99,17 @@ function guessRows(table: CsvRows, source: TableSource): DetectedTask | null {
 
 function sampleColumns(
   all: readonly Column[],
-  { header, binary }: CsvRows,
+  table: CsvRows,
   { file, given }: TableSource,
 ): { readonly family: Family; readonly columns?: ColumnNames } {
   const fits = ({ classes }: Family): boolean => !given || modalityOf(given) === modalityOf(classes);
+  // Names without an extension are the last resort, because any column of numbers can match unrelated images.
+  const hasSamples =
+    all.some((column) => containsFiles(column, anySample, null)) || (!given && otherTexts(table, new Set()).length > 0);
+  const { header, binary } = table;
   for (const family of [families.image, families.video].filter(fits)) {
     const embedded = binary?.embedded.find((name) => given || /video|clip/i.test(name) === (family === families.video));
-    const files = all.filter(containsFilesOf(family.classes, path.dirname(file)));
+    const files = all.filter((column) => containsFiles(column, modalityOf(family.classes), hasSamples ? null : file));
     const name = embedded ?? (namedColumn(files, commonColumnNames('path')) ?? files[0])?.name;
     if (name !== undefined) return { family, columns: { path: name } };
   }
@@ -155,7 +159,7 @@ function labelColumn(
 const scaleValuesMin = 5;
 
 function taskOf(label: Column, family: Family, header: readonly string[]): DetectedTask {
-  const hasTimes = family === families.video && header.some(isTime);
+  const hasTimes = family === families.video && header.some(isTimeColumn);
   if (hasTimes && label.distinct.length === 1) return { task: 'actionDetection' };
   if (family.numbers && areMeasurements(label.distinct)) return { task: family.numbers };
   if (!family.numbers || !isNumeric(label) || label.distinct.length < scaleValuesMin) return { task: family.classes };
@@ -174,14 +178,7 @@ function isBookkeeping({ name, distinct }: Column): boolean {
   const isGroup = [...commonColumnNames('group').flat(), 'fold'].includes(columnKey(name));
   // "author" and "source" are metadata next to a label, but can be the label themselves.
   const isMetadata = isMetadataField(name, distinct[0]) && !/^(author|source)$/i.test(name);
-  return isSplit || isGroup || isMetadata || isTime(name) || isFileProperty(name);
-}
-
-function isTime(name: string): boolean {
-  return (
-    [...commonColumnNames('start'), ...commonColumnNames('end')].flat().includes(timeKey(name)) ||
-    nonSecondTimeColumns.test(columnKey(name))
-  );
+  return isSplit || isGroup || isMetadata || isTimeColumn(name) || isFileProperty(name);
 }
 
 /** The fraction of a column's values that decides its type, so that a few bad rows do not. */
@@ -199,13 +196,13 @@ function isNumeric({ values }: Column): boolean {
 /** Number of extensionless names to look up on disk. */
 const lookupsMax = 8;
 
-/** Whether a column contains file paths for a task, judging by their extensions or by the files near the table. */
-function containsFilesOf(task: TaskName, folder: string): (column: Column) => boolean {
-  const of = modalityOf(task);
-  const onDisk = new FilesOnDisk(of.extensions);
-  const isThere = (name: string): boolean => isSampleFile(of, onDisk.find(path.resolve(folder, name)) ?? '');
-  return ({ values }) =>
-    areTypically(values, (value) => isSampleFile(of, value)) || areTypically(values.slice(0, lookupsMax), isThere);
+/** Whether a column contains file paths, judging by their extensions or by the files near the `table`. */
+function containsFiles({ values, distinct }: Column, of: SampleFiles, table: string | null): boolean {
+  if (areTypically(values, (value) => isSampleFile(of, value))) return true;
+  const names = distinct.slice(0, lookupsMax);
+  if (table === null || names.length < Math.min(lookupsMax, values.length / 2)) return false;
+  const files = listedFiles(table, () => names, { of });
+  return 2 * names.filter((name) => isSampleFile(of, files.find(name) ?? '')).length > names.length;
 }
 
 function characterCount({ values }: Column): number {

@@ -96,7 +96,7 @@ test('Label Studio entities come from the first annotation that was not canceled
     { data, annotations: [] },
   ]);
   assert.deepEqual(names, [both, []]);
-  assertMessages(warnings, [/^not used: 2 unlabeled rows /]);
+  assertMessages(warnings, [/"relation", "choices", "textarea"/, /^not used: 2 unlabeled rows /]);
   const short = { text: ada, annotation_id: 3, kind: labels, note: 'sure', choice: ['news', 'mail'] };
   assert.deepEqual((await named(context, [short, { text: ada, annotation_id: 4 }])).names, [both, []]);
   const page = [{ type: 'hypertextlabels', value: { start: '/p[1]/text()[1]', hypertextlabels: ['PER'] } }];

@@ -87,3 +87,9 @@ export function columnKey(name: string): string {
 export function timeKey(name: string): string {
   return columnKey(name).replace(/(in)?(s|secs?|seconds?)$/, '');
 }
+
+/** Whether a column is named like a start or end time, in any unit. */
+export function isTimeColumn(name: string): boolean {
+  const times = [...commonColumnNames('start'), ...commonColumnNames('end')].flat();
+  return times.includes(timeKey(name)) || nonSecondTimeColumns.test(columnKey(name));
+}

@@ -1,6 +1,5 @@
 // Converts the rows of a table to samples. Each row becomes a sample, or is counted as missing, incomplete or invalid.
 
-import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { CountList, TextList } from '@thaw/common/data/columns.ts';
@@ -12,11 +11,11 @@ import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
 import type { ListedSample } from '../../sample-list.ts';
 import { SampleList } from '../../sample-list.ts';
 import type { ReaderOptions, SampleReadOptions } from '../sample-format.ts';
-import type { FilesOnDisk } from '../shared/files-on-disk.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import type { TagIndices } from '../tags/tag-indices.ts';
 import type { TableColumns, TimeRangeColumns } from './column-names.ts';
 import { structureText } from './json-rows.ts';
+import type { ListedFiles } from './listed-files.ts';
 import { isBlankRow, isUnlabeled, lackingColumn } from './missing.ts';
 import { whyNoValue } from './missing-values.ts';
 import { notANumberText } from './numbers/number-labels.ts';
@@ -36,14 +35,15 @@ interface OpenedTable {
   readonly list: CsvRows;
   readonly columns: TableColumns;
   readonly tags: TagIndices | null;
-  readonly onDisk: FilesOnDisk;
+  /** Null unless the samples are local files. */
+  readonly files: ListedFiles | null;
 }
 
 const rowsPerYield = 10_000;
 
 /** Returns the samples with their line numbers. Throws DataInvalid. */
 export async function listRows(table: OpenedTable, reading: TableReadOptions & ReaderOptions) {
-  const { file, root, list, columns, tags, onDisk } = table;
+  const { file, root, list, columns, tags, files } = table;
   const { mayMiss, remote, written, ledger } = reading;
   const { header, rows, binary } = list;
   const read = new SampleList(root);
@@ -79,15 +79,14 @@ export async function listRows(table: OpenedTable, reading: TableReadOptions & R
     });
     if (!parsed) continue;
     const listed = tags ? tags.tagged(parsed) : parsed;
+    const found = files?.find(row.values[columns.path] as string) ?? null;
     const sample = columns.hasInlineSamples
       ? { ...listed, file, ...written?.add(bytes ?? textOf(row, columns)) }
       : remote
         ? { ...listed, file: fileBelow(remote.root, listed.file, { file, row }) }
-        : asOnDisk(listed, onDisk, { file, row });
-    // A folder that cannot be listed may still have the file.
-    const isFile = !remote && !columns.hasInlineSamples;
-    if (mayMiss && isFile && onDisk.find(sample.file) === null && !existsSync(sample.file))
-      read.missing.push(sample.id);
+        : ledger.parseRow({ file, line }, () => asOnDisk(listed, found, { file, row }));
+    if (!sample) continue;
+    if (mayMiss && files && found === null) read.missing.push(sample.id);
     else {
       read.push(sample);
       lines.push(line);
@@ -96,6 +95,7 @@ export async function listRows(table: OpenedTable, reading: TableReadOptions & R
     // Yield to the event loop, so that signals are handled.
     if (lines.length % rowsPerYield === 0) await turn();
   }
+  if (read.missing.length > 0) read.searched = files?.searched;
   return { read, lines, locations, unlabeled };
 }
 
@@ -202,24 +202,18 @@ function fileBelow(root: string, location: string, { file, row }: RowLocation): 
   throw new ThawError('DataInvalid', `${file}:${row.line}: found ${location}; ${expected}`);
 }
 
-/**
- * Resolves the sample's path to its spelling on disk. Windows backslashes are converted, so the sample gets the same id
- * on every platform.
- */
-function asOnDisk(sample: ListedSample, onDisk: FilesOnDisk, { file, row }: RowLocation): ListedSample {
-  const found = onDisk.find(sample.file);
-  if (found !== null) return found === sample.file ? sample : { ...sample, file: found };
+/** Returns the sample with the path that was `found`. Windows backslashes are converted, so its id is portable. */
+function asOnDisk(sample: ListedSample, found: string | null, { file, row }: RowLocation): ListedSample {
+  if (found === sample.file) return sample;
   const location = path.relative(path.dirname(file), sample.file);
-  if (/^[a-z]:[\\/]/i.test(location)) {
+  if (found === null && /^[a-z]:[\\/]/i.test(location)) {
     const expected = "expected a path relative to the table's folder, such as images/1.png";
     throw new ThawError('DataInvalid', `${file}:${row.line}: found ${location}, an absolute Windows path; ${expected}`);
   }
-  if (!location.includes('\\')) return sample;
   const posix = location.replaceAll('\\', '/');
-  const moved = path.resolve(path.dirname(file), posix);
   return {
     ...sample,
     ...(sample.id === location && { id: posix }),
-    file: onDisk.find(moved) ?? moved,
+    file: found ?? path.resolve(path.dirname(file), posix),
   };
 }

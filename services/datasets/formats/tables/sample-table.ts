@@ -11,7 +11,6 @@ import { mayRepeat } from '@thaw/common/text/text-key.ts';
 import type { SampleList, SampleListing } from '../../sample-list.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import type { ReaderOptions } from '../sample-format.ts';
-import { FilesOnDisk } from '../shared/files-on-disk.ts';
 import { withLabelColumn } from '../tags/flag-columns.ts';
 import { TagIndices } from '../tags/tag-indices.ts';
 import { taggedRows } from '../tags/tagged-rows.ts';
@@ -19,6 +18,7 @@ import type { TableColumns } from './column-names.ts';
 import { readRows } from './csv-rows.ts';
 import type { TableReadOptions } from './list-rows.ts';
 import { listRows } from './list-rows.ts';
+import { listedFiles } from './listed-files.ts';
 import { completeRows, requireCompleteRows } from './missing.ts';
 import { positionalColumns } from './missing-header.ts';
 import { describeTextGroups, withUniqueIds } from './shared-ids.ts';
@@ -35,21 +35,24 @@ export async function readSampleTable(file: string, field: string, given: TableR
   const { list, known, tags, notices } = await openTable(file, field, reading);
   const { header, rows } = list;
   const isByEarlierRules = isReadBy(3, dataRules);
-  const onDisk = new FilesOnDisk(isByEarlierRules ? undefined : of.extensions);
   const completeTable = { ...list, rows: completeRows(rows, known) };
+  const paths = function* (): Generator<string> {
+    for (const { values } of completeTable.rows) yield values[known.path] as string;
+  };
+  const files = remote || known.hasInlineSamples ? null : listedFiles(file, paths, reading);
   const mayGroup = field === 'spec.data.source' && group === undefined && known.likelyGroup === undefined;
   const hasClasses = labels === undefined || labels === 'classes';
   const found = mayGroup && !isByEarlierRules ? withSources(known, completeTable, { of, hasClasses }) : known;
   const { columns, warnings: columnWarnings } = await ignoreSourceVideoTimes(found, completeTable, async (location) => {
-    const target = path.resolve(path.dirname(file), location);
-    return remote ? null : ((await of.secondsOf?.(onDisk.find(target) ?? target)) ?? null);
+    if (!files) return null;
+    return (await of.secondsOf?.(files.find(location) ?? path.resolve(path.dirname(file), location))) ?? null;
   });
   if (remote && columns.hasInlineSamples) {
     const found = `${file} contains inline ${of.noun}s`;
     throw new ThawError('NotSupported', `${field}: ${found}, which only local files support; expected file:PATH`);
   }
   const root = remote?.root ?? path.dirname(file);
-  const { read, lines, locations, unlabeled } = await listRows({ file, root, list, columns, tags, onDisk }, reading);
+  const { read, lines, locations, unlabeled } = await listRows({ file, root, list, columns, tags, files }, reading);
   accountForTable(list, columns, { file, ledger, of });
   if (columns.likelyGroup !== undefined) read.groupColumn = header[columns.likelyGroup];
   if (tags) read.annotationClasses = tags.names;

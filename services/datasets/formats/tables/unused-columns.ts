@@ -4,7 +4,14 @@ import type { ReaderOptions } from '../sample-format.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import { accountForColumns } from './account-columns.ts';
 import type { TableColumns } from './column-names.ts';
-import { columnKey, commonColumnNames, groupColumnNames, nonSecondTimeColumns, timeKey } from './column-names.ts';
+import {
+  columnKey,
+  commonColumnNames,
+  groupColumnNames,
+  isTimeColumn,
+  nonSecondTimeColumns,
+  timeKey,
+} from './column-names.ts';
 import type { CsvRows } from './table-rows.ts';
 import { otherTexts } from './text-pairs.ts';
 import { secondsFrom } from './time-ranges.ts';
@@ -50,9 +57,10 @@ export function accountForTable(table: CsvRows, columns: TableColumns, { file, l
       ? 'to train on boxes, use task: objectDetection'
       : undefined;
   };
-  // `thaw label` writes the probability. source-columns.ts warns about a group column if it matters.
+  // `thaw label` writes the probability. Time and group columns have their own warnings where they matter.
   const isMetadata = (name: string): boolean =>
     name === 'probability' ||
+    (of.hasTimeRanges && isTimeColumn(name)) ||
     groupColumnNames.has(columnKey(name)) ||
     (!of.canBeInline && isFileProperty(name)) ||
     restatesLabel(table, name, label);

@@ -1,0 +1,195 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { splitNames } from '@thaw/common/data/manifest.ts';
+import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
+import { indexFiles } from '../../testing/index-files.ts';
+import { recordFiles } from '../../testing/record-files.ts';
+import type { Fields } from '../shared/cell-values.ts';
+
+const { csv, jsonl, parquet } = recordFiles;
+const rows = <Row>(length: number, row: (i: number) => Row): Row[] => Array.from({ length }, (_, i) => row(i));
+const texts = (length: number, more: (i: number) => object = () => ({})) =>
+  rows(length, (i) => ({ text: `This is text ${i} of ${length}`, label: i % 2, ...more(i) }));
+const task = 'textClassification';
+
+test('a folder has one table per split, and a copy in another file type is reported', async (context) => {
+  const files = {
+    'train.jsonl': jsonl(texts(20)),
+    'dev.jsonl': jsonl(texts(6)),
+    'eval.jsonl': jsonl(texts(8)),
+    'train.csv': csv(texts(20)),
+  };
+  const { counts, reading, warnings } = await indexFiles(context, task, files);
+  assert.deepEqual(counts, [20, 6, 8]);
+  assert.equal(reading.splits, 'train from train.jsonl, validation from dev.jsonl, test from eval.jsonl');
+  assertMessages(warnings, [/^not used: the file train\.csv;/]);
+});
+
+test('a hub dataset has class names in its metadata, shards, and may withhold the test labels', async (context) => {
+  const write = (records: readonly Fields[]) =>
+    parquet(records, { label: { _type: 'ClassLabel', names: ['neg', 'pos'] } });
+  const { counts, manifest, warnings } = await indexFiles(context, task, {
+    'README.md': '# Reviews',
+    'data/train-00000-of-00002.parquet': write(texts(20)),
+    'data/train-00001-of-00002.parquet': write(texts(10)),
+    'data/validation-00000-of-00001.parquet': write(texts(8)),
+    'data/test-00000-of-00001.parquet': write(texts(6, () => ({ label: -1 }))),
+  });
+  assert.deepEqual(
+    [counts, manifest.classes],
+    [
+      [30, 4, 4],
+      ['neg', 'pos'],
+    ],
+  );
+  assertMessages(warnings, [/test-00000.*needs labels/]);
+});
+
+test('the configurations of a hub dataset are not mixed, and a broken Parquet file is named', async (context) => {
+  const table = parquet(texts(20));
+  await assert.rejects(
+    indexFiles(context, task, { 'de/train.parquet': table, 'en/train.parquet': table }),
+    /several folders, such as de and en/,
+  );
+  await assert.rejects(indexFiles(context, task, { 'a.parquet': table.subarray(0, 200) }), {
+    code: 'DataInvalid',
+    message: /a\.parquet: .*not valid Parquet/,
+  });
+  await assert.rejects(
+    indexFiles(context, task, { 'a.parquet': 'version https://git-lfs.github.com/spec/v1\n' }),
+    /git lfs pull/,
+  );
+});
+
+test('embedded images keep their bytes and labels across row groups', async (context) => {
+  const records = rows(30, (i) => ({ image: i === 9 ? null : Uint8Array.of(0xff, i), label: i % 2 }));
+  const { manifest, root, missing } = await indexFiles(
+    context,
+    'imageClassification',
+    { 'a.parquet': parquet(records) },
+    { maxBadSamples: 0.1 },
+  );
+  assert.deepEqual(missing, ['a.parquet:10']);
+  for (const [index, id] of [...manifest.sets.train.ids].entries()) {
+    const row = Number(id.split(':')[1]) - 1;
+    const bytes = await readSampleFile(sampleFile(manifest, root, { set: 'train', index }));
+    assert.deepEqual([...bytes, manifest.sets.train.labels[index]], [0xff, row, row % 2]);
+  }
+});
+
+test("files are found in the subfolder of the table's split", async (context) => {
+  const split = (name: string) => [
+    ...rows(20, (i) => [`${name}_images/${i}.png`, `${name} ${i}`]),
+    [`${name}.csv`, csv(rows(20, (i) => ({ image: i, label: i % 2 })))],
+  ];
+  const { manifest, warnings } = await indexFiles(
+    context,
+    'imageClassification',
+    Object.fromEntries(['train', 'test'].flatMap(split)),
+  );
+  assert.deepEqual([manifest.sets.test.paths.at(0), warnings], ['test_images/0.png', []]);
+});
+
+test('the first line of a table without a header is a sample', async (context) => {
+  for (const line of [
+    (i: number) => `This is text ${i},${'ab'[i % 2]}`,
+    (i: number) => `${'ab'[i % 2]}\tWell, yes, it is ${i}`,
+  ]) {
+    const { counts, manifest, warnings } = await indexFiles(context, task, { 'a.csv': rows(40, line).join('\n') });
+    assert.deepEqual([counts, manifest.classes, warnings], [[32, 4, 4], ['a', 'b'], []]);
+  }
+  const wide = { 'a.csv': rows(40, (i) => `${i % 2},t${i},This is text ${i}`).join('\n') };
+  await assert.rejects(indexFiles(context, task, wide), /no header/);
+  const { warnings } = await indexFiles(context, task, wide, { columns: { text: 'column 3', label: 'column 1' } });
+  assertMessages(warnings, [/"column 2" \(40 values/]);
+});
+
+test('one invalid row among many is skipped and named', async (context) => {
+  for (const [name, text] of [
+    ['a.csv', `${csv(texts(199))}Well, yes,1`],
+    ['a.csv', `${csv(texts(199))}Yes,#N/A`],
+    ['a.jsonl', `${jsonl(texts(200))}\n{"text": "cut`],
+  ] as const) {
+    const { missing, warnings } = await indexFiles(context, task, { [name]: text });
+    assert.deepEqual(missing, [`${name}:201`]);
+    assertMessages(warnings, [/1 is invalid \(.*:201: found/]);
+  }
+});
+
+test('multi-hot vectors, flags and Python collections are lists of labels', async (context) => {
+  const flags = (i: number) => rows(3, (bit) => (((i % 7) + 1) >> bit) & 1);
+  const names = (i: number) => flags(i).flatMap((flag, bit) => (flag ? [String(bit)] : []));
+  const digestWith = async (label: (i: number) => unknown) =>
+    (await indexFiles(context, 'textTagging', { 'a.jsonl': jsonl(texts(42, (i) => ({ label: label(i) }))) })).manifest
+      .digest;
+  const expected = await digestWith(names);
+  const notations: readonly ((i: number) => unknown)[] = [
+    flags,
+    (i) => flags(i).join(),
+    (i) => `[${flags(i).join('. ')}.]`,
+    (i) => ({ ...flags(i) }),
+    (i) => `('${names(i).join("', '")}',)`,
+    (i) => `[${names(i).join(' ')}]`,
+  ];
+  for (const notation of notations) assert.equal(await digestWith(notation), expected, String(notation));
+});
+
+test('implausible labels are reported with their column', async (context) => {
+  const labeled = (label: (i: number) => unknown) => ({ 'a.csv': csv(texts(100, (i) => ({ label: label(i) }))) });
+  await assert.rejects(
+    indexFiles(
+      context,
+      task,
+      labeled((i) => `c${i}`),
+    ),
+    /"label" are nearly all different/,
+  );
+  assertMessages(
+    (
+      await indexFiles(
+        context,
+        task,
+        labeled((i) => (i % 10) + 0.5),
+      )
+    ).warnings,
+    [/regression/],
+  );
+  assertMessages(
+    (
+      await indexFiles(
+        context,
+        'textRegression',
+        labeled(() => 3),
+      )
+    ).warnings,
+    [/are all 3/],
+  );
+});
+
+test('the split field of NER records, and the file names of plain texts, define the splits', async (context) => {
+  const records = rows(30, (i) => ({
+    tokens: ['Ada', `${i}`],
+    tags: ['B-PER', 'O'],
+    split: ['train', 'dev', 'test'][i % 3],
+  }));
+  assert.deepEqual(
+    (await indexFiles(context, 'tokenClassification', { 'a.jsonl': jsonl(records) })).counts,
+    [10, 10, 10],
+  );
+  const { manifest } = await indexFiles(context, 'languageModeling', {
+    'train.txt': 'One',
+    'valid.txt': 'Two',
+    'test.txt': 'Three',
+  });
+  assert.deepEqual(
+    splitNames.map((set) => manifest.sets[set].ids.at(0)?.split('.')[0]),
+    ['train', 'valid', 'test'],
+  );
+});
+
+test('a text that is saved again with other line endings is a copy', async (context) => {
+  const files = Object.fromEntries(rows(12, (i) => [`${splitNames[i % 3]}/${i % 2}/${i}.txt`, `Text\n${i}\n`]));
+  const { warnings } = await indexFiles(context, task, { ...files, 'test/0/copy.txt': 'Text\r\n0\r\n' });
+  assertMessages(warnings, [/copy\.txt = train train\/0\/0\.txt.*line endings/]);
+});
