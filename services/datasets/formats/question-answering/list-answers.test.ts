@@ -36,7 +36,7 @@ test('a spreadsheet has a question in each row, and those about one text are a g
   assert.deepEqual(lines, ['a.csv:2 Ada', 'a.csv:3 -', 'a.csv:4 Rome']);
   assert.deepEqual(
     samples.map(({ group }) => group === samples[0]?.group),
-    [true, true, false, false],
+    [true, true, false],
   );
 });
 

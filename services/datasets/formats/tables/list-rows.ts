@@ -206,11 +206,12 @@ function fileBelow(root: string, location: string, { file, row }: RowLocation): 
 function asOnDisk(sample: ListedSample, found: string | null, { file, row }: RowLocation): ListedSample {
   if (found === sample.file) return sample;
   const location = path.relative(path.dirname(file), sample.file);
-  if (found === null && /^[a-z]:[\\/]/i.test(location)) {
+  const isAbsolute = /^[a-z]:[\\/]/i.test(location);
+  if (found === null && isAbsolute) {
     const expected = "expected a path relative to the table's folder, such as images/1.png";
     throw new ThawError('DataInvalid', `${file}:${row.line}: found ${location}, an absolute Windows path; ${expected}`);
   }
-  const posix = location.replaceAll('\\', '/');
+  const posix = found && isAbsolute ? path.relative(path.dirname(file), found) : location.replaceAll('\\', '/');
   return {
     ...sample,
     ...(sample.id === location && { id: posix }),

@@ -67,9 +67,10 @@ const forms: readonly (readonly [what: string, saved: string | Buffer, form?: Fo
     { refused: /found columns .*; expected a column "path"/ },
   ],
   ['with a comma too many', plain.replace('Tee', 'Tee, dog'), { refused: /list\.csv:3: found 4 values; expected 3, / }],
+  ['with absolute Windows paths', ofEach((line, i) => (i ? `C:\\${line}` : line))],
   [
-    'with absolute Windows paths',
-    ofEach((line, i) => (i ? `C:\\${line}` : line)),
+    'with absolute Windows paths of other files',
+    ofEach((line, i) => (i ? `C:\\${line.replace('.', 'x.')}` : line)),
     { refused: /list\.csv:2: found C:.*Windows path/ },
   ],
 ];
