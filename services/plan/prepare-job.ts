@@ -185,31 +185,18 @@ interface Parts {
 async function assemble(
   parsed: ParsedJob,
   { job, model, cut, previousTask }: Parts,
-  { cacheDirectory, keepsDigests }: PrepareOptions,
+  options: PrepareOptions,
 ): Promise<PreparedJob> {
   const { graph, source, learned } = model;
   const data = previousTask ? withPreviousTask(cut.data, previousTask) : cut.data;
   const { manifest, root, remote, missing, reading, labelForm } = data;
   const digest = jobDigest(job, { model: source.digest, data: manifest.digest });
   const stages = await prepareStages(parsed, { job, graph, manifest });
-  const { preprocessing } = job.model;
-  const modality = modalityOf(job.task);
-  const inspector: Pick<typeof modality, 'warnings'> = {
-    warnings: (set, samples) => modality.warnings(set, samples, preprocessing),
-  };
-  const inspectionKey = {
-    cacheDirectory,
-    keepsDigests,
-    data: manifest.digest,
-    settings: { task: job.task, preprocessing },
-  };
   const warnings = [
     ...(source.warnings ?? []),
     ...cut.samples.warnings,
     ...data.warnings,
-    ...(await inspectUnlessPassed(inspectionKey, () =>
-      sampleWarnings(inspector, { sets: manifest.sets, root, remote }),
-    )),
+    ...(await inspectSamples(job, data, options)),
     ...jobWarnings(parsed, job, { graph, trainSamples: sampleCounts(manifest).train }),
     ...learningRateWarnings(parsed.job.spec, graph, stages),
     ...stages.flatMap((stage) => stage.warnings),
@@ -254,6 +241,25 @@ async function assemble(
     ...(torchModules && !source.isInflated && { torchModules }),
     ...(learned && { replaced: new Set(learned.weights.keys()) }),
   };
+}
+
+function inspectSamples(
+  job: ResolvedJob,
+  { manifest, root, remote }: IndexedDataset,
+  { cacheDirectory, keepsDigests }: PrepareOptions,
+): Promise<string[]> {
+  const { preprocessing } = job.model;
+  const modality = modalityOf(job.task);
+  const inspector: Pick<typeof modality, 'warnings'> = {
+    warnings: (set, samples) => modality.warnings(set, samples, preprocessing),
+  };
+  const inspectionKey = {
+    cacheDirectory,
+    keepsDigests,
+    data: manifest.digest,
+    settings: { task: job.task, preprocessing },
+  };
+  return inspectUnlessPassed(inspectionKey, () => sampleWarnings(inspector, { sets: manifest.sets, root, remote }));
 }
 
 function lossPositionsIn({ task }: ResolvedJob, manifest: DataManifest): Pick<PreparedJob, 'askedMax'> {

@@ -94,7 +94,7 @@ test('reports the split with too many unreadable samples, and missing files that
   assert.match(world.stdoutText(), /not read: .*one class \("run"\)/);
   assert.match(await readFile(path.join(folder, 'bad.csv'), 'utf8'), /gone\/2\.mp4/);
   assert.equal(world.status(), 1);
-  await writeFiles(folder, { 'list.csv': 'path,label\ngone/1.mp4,run\ngone/2.mp4,jump\n' });
+  await writeFiles(folder, { 'list.csv': 'path,label\ngone/a.mp4,run\ngone/b.mp4,jump\n' });
   assert.match(
     (await check(folder, 'job.yaml')).stdoutText(),
     /^job\.yaml: 2 of 2 samples are missing .*: 2 of 2 listed samples/,

@@ -62,7 +62,11 @@ test('reports what it has found, replaces no file, and names a folder that may b
   await init('My pets');
   await assert.rejects(init('My pets'), { code: 'OutputConflict', message: /^my-pets\.yaml: .*exists/ });
   await assert.rejects(init('My pet'), { code: 'SourceNotFound', message: /^My pet: .*My pets/ });
-  assert.equal(world.stderrText(), `found 3 images in 2 classes: imageClassification with ${imageModel}\n`);
+  assert.deepEqual(world.stderrText().split('\n').slice(0, 3), [
+    `found 3 images in 2 classes: imageClassification with ${imageModel}`,
+    '  format    one folder per class',
+    '  labels    the folder names',
+  ]);
 });
 
 test('suggests keypoint and mask tasks if objects have those annotations, also in the file', async (context) => {
@@ -70,8 +74,8 @@ test('suggests keypoint and mask tasks if objects have those annotations, also i
   await writeShapes(world.cwd, 1);
   await init('shapes');
   for (const text of [world.stderrText(), await read('shapes.yaml')]) {
-    assert.match(text, /task: keypointDetection /);
-    assert.match(text, /task: instanceSegmentation /);
+    assert.match(text, /--task keypointDetection /);
+    assert.match(text, /--task instanceSegmentation /);
   }
   assert.equal(parse(await read('shapes.yaml')).data, 'shapes');
 });
@@ -80,7 +84,7 @@ test('suggests action detection for a table with several rows per video', async 
   const list = 'path,start,end,label\na.mp4,1,2,run\na.mp4,3,4,jump\nb.mp4,1,2,run\nb.mp4,3,4,jump\n';
   const { world, init } = await aFolder(context, { 'list.csv': list, 'a.mp4': '', 'b.mp4': '' });
   await init('list.csv');
-  assert.match(world.stderrText(), /task: actionDetection /);
+  assert.match(world.stderrText(), /--task actionDetection /);
 });
 
 test('thaw run creates a job for a folder or a tar brace pattern, but not for a missing table', async (context) => {
@@ -90,4 +94,20 @@ test('thaw run creates a job for a folder or a tar brace pattern, but not for a 
   assert.equal(await jobFileFor(world, 'birds/{0..1}.tar'), 'birds.yaml');
   assert.equal(parse(await read('birds.yaml')).data, 'file:birds/{0..1}.tar');
   assert.equal(await jobFileFor(world, 'gone.csv'), 'gone.csv');
+});
+
+test('a JSON array is a dataset and a JSON job is not, and --task must agree with an existing job file', async (context) => {
+  const records = Array.from({ length: 10 }, (_, i) => ({ text: `It is day ${i}`, stars: i % 2 }));
+  const job = { task: 'textClassification', model: 'hf:a/b', data: 'days.json' };
+  const { world, read } = await aFolder(context, {
+    'days.json': JSON.stringify(records),
+    'job.json': JSON.stringify(job),
+  });
+  assert.equal(await jobFileFor(world, 'job.json'), 'job.json');
+  assert.equal(await jobFileFor(world, 'days.json', { task: 'textRegression' }), 'days.yaml');
+  assert.equal(parse(await read('days.yaml')).task, 'textRegression');
+  await assert.rejects(jobFileFor(world, 'days.json', { task: 'chat' }), {
+    code: 'JobInvalid',
+    message: /^days\.yaml: .*textRegression.*--task chat/,
+  });
 });

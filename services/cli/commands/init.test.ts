@@ -68,9 +68,9 @@ test('the job for a table groups by recording, and reports unusable samples', as
   ]);
   const { status, stderr } = await runThaw(['init', 'films.csv'], { cwd });
   assert.equal(status, 0, stderr);
-  assert.match(stderr, /found 60 clips in 2 classes/);
+  assert.match(stderr, /found 58 clips in 2 classes/);
   assert.match(stderr, /"Aufnahme" .*data\.split\.group/);
-  assert.match(stderr, /2 of 60 .*1 is missing \(59\.mp4\), .*\(7\.mp4/);
+  assert.match(stderr, /2 of 60 .*1 is missing \(59\.mp4; searched .*\), .*\(7\.mp4/);
   const { data } = parseJobFile(await readFile(path.join(cwd, 'films.yaml'), 'utf8'), 'films.yaml').job.spec;
   assert.deepEqual([data.columns, data.split.group], [{ path: 'file', label: 'action' }, 'Aufnahme']);
   const wrong = await runThaw(['init', 'film.csv'], { cwd });
@@ -98,10 +98,14 @@ test('a list of conversations becomes a chat job, and a mistake in it is named w
     await writeFile(path.join(cwd, 'wrong.jsonl'), lines(5).with(2, wrong).join('\n'));
     assert.match((await runThaw(['run', 'wrong.jsonl'], { cwd })).stderr, found);
   }
-  await writeFile(path.join(cwd, 'other.jsonl'), '{"path": "a.png", "label": "a"}\n');
+  await writeFile(path.join(cwd, 'other.jsonl'), '{"height": 1, "weight": 2}\n');
   const { stderr } = await runThaw(['run', 'other.jsonl'], { cwd });
-  assert.match(stderr, /\[DataInvalid\] .*other\.jsonl: .*infer the task/);
-  assert.deepEqual((await readdir(cwd)).filter((name) => name.endsWith('.yaml')).sort(), ['few.yaml', 'many.yaml']);
+  assert.match(stderr, /\[DataInvalid\] .*other\.jsonl: .*--task/);
+  assert.deepEqual((await readdir(cwd)).filter((name) => name.endsWith('.yaml')).sort(), [
+    'few.yaml',
+    'many.yaml',
+    'wrong.yaml',
+  ]);
 });
 
 test("rejects paths that are not datasets, and recognizes other tools' command names", async (context) => {

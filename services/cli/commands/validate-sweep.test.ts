@@ -27,7 +27,7 @@ test('a valid sweep is named with the number of its trials', async () => {
 
 test('a job with few samples is valid, with warnings on lines of their own', async () => {
   const expected =
-    /, 16 train \/ 2 validation \/ 2 test samples, 1 stage \(head\), sha256:\w+\n(warning: [a-z\d].{20,}\n)+$/;
+    /, 16 train \/ 2 validation \/ 2 test samples, 1 stage \(head\), sha256:\w+\n( {2}.*\n)+(warning: [a-z\d].{20,}\n)+$/;
   assert.match(await validate('job.yaml'), expected);
   const json = { file: 'job.yaml', valid: true, name: 'tiny', task: 'imageClassification' };
   assert.deepEqual(JSON.parse(await validate('job.yaml', '--syntax', '--json')), json);

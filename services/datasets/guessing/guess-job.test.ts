@@ -292,9 +292,7 @@ test('an invalid row is skipped, and videos that are gone are reported', async (
     'events.csv': 'Media file name,Behavior,Behavior type,Start (s),Stop (s)\ngone.mp4,run,STATE,1,2',
   });
   assert.equal((await guessJob(path.join(folder, 'list.csv'))).found, '3 texts in 2 classes');
-  const { task, warnings } = await guessJob(path.join(folder, 'events.csv'));
-  assert.equal(task, 'actionDetection');
-  assert.match(warnings.join(), /^1 of 1 .*missing \(gone\.mp4/);
+  await assert.rejects(guessJob(path.join(folder, 'events.csv')), /1 of 1 .*missing \(gone\.mp4/);
 });
 
 test('keypoints and instance masks are reported in addition to boxes', async (context) => {

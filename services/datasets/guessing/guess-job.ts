@@ -1,6 +1,7 @@
 // Proposes a minimal job for a dataset, and checks the proposal by listing the dataset as the job would.
 
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resolveSplit } from '@thaw/common/job/resolve.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
@@ -14,7 +15,7 @@ import { nullIfInvalid } from '../formats/accounting/invalid-rows.ts';
 import { unusedWarnings } from '../formats/accounting/unused-warnings.ts';
 import { DataPath, isSampleFile } from '../formats/data-path.ts';
 import { findData, supportsTables } from '../formats/formats.ts';
-import { missingText, requireFewMissing } from '../formats/tables/missing.ts';
+import { missingText } from '../formats/tables/missing.ts';
 import { tablesIn } from '../formats/tables/table-formats.ts';
 import { tarsAt } from '../formats/tars/tar-shards.ts';
 import type { SampleList } from '../sample-list.ts';
@@ -58,7 +59,11 @@ export async function guessJob(location: string, given?: TaskName): Promise<Gues
   const { samples, warnings, arePairs } = await data.read();
   samples.mergeEquivalentNames();
   const isComplete = samples.missing.length + samples.lacking.length === 0;
-  if (samples.length === 0 && samples.missing.length === 0) requireFewMissing(samples, {});
+  if (samples.length === 0 && !isComplete)
+    throw new ThawError(
+      samples.missing.length > 0 ? 'SourceNotFound' : 'DataInvalid',
+      `${location}: ${missingText(samples)}`,
+    );
   if (labels === 'classes' && isComplete) requireClasses(samples.labels, samples, location);
   const splits = assignSplits(samples, { split: resolveSplit({}), of, labels });
   // A job that names the column would skip samples that have no value in it.

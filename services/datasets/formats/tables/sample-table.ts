@@ -11,6 +11,7 @@ import { mayRepeat } from '@thaw/common/text/text-key.ts';
 import type { SampleList, SampleListing } from '../../sample-list.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import type { ReaderOptions } from '../sample-format.ts';
+import { FileFinder } from '../shared/find-file.ts';
 import { withLabelColumn } from '../tags/flag-columns.ts';
 import { TagIndices } from '../tags/tag-indices.ts';
 import { taggedRows } from '../tags/tagged-rows.ts';
@@ -53,7 +54,7 @@ export async function readSampleTable(file: string, field: string, given: TableR
   }
   const root = remote?.root ?? path.dirname(file);
   const { read, lines, locations, unlabeled } = await listRows({ file, root, list, columns, tags, files }, reading);
-  accountForTable(list, columns, { file, ledger, of });
+  accountForTable(list, columns, { file, ledger, of, areSearched: files instanceof FileFinder });
   if (columns.likelyGroup !== undefined) read.groupColumn = header[columns.likelyGroup];
   if (tags) read.annotationClasses = tags.names;
   const idColumn = header[columns.id ?? -1];

@@ -34,7 +34,11 @@ export const tableFolder: SampleFormat = {
   async find(dataPath, options) {
     if (dataPath.isFile || isReadBy(4, options.dataRules)) return null;
     const tables = await tablesIn(dataPath, options);
-    if (tables.length === 0) return null;
+    const [first] = tables;
+    if (!first) return null;
+    // A folder may contain unrelated JSON files.
+    if (!first.set && first.name.endsWith('.json') && !(await tryTable(first.file, dataPath.field, options)))
+      return null;
     const read = () => readTables(tables, dataPath, options);
     const files = async () => new Set([...tables.map(({ file }) => file), ...(await read()).samples.files]);
     return { read, files, hasColumns: true };
@@ -95,13 +99,14 @@ async function readTables(
 
 /** Whether a table has samples but withholds their labels, like the test set of a competition. */
 async function lacksLabels(file: string, field: string, options: ReaderOptions): Promise<boolean> {
-  const ledger = options.ledger.scratch();
-  const open = (labels: ReaderOptions['labels']) =>
-    openTable(file, field, { ...options, labels, ledger }).catch(nullIfInvalid);
-  const table = await open(options.labels);
-  if (!table) return (await open('none')) !== null;
+  const table = await tryTable(file, field, options);
+  if (!table) return (await tryTable(file, field, { ...options, labels: 'none' })) !== null;
   const { label } = table.known;
   for (const { values } of table.list.rows)
     if (label === undefined || !['', '-1', '-1.0', '[]'].includes(values[label] ?? '')) return false;
   return true;
+}
+
+function tryTable(file: string, field: string, options: ReaderOptions) {
+  return openTable(file, field, { ...options, ledger: options.ledger.scratch() }).catch(nullIfInvalid);
 }

@@ -25,6 +25,8 @@ export function asSplitColumn({ rows }: CsvRows, index: number | undefined): num
 
 interface TableAccount extends Pick<ReaderOptions, 'ledger' | 'of'> {
   readonly file: string;
+  /** Whether the files are not at their listed paths. */
+  readonly areSearched: boolean;
 }
 
 /** Properties of a file that Thaw reads from the file itself. */
@@ -32,7 +34,11 @@ const fileProperties = /^(image|img|video|file)?(width|height|duration|fps|(num)
 const boxColumns = /^([xy](min|max|[12]|center)|b?box(es)?[xywh]?|objects)$/;
 
 /** Records the role of each column that is used, and adds the others to the ledger. */
-export function accountForTable(table: CsvRows, columns: TableColumns, { file, ledger, of }: TableAccount): void {
+export function accountForTable(
+  table: CsvRows,
+  columns: TableColumns,
+  { file, ledger, of, areSearched }: TableAccount,
+): void {
   const { header, format = 'CSV' } = table;
   const { path: sample, textPair, label, id, split, group, likelyGroup, stretch, hasInlineSamples } = columns;
   const named = (index: number): string => columnText(header[index] as string);
@@ -40,7 +46,10 @@ export function accountForTable(table: CsvRows, columns: TableColumns, { file, l
   const pair = `text pairs in the columns "${header[sample]}" and "${header[textPair ?? -1]}"`;
   ledger.describe({
     format,
-    input: textPair === undefined ? `${of.noun}s in ${named(sample)}${range}` : pair,
+    input:
+      textPair === undefined
+        ? `${of.noun}s in ${named(sample)}${range}${areSearched ? ', matched by name' : ''}`
+        : pair,
     ...(label !== undefined && { labels: named(label) }),
     ...(split !== undefined && { splits: named(split) }),
   });
