@@ -1,6 +1,11 @@
 // pycocotools' compressed run-length encoding (RLE). Each character holds five value bits and a continuation bit. After
 // the third count, each value is the difference from the count two positions earlier.
 
+/** Whether a text has only the encoding's characters, and does not end within a count. */
+export function isCocoRle(text: string): boolean {
+  return !/[^0-o]|[P-o]$/.test(text);
+}
+
 export function decodeCocoRle(text: string): number[] {
   const counts: number[] = [];
   for (let at = 0; at < text.length; ) {

@@ -19,6 +19,17 @@
  * | 4       | chat templates       | The template in tokenizer_config.json overrides chat_template.jinja.           |
  * | 4       | ONNX models          | Every image processor type is read like that of ViT or ConvNext.               |
  * | 4       | ONNX models          | A convolutional classifier and its softmax stay in the backbone.               |
+ * | 4       | annotations          | The flags `ignore` (COCO) and `difficult` (LabelMe; "true" in VOC) are unused. |
+ * | 4       | annotations          | COCO's bbox_mode, and VOC objects with XML attributes, are not read.           |
+ * | 4       | RLE masks            | Counts and sizes are not checked, and Python's b'…' is part of the counts.     |
+ * | 4       | YOLO                 | Without kpt_shape, a box with keypoints is a polygon.                          |
+ * | 4       | Pascal VOC           | A truncated XML file is read up to its last complete object.                   |
+ * | 4       | action segments      | A cell with several labels is one class.                                       |
+ * | 4       | BORIS 7              | Times in the later videos of an observation are not shifted.                   |
+ * | 4       | BORIS                | A state that continues into the next video is invalid.                         |
+ * | 4       | tar shards           | A key ends at the first dot, and captions in .txt files can be labels.         |
+ * | 4       | tar shards           | Splits need two or more of train, val and test in the names of the tars.       |
+ * | 4       | tar shards           | Folders are classes if data.columns.label matches nothing.                     |
  * | 3       | example:camera-moves | Footage from a moving camera is not stabilized.                                |
  * | 3       | rotated boxes        | CVAT's rotation is ignored; X-AnyLabeling's rotated boxes are skipped.         |
  * | 3       | split files          | Images are matched by file name, without their folders.                        |

@@ -4,9 +4,10 @@
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { DataPath, isSampleFile } from '../data-path.ts';
+import { type DataPath, isSampleFile } from '../data-path.ts';
 import type { LabelWriter } from '../label-writer.ts';
-import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
+import type { FoundData, ReaderOptions, SampleFormat } from '../sample-format.ts';
+import { skipFiles } from '../shared/skip-files.ts';
 import { findClassList } from './classes/class-list.ts';
 import type { AnnotationSource, ListedImages } from './listed-image.ts';
 import { readAnnotations } from './read-annotations.ts';
@@ -29,12 +30,31 @@ export function annotationFormat(
       const listed = await list(source);
       if (!listed) return null;
       if (listed.pictures.length === 0) throw noImagesError(listed, dataPath);
-      const read = () => readAnnotations(listed, source);
+      const read = async () => {
+        for (const [name, pattern] of Object.entries(exportFiles))
+          skipFiles(
+            source.files.filter((file) => pattern.test(file)),
+            source,
+            { name, isMetadata: true },
+          );
+        if (source.named !== undefined) source.ledger.useFile(source.named);
+        return readAnnotations(listed, source);
+      };
       const files = async () => filesOf(source, (await read()).samples.files);
-      return { read, files, extraAnnotations: () => extraAnnotations(listed) };
+      return { folder: source.folder, read, files, extraAnnotations: () => extraAnnotations(listed) };
     },
   };
 }
+
+/** Files of standard exports that a task may not need. */
+const exportFiles = {
+  'export settings': /(^|\/)((notes|dataset_meta)\.json|obj\.data|manifest\.jsonl)$/,
+  'class lists':
+    /(^|\/)((classes|class_?names|labels|labelmap)\.txt|_classes\.csv|_darknet\.labels|[^/]*\.(names|pbtxt))$/,
+  'labels of other tasks':
+    /(^|\/)(Segmentation(Class|Object)\w*\/|(captions|person_keypoints|stuff|image_info)_[^/]*\.json$)/,
+  visualizations: /(^|\/)\w*Visualization\//,
+};
 
 /** Number of images that are inspected for instance masks. */
 const inspectedMax = 16;
@@ -55,7 +75,10 @@ function representsFolder(file: string): boolean {
   return /\.(ya?ml|txt|names)$/.test(file);
 }
 
-async function sourceAt(dataPath: DataPath, given: ReaderOptions): Promise<AnnotationSource> {
+async function sourceAt(
+  dataPath: DataPath,
+  given: ReaderOptions,
+): Promise<AnnotationSource & Pick<FoundData, 'folder'>> {
   const { labels, of, dataRules } = given;
   const { field, location, isFile } = dataPath;
   const wanted = labels === 'masks' || labels === 'points' || labels === 'outlines' ? labels : 'boxes';
@@ -67,7 +90,7 @@ async function sourceAt(dataPath: DataPath, given: ReaderOptions): Promise<Annot
   const files = [...(await folder.listing()).files];
   const images = files.filter((file) => isSampleFile(of, file));
   if (isNamed && images.length === 0) await requireSplitPaths(location, field);
-  return { ...options, root: folder.location, files, pictures: images, ...(isNamed && { named: location }) };
+  return { ...options, folder, root: folder.location, files, pictures: images, ...(isNamed && { named: location }) };
 }
 
 /** Caches dataset folders that differ from their data.yaml's folder, because every format lists them. */
@@ -77,7 +100,7 @@ async function dataFolder(dataPath: DataPath): Promise<DataPath> {
   const { field, location, above } = dataPath;
   const folder = await dataFolderOf(location, field);
   if (folder === above.location) return above;
-  const known = dataFolders.get(dataPath) ?? new DataPath(folder, { field, isFile: false });
+  const known = dataFolders.get(dataPath) ?? dataPath.folderAt(folder);
   dataFolders.set(dataPath, known);
   return known;
 }
@@ -105,7 +128,7 @@ function noImagesError({ missing, searched }: ListedImages, { location, field }:
       `${field}: ${location}: the annotations list no images; expected annotated images`,
     );
   }
-  const found = `found none of the ${missing.length} annotated images, such as ${missing[0]}${searched ? ` (searched ${searched})` : ''}`;
+  const found = `found none of the ${missing.length} annotated images, such as ${missing[0]}${searched ? `; searched ${searched}` : ''}`;
   const expected = 'expected them next to their labels; CVAT and Label Studio export images only on request';
   return new ThawError('SourceNotFound', `${field}: ${location}: ${found}; ${expected}`);
 }

@@ -4,6 +4,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Annotations } from '@thaw/common/data/annotations.ts';
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SampleSize } from '@thaw/common/modalities/affine.ts';
 import { ignoreIndex, type LabeledBox } from '@thaw/common/objectives/label.ts';
 import type { ClassIndices } from './classes/class-indices.ts';
@@ -13,13 +15,14 @@ import type { LabelMistakes } from './label-mistakes.ts';
 import type { AnnotationType, ListedAnnotations, ListedImage, ListedObject } from './listed-image.ts';
 import { classIndexMask, connectedComponents } from './masks/convert-mask.ts';
 import { drawMask } from './masks/draw-mask.ts';
-import { areaOf, type BoundedObject, isWithin, scaled, withBounds } from './object-bounds.ts';
-import { labeledSize, requireSameAspect } from './require-size.ts';
+import { areaOf, type BoundedObject, implausibility, isWithin, scaled, withBounds } from './object-bounds.ts';
+import { labeledSize, requireRleSize, requireSameAspect } from './require-size.ts';
 
 export interface ConversionContext {
   readonly classes: ClassIndices;
   readonly mistakes: LabelMistakes;
   readonly wanted: AnnotationType;
+  readonly dataRules?: EarlierRules | undefined;
 }
 
 /** Converts the annotations of one image. `size` is the size after EXIF rotation. Throws DataInvalid. */
@@ -31,6 +34,7 @@ export function convertAnnotations(
   const { wanted, classes, mistakes } = fitting;
   if (listed.kind === 'mask') {
     requireSameAspect(image, size, listed);
+    if (listed.size.width !== size.width || listed.size.height !== size.height) mistakes.count('maskSize', image.id);
     if (wanted === 'masks') return { kind: 'mask', ...size, mask: classIndexMask(listed, classes) };
     return {
       kind: 'boxes',
@@ -39,6 +43,12 @@ export function convertAnnotations(
     };
   }
   const from = labeledSize(image, size, { listed, mistakes });
+  const checksRuns = (wanted === 'masks' || wanted === 'outlines') && !isReadBy(4, fitting.dataRules);
+  for (const object of listed.objects) {
+    if (object.runs && checksRuns) requireRleSize(image, size, object.runs);
+    const mistake = implausibility(object, size);
+    if (mistake) mistakes.count(mistake, image.id);
+  }
   const objects = listed.objects.map((object) => scaled(withBounds(withNormalizedName(object)), from, size));
   const clipped = clipToImage(objects, size, (kind) => mistakes.count(kind, image.id));
   return wanted === 'masks'

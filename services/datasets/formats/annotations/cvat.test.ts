@@ -17,7 +17,7 @@ function exported(...images: readonly (readonly [attributes: string, shapes: str
 }
 
 const shape = (tag: string, more: string, label = 'cat'): string =>
-  `<${tag} label="${label}" source="manual" occluded="0" ${more} z_order="0">\n      <attribute name="size">big</attribute>\n    </${tag}>`;
+  `<${tag} label="${label}" source="manual" occluded="0" ${more} z_order="0">\n      <attribute name="size"></attribute>\n    </${tag}>`;
 const box = shape('box', 'xtl="1.00" ytl="2.00" xbr="5.00" ybr="6.00"');
 
 const shapes: readonly (readonly [what: string, shapes: string, lines: readonly string[]])[] = [
@@ -101,7 +101,7 @@ test('images without shapes are background, and shapes without an area are skipp
     ['images/a.jpg', 'images/b.jpg'],
   );
   assert.deepEqual(boxLines(found), ['images/a.jpg cat 1 2 5 6']);
-  assertMessages(found.warnings, [/^skipped 3 shapes .*: polyline, points, skeleton$/]);
+  assertMessages(found.warnings, [/^not used: 1 polyline .*\["polyline", "points", "skeleton", "tag"\]$/]);
 });
 
 test('a project has a folder for each subset, and frames of a video have no extension', async (context) => {
@@ -246,7 +246,7 @@ test('shapes are rescaled from a complete listed size, and skipped shapes are co
     await writeFiles(root, { 'annotations.xml': list.replace('width="10" height="8"', size), 'a.jpg': image });
     const found = await loadImages(root);
     assert.deepEqual([boxLines(found), found.warnings.length], [[`a.jpg cat ${edges}`], warned], size);
-    assert.match(found.warnings[0] ?? '', /^skipped 2 shapes .*: cuboid$/);
+    assert.match(found.warnings.at(-1) ?? '', /^not used: 2 cuboid annotations/);
   }
 });
 

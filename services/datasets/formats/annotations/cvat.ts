@@ -3,15 +3,16 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { plural } from '@thaw/common/text/number-text.ts';
+import type { InputLedger } from '../accounting/input-ledger.ts';
 import { FileFinder } from '../shared/find-file.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import { annotationFormat } from './annotation-format.ts';
 import type { AnnotationSource, ListedImage, ListedObject, ListedObjects } from './listed-image.ts';
 import { rotatedBoxBounds } from './object-bounds.ts';
-import { pairFiles, splitOfPath } from './pair-files.ts';
-import { readXml, unescaped } from './read-xml.ts';
-import { predefinedSplitWarnings } from './splits/predefined-splits.ts';
+import { commonSplitOfPath, pairFiles, splitOfPath } from './pair-files.ts';
+import type { XmlElement } from './read-xml.ts';
+import { elementsIn, readXml } from './read-xml.ts';
+import { haveSplits, predefinedSplitWarnings } from './splits/predefined-splits.ts';
 import { cvatWriter } from './write-cvat.ts';
 
 /** Maximum number of XML files to try if none is named annotations.xml. */
@@ -24,43 +25,44 @@ export const cvat = annotationFormat('CVAT', [cvatWriter], async (source) => {
   /** The raw XML of each image's shapes. Two files may list the same image. */
   const shapes = new Map<string, string>();
   const missing: string[] = [];
-  const leftOut = new Map<string, number>();
+  const { ledger, dataRules } = source;
+  let searched: string | undefined;
   for (const { location, text } of lists) {
-    const finder = finderOf(location, source);
+    const finder = finderOf({ location, text }, source);
+    accountForFile({ location, text }, ledger);
     // Datumaro writes one file per split, such as train.xml.
-    const fileSplit = source.isAsBefore ? undefined : splitNamed(path.basename(location, '.xml'));
+    const fileSplit = source.isAsBefore ? undefined : splitNamed(path.basename(location, '.xml'), dataRules);
     for (const { attributes, content } of elementsIn(text, 'image')) {
       const { name = '', subset = '' } = attributes;
       const written = path.posix.join(subset, name);
+      ledger.useFields(attributes, imageFields, location);
       // Frames of a video are exported as PNG, and listed without an extension.
       const file = finder.find(written) ?? finder.find(`${written}.PNG`);
       if (file === null) {
         missing.push(written);
+        searched ??= finder.searched;
         continue;
       }
       const id = path.relative(source.root, file).replaceAll(path.sep, '/');
       const size = { width: Number(attributes.width), height: Number(attributes.height) };
       shapes.set(file, (shapes.get(file) ?? '') + content);
       const read = async (): Promise<ListedObjects> => {
-        const objects = objectsIn(shapes.get(file) ?? '', `${location}: ${name}`, leftOut);
+        const objects = objectsIn(shapes.get(file) ?? '', `${location}: ${name}`, ledger);
         return { kind: 'objects', objects, ...(size.width > 0 && size.height > 0 && { size }) };
       };
-      images.set(file, { id, file, location, set: splitNamed(subset) ?? splitOfPath(id) ?? fileSplit, read });
+      const set = splitNamed(subset, dataRules) ?? commonSplitOfPath(id) ?? fileSplit ?? splitOfPath(id, dataRules);
+      images.set(file, { id, file, location, set, read });
     }
   }
   const listed = [...images.values()];
+  const labels = lists.map(({ location }) => path.relative(source.root, location)).join(', ');
+  ledger.describe({ labels, ...(haveSplits(listed) && { splits: 'CVAT subsets' }) });
   return {
     pictures: listed,
     names: [],
     missing,
-    get warnings() {
-      const count = [...leftOut.values()].reduce((sum, one) => sum + one, 0);
-      const left = `skipped ${plural(count, 'shape')} of an unsupported type`;
-      return [
-        ...predefinedSplitWarnings(listed),
-        ...(count === 0 ? [] : [`${left}: ${[...leftOut.keys()].join(', ')}`]),
-      ];
-    },
+    searched,
+    warnings: predefinedSplitWarnings(listed),
     whyEmpty: 'expected boxes, polygons, ellipses or masks, not only image-level tags',
   };
 });
@@ -69,6 +71,19 @@ interface CvatFile {
   /** Absolute path. */
   readonly location: string;
   readonly text: string;
+}
+
+const imageFields = { parent: 'image', used: ['id', 'name', 'subset', 'width', 'height'] };
+const shapeFields = {
+  used: 'label group_id rotation points xtl ytl xbr ybr cx cy rx ry left top width height rle'.split(' '),
+  metadata: ['occluded', 'z_order', 'score'],
+};
+
+/** Accounts for the file and for its elements other than images, such as tracks. */
+function accountForFile({ location, text }: CvatFile, ledger: InputLedger): void {
+  ledger.useFile(location);
+  for (const { tag } of elementsIn(text.replace('<annotations>', '')))
+    if (!['version', 'meta', 'image'].includes(tag)) ledger.skip({ kind: 'annotation', name: tag, location });
 }
 
 async function openCvatFiles(source: AnnotationSource): Promise<CvatFile[]> {
@@ -111,46 +126,41 @@ function listsImages(text: string, location: string): boolean {
 }
 
 /** Exports store their images in `images`; project exports have one subfolder per subset there. */
-function finderOf(location: string, { root, pictures: images }: AnnotationSource): FileFinder {
+function finderOf({ location, text }: CvatFile, { root, pictures: images, dataRules }: AnnotationSource): FileFinder {
   const folder = path.dirname(location);
   const others = images.map((image) => path.join(root, image));
-  return new FileFinder({ folders: [path.join(folder, 'images'), folder], others });
-}
-
-interface Element {
-  readonly tag: string;
-  readonly attributes: Readonly<Record<string, string>>;
-  readonly content: string;
-}
-
-/** Yields the elements that match `tags`, such as `box|polygon`. These elements must not be nested. */
-function* elementsIn(text: string, tags: string): Generator<Element> {
-  const element = new RegExp(`<(${tags})\\s([^>]*?)(?:/>|>([\\s\\S]*?)</\\1>)`, 'g');
-  for (const [, tag = '', written = '', content = ''] of text.matchAll(element)) {
-    const pairs = written.matchAll(/([\w:]+)=(?:"([^"]*)"|'([^']*)')/g);
-    const attributes = Object.fromEntries(
-      [...pairs].map(([, key, one, other]) => [key, unescaped(one ?? other ?? '')]),
+  const listed = () =>
+    Array.from(elementsIn(text, 'image'), ({ attributes: { subset = '', name = '' } }) =>
+      path.posix.join(subset, name),
     );
-    yield { tag, attributes, content };
-  }
+  return new FileFinder({ folders: [path.join(folder, 'images'), folder], others, listed, dataRules });
 }
 
-const shapeTags = 'box|polygon|ellipse|mask|polyline|points|cuboid|skeleton';
-
-function objectsIn(text: string, location: string, leftOut: Map<string, number>): ListedObject[] {
+function objectsIn(text: string, location: string, ledger: InputLedger): ListedObject[] {
   const objects: ListedObject[] = [];
   const groups = new Map<string, number>();
   let number = 0;
-  for (const { tag, attributes } of elementsIn(text, shapeTags)) {
+  for (const { tag, attributes, content } of elementsIn(text)) {
     number += 1;
     const { label: name = '', group_id: group } = attributes;
-    const shape = shapeIn(tag, attributes, `${location}: ${tag} ${number}`);
+    const shape = ledger.ignore.hasName(tag) ? null : shapeIn(tag, attributes, `${location}: ${tag} ${number}`);
+    if (!shape) {
+      ledger.skip({ kind: 'annotation', name: tag, value: name, location });
+      continue;
+    }
+    ledger.useFields(attributes, { parent: tag, ...shapeFields }, location);
+    for (const child of content.includes('<') ? elementsIn(content) : [])
+      ledger.useFields(
+        { [child.attributes.name ?? child.tag]: child.content },
+        { parent: 'attributes', used: [] },
+        location,
+      );
     const key = `${group} ${name}`;
     const other = group === undefined ? undefined : groups.get(key);
     const before = other === undefined ? undefined : objects[other];
-    if (!shape) leftOut.set(tag, (leftOut.get(tag) ?? 0) + 1);
+
     // A partly occluded object consists of several shapes with one group id.
-    else if (other !== undefined && before?.polygons && shape.polygons)
+    if (other !== undefined && before?.polygons && shape.polygons)
       objects[other] = { ...before, polygons: [...before.polygons, ...shape.polygons] };
     else {
       if (group !== undefined) groups.set(key, objects.length);
@@ -163,7 +173,7 @@ function objectsIn(text: string, location: string, leftOut: Map<string, number>)
 type Shape = Pick<ListedObject, 'edges' | 'polygons'>;
 
 /** Parses one shape; null for an unsupported type. Throws DataInvalid. */
-function shapeIn(tag: string, attributes: Element['attributes'], location: string): Shape | null {
+function shapeIn(tag: string, attributes: XmlElement['attributes'], location: string): Shape | null {
   const numbersOf = (...keys: readonly string[]): number[] => {
     const numbers = keys.flatMap((key) => (attributes[key] ?? '').split(/[,;]/)).map(Number.parseFloat);
     if (!numbers.some(Number.isNaN)) return numbers;

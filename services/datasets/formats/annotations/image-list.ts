@@ -2,13 +2,15 @@
 
 import path from 'node:path';
 import type { SampleSize } from '@thaw/common/modalities/affine.ts';
-import { plural } from '@thaw/common/text/number-text.ts';
+import { skipFiles } from '../shared/skip-files.ts';
 import type { AnnotationSource, ListedAnnotations, ListedImage, ListedImages } from './listed-image.ts';
 import { type Pairs, splitOfPath } from './pair-files.ts';
-import { predefinedSplitWarnings } from './splits/predefined-splits.ts';
+import { haveSplits, predefinedSplitWarnings } from './splits/predefined-splits.ts';
 
 interface PerImageLabels extends Pick<ListedImages, 'skeletons'> {
   readonly pairs: Pairs;
+  /** Absolute paths of the files that `setOf` is based on. */
+  readonly splitFiles?: readonly string[];
   /** Reads the labels in a file, given by its absolute path. */
   readonly read: (file: string, size: SampleSize) => Promise<ListedAnnotations>;
   /** Returns the split of an image path, if the dataset defines one. */
@@ -23,8 +25,17 @@ interface PerImageLabels extends Pick<ListedImages, 'skeletons'> {
 }
 
 /** Lists the images. Images without labels are skipped with a warning. */
-export function imageList({ root }: AnnotationSource, options: PerImageLabels): ListedImages {
-  const { pairs, read, setOf = splitOfPath, isBackground = () => false, isInNone = () => false, ...more } = options;
+export function imageList(source: AnnotationSource, options: PerImageLabels): ListedImages {
+  const { root, ledger, dataRules } = source;
+  const {
+    pairs,
+    read,
+    splitFiles = [],
+    setOf = (image) => splitOfPath(image, dataRules),
+    isBackground = () => false,
+    isInNone = () => false,
+    ...more
+  } = options;
   const files = new Map(pairs.labelled.map(({ picture: image, labels }) => [image, path.join(root, labels)]));
   const [included, unlabeled, withoutSplit]: [string[], string[], string[]] = [[], [], []];
   for (const image of pairs.pictures) {
@@ -42,20 +53,22 @@ export function imageList({ root }: AnnotationSource, options: PerImageLabels): 
       read: async (size) => (labels === undefined ? { kind: 'objects', objects: [] } : read(labels, size)),
     };
   });
-  const leftOut = [
-    ...(unlabeled.length > 0
-      ? [`skipped ${plural(unlabeled.length, 'image')} without labels, such as ${unlabeled[0]}`]
-      : []),
-    ...(withoutSplit.length > 0
-      ? [`skipped ${plural(withoutSplit.length, 'image')} not in any split, such as ${withoutSplit[0]}`]
-      : []),
-  ];
+  skipFiles(unlabeled, source, { name: 'images without labels', remedy: 'an image needs a label file with its name' });
+  skipFiles(withoutSplit, source, { name: 'images without a split', remedy: 'an image must be in one of the splits' });
+  for (const file of [...files.values(), ...splitFiles]) ledger.useFile(file);
+  for (const file of pairs.lost) ledger.useFile(path.join(root, file));
+  if (splitFiles.length > 0) {
+    const otherLists = source.files.filter((file) => /(^|\/)ImageSets\//.test(file));
+    skipFiles(otherLists, source, { name: 'other image sets', isMetadata: true });
+    if (haveSplits(images)) ledger.describe({ splits: splitFiles.map((file) => path.basename(file)).join(', ') });
+  }
+  ledger.describe({ labels: `one file per image, such as ${pairs.labelled[0]?.labels}` });
   return {
     names: [],
     ...more,
     pictures: images,
     missing: pairs.lost.map((file) => `the image of ${file}`),
-    warnings: [...(more.warnings ?? []), ...leftOut, ...predefinedSplitWarnings(images)],
+    warnings: [...(more.warnings ?? []), ...predefinedSplitWarnings(images)],
   };
 }
 

@@ -13,6 +13,17 @@ const kinds = {
   noOutline: ['object', 'with a box but no polygon or mask: pixels in the box count as unlabeled'],
   noPoints: ['object', 'ignored in training and evaluation: no labeled keypoint'],
   otherClass: ['object', 'skipped: the class has no keypoints'],
+  maskOutside: [
+    'object',
+    'with a mask that does not lie in its box: expected x before y, and RLE in column-major order',
+  ],
+  cornerBox: ['object', 'with a box that looks like two corners of its mask: expected x, y, width and height'],
+  pointsOutside: [
+    'object',
+    'with most keypoints far from the box: expected x, y and visibility in the units of the box',
+  ],
+  subpixel: ['object', 'within the first pixel: the coordinates look normalized, but this format needs pixels'],
+  maskSize: ['image', 'with a mask of a different size: the mask is resized'],
   scaled: ['image', 'listed with a different size: annotations are rescaled to the actual size'],
   otherSize: ['image', 'listed with a different size: annotations do not seem to use that size and are not rescaled'],
 } as const;

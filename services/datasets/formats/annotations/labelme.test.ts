@@ -75,7 +75,7 @@ test('polygons, rectangles, circles and masks are objects; lines and points are 
   await writeFiles(root, { 'a.json': drawn(shapes), 'a.jpg': image });
   const found = await loadImages(root, 'masks');
   assert.deepEqual(maskLines(found), ['bbbbbbbb', 'ccddeefb', 'ccddeeff', 'bbbbbbbb']);
-  assertMessages(found.warnings, [/area: 1 line, 1 point$/]);
+  assertMessages(found.warnings, [/^not used: 1 line annotation .*, 1 point annotation /]);
   const lines = ['a.jpg cat 0 1 2 3', 'a.jpg dog 2 1 4 3', 'a.jpg egg 4 1 6 3', 'a.jpg fox 6 1 8 3'];
   assert.deepEqual(boxLines(await loadImages(root)), lines);
 });
@@ -119,7 +119,7 @@ test('a copy of a JSON does not replace the labels of its image', async (context
   });
   const found = await loadImages(root);
   assert.deepEqual(boxLines(found), ['a.jpg cat 0 1 2 3']);
-  assertMessages(found.warnings, [/^skipped 1 JSON .* a \(copy\)\.json: /]);
+  assertMessages(found.warnings, [/^not used: the file a \(copy\)\.json; .*another label file/]);
 });
 
 test('a malformed shape is rejected', async (context) => {
@@ -150,7 +150,7 @@ test('each group and label is an object of its own, and all shapes without an ar
   await writeFiles(root, { 'a.json': drawn([line, ...shapes, line]), 'a.jpg': image });
   const found = await loadImages(root);
   assert.deepEqual(boxLines(found), ['a.jpg cat 0 1 7 3', 'a.jpg cat 2 1 3 3', 'a.jpg dog 4 1 5 3']);
-  assertMessages(found.warnings, [/area: 2 lines$/]);
+  assertMessages(found.warnings, [/^not used: 2 line annotations /]);
 });
 
 test('shapes are rescaled from a complete listed size', async (context) => {
@@ -174,7 +174,7 @@ test('a JSON without shapes has no labels, and of two that name one image the fi
   await writeFiles(root, { '1.json': drawn([square('cat', 0, 2)]), '2.json': drawn([square('dog', 0, 2)]) });
   const found = await loadImages(root);
   assert.deepEqual([boxLines(found), found.missing], [['a.jpg cat 0 1 2 3'], []]);
-  assert.match(found.warnings.join(), /^skipped 1 JSON .* 2\.json: /);
+  assert.match(found.warnings.join(), /^not used: the file 2\.json; .*another label file.*settings\.json/);
 });
 
 test('the box of a mask is around its pixels, and not around its image', async (context) => {

@@ -1,23 +1,25 @@
 // Reads LabelMe JSON: one file of shapes per image. Embedded image data is skipped.
 
 import path from 'node:path';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { plural } from '@thaw/common/text/number-text.ts';
 import { z } from 'zod';
 import { mapConcurrently } from '../../map-concurrently.ts';
+import type { InputLedger } from '../accounting/input-ledger.ts';
 import { FileFinder } from '../shared/find-file.ts';
+import { skipFiles } from '../shared/skip-files.ts';
 import { annotationFormat } from './annotation-format.ts';
 import { type JsonScanner, openJson } from './coco/json-scanner.ts';
 import { imageList } from './image-list.ts';
 import { shapeObject } from './labelme-shape.ts';
 import type { AnnotationSource, ListedObject, ListedObjects } from './listed-image.ts';
 import { type Pairs, pairFiles } from './pair-files.ts';
-import { parseWithSchema } from './parse-labels.ts';
+import { numberSchema, parseWithSchema } from './parse-labels.ts';
 import { labelmeWriter } from './write-labelme.ts';
 
-const shapeSchema = z.object({
+const shapeSchema = z.looseObject({
   label: z.union([z.string(), z.number()]).transform(String),
-  points: z.array(z.tuple([z.number(), z.number()])),
+  points: z.array(z.tuple([numberSchema, numberSchema])),
   shape_type: z.string().nullish(),
   group_id: z.union([z.number(), z.string()]).nullish(),
   mask: z.string().nullish(),
@@ -33,24 +35,26 @@ export const labelme = annotationFormat('LabelMe', [labelmeWriter], async (sourc
   );
   const first = found.labelled[0]?.labels ?? found.lost[0];
   if (first === undefined || !(await openJson(path.join(root, first))).fields().has('shapes')) return null;
-  const skippedShapes = new Map<string, number>();
-  const { pairs, others } = await pairByImagePath(found, root);
-  const warnings =
-    others.length === 0 ? [] : [`skipped ${plural(others.length, 'JSON file')}, such as ${others[0]}: ${why}`];
-  const listed = imageList(source, {
-    pairs,
-    read: (file) => objectsIn(file, source, (kind) => skippedShapes.set(kind, (skippedShapes.get(kind) ?? 0) + 1)),
-  });
-  return {
-    ...listed,
-    get warnings() {
-      const kinds = [...skippedShapes].map(([kind, count]) => plural(count, kind)).join(', ');
-      return [...warnings, ...listed.warnings, ...(kinds === '' ? [] : [`skipped shapes without an area: ${kinds}`])];
-    },
-  };
+  const { pairs, others } = await pairByImagePath(found, source);
+  skipFiles(others, source, { name: 'duplicate label files', remedy: 'the image already has another label file' });
+  return imageList(source, { pairs, read: (file) => objectsIn(file, source) });
 });
 
-const why = 'the image already has another label file';
+const fileFields = {
+  used: ['shapes', 'flags', 'imagePath', 'imageWidth', 'imageHeight'],
+  metadata: ['imageData', 'lineColor', 'fillColor', 'description', 'checked'],
+};
+const shapeFields = {
+  parent: 'shapes',
+  used: [...Object.keys(shapeSchema.shape), 'flags', 'difficult'],
+  metadata: ['description', 'line_color', 'fill_color', 'score', 'direction'],
+};
+
+/** Reports the flags that are set on an image or shape. */
+function accountForFlags(flags: unknown, file: string, ledger: InputLedger): void {
+  for (const [name, value] of Object.entries(flags ?? {}))
+    if (value) ledger.skip({ kind: 'field', name: `flags.${name}`, value, location: file });
+}
 
 /**
  * Pairs the remaining JSON files with images by their `imagePath`. `others` lists files whose image is already paired,
@@ -58,9 +62,13 @@ const why = 'the image already has another label file';
  */
 async function pairByImagePath(
   pairs: Pairs,
-  root: string,
+  { root, dataRules }: AnnotationSource,
 ): Promise<{ readonly pairs: Pairs; readonly others: string[] }> {
-  const finder = new FileFinder({ folders: [root], others: pairs.pictures.map((file) => path.join(root, file)) });
+  const finder = new FileFinder({
+    folders: [root],
+    dataRules,
+    others: pairs.pictures.map((file) => path.join(root, file)),
+  });
   const images = new Set(pairs.pictures);
   const pairedImages = new Set(pairs.labelled.map(({ picture: image }) => image));
   const labelled = [...pairs.labelled];
@@ -85,27 +93,37 @@ function fieldOf(json: JsonScanner, key: string): unknown {
   return start === undefined || end === undefined ? undefined : json.parse(start, end, key);
 }
 
-async function objectsIn(
-  file: string,
-  { isAsBefore }: AnnotationSource,
-  onSkipped: (kind: string) => void,
-): Promise<ListedObjects> {
+async function objectsIn(file: string, { isAsBefore, dataRules, ledger }: AnnotationSource): Promise<ListedObjects> {
   const json = await openJson(file);
+  ledger.useFields(json.preview(), fileFields, file);
+  accountForFlags(fieldOf(json, 'flags'), file, ledger);
   const [width, height] = [Number(fieldOf(json, 'imageWidth')), Number(fieldOf(json, 'imageHeight'))];
   const shapes = parseWithSchema(z.array(shapeSchema), fieldOf(json, 'shapes'), () => `${file}: shapes`);
   const objects: ListedObject[] = [];
   const groups = new Map<string, number>();
   for (const [i, shape] of shapes.entries()) {
-    const isLeftOut = isAsBefore && shape.shape_type === 'rotation';
+    const type = shape.shape_type ?? 'polygon';
+    const isLeftOut = (isAsBefore && type === 'rotation') || ledger.ignore.hasName(type);
     const object = isLeftOut
       ? null
       : await shapeObject(shape).catch((cause: Error) => {
           throw new ThawError('DataInvalid', `${file}: shapes.${i}: ${cause.message}`, { cause });
         });
     if (!object) {
-      onSkipped(shape.shape_type ?? 'shape');
+      // Acknowledging a malformed shape must not exclude the valid shapes of its type.
+      const name = /polygon|circle|mask|rotation|rectangle/.test(type) && !isLeftOut ? `incomplete ${type}` : type;
+      ledger.skip({
+        kind: 'annotation',
+        name,
+        value: shape.label,
+        location: file,
+        remedy: 'only shapes with an area are objects',
+      });
       continue;
     }
+    const fields = ledger.withoutIgnored(shape, file, 'shapes');
+    ledger.useFields(fields, shapeFields, file);
+    accountForFlags(fields.flags, file, ledger);
     // A partly occluded object consists of several polygons with one group id.
     const group = shape.group_id === null || shape.group_id === undefined ? null : `${shape.group_id} ${shape.label}`;
     const other = group === null ? undefined : groups.get(group);
@@ -115,7 +133,7 @@ async function objectsIn(
       continue;
     }
     if (group !== null) groups.set(group, objects.length);
-    objects.push(object);
+    objects.push(fields.difficult === true && !isReadBy(4, dataRules) ? { ...object, isIgnored: true } : object);
   }
   return { kind: 'objects', objects, ...(width > 0 && height > 0 && { size: { width, height } }) };
 }

@@ -1,6 +1,7 @@
 // Computes and transforms the bounding boxes of listed objects.
 
 import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { MistakeKind } from './label-mistakes.ts';
 import type { Edges, ListedObject, Rle } from './listed-image.ts';
 
 export type BoundedObject = ListedObject & { readonly edges: Edges };
@@ -57,12 +58,36 @@ export function isWithin({ edges }: Pick<BoundedObject, 'edges'>, { width, heigh
   return left >= -dx && top >= -dy && right <= width + dx && bottom <= height + dy;
 }
 
+/** Returns how an object's box contradicts its mask, keypoints or image; null if the object is plausible. */
+export function implausibility(object: ListedObject, size: SampleSize): MistakeKind | null {
+  const { edges, polygons, runs, points = [], isIgnored } = object;
+  const mask = polygons ? polygonBounds(polygons) : runs && rleBounds(runs);
+  const box = edges && areaOf(edges) > 0 ? edges : mask;
+  if (!box || isIgnored || areaOf(box) === 0) return null;
+  const [left, top, right, bottom] = box;
+  if (Math.min(left, top) >= 0 && Math.max(right, bottom) <= 1 && areaOf(box) < 1 && size.width > 1) return 'subpixel';
+  const reach = Math.max(right - left, bottom - top) / 2;
+  const labeled = points.filter(([, , confidence]) => confidence > 0);
+  const far = labeled.filter(([x, y]) => Math.max(left - x, top - y, x - right, y - bottom) > reach);
+  if (far.length > labeled.length / 2) return 'pointsOutside';
+  if (!mask || areaOf(mask) === 0) return null;
+  const overshoot = Math.max(left - mask[0], top - mask[1], mask[2] - right, mask[3] - bottom);
+  if (overshoot > roundingPixels + reach / 2) return 'maskOutside';
+  const asCorners = Math.max(Math.abs(right - left - mask[2]), Math.abs(bottom - top - mask[3]));
+  return asCorners <= 1 && Math.min(left, top) > 2 * roundingPixels ? 'cornerBox' : null;
+}
+
+/** How much a box and its mask may differ because of rounding. */
+const roundingPixels = 2;
+
 function polygonBounds(polygons: readonly (readonly number[])[]): Edges {
   let [left, top, right, bottom] = [Infinity, Infinity, -Infinity, -Infinity];
   for (const points of polygons) {
     for (let i = 0; i < points.length; i += 2) {
-      const [x, y] = [points[i] as number, points[i + 1] as number];
-      [left, top, right, bottom] = [Math.min(left, x), Math.min(top, y), Math.max(right, x), Math.max(bottom, y)];
+      left = Math.min(left, points[i] as number);
+      right = Math.max(right, points[i] as number);
+      top = Math.min(top, points[i + 1] as number);
+      bottom = Math.max(bottom, points[i + 1] as number);
     }
   }
   return [left, top, right, bottom];

@@ -40,7 +40,7 @@ test('Pascal VOC folder names are ignored, so images may be in subfolders', () =
 
 test('splits are inferred from words in folder names', () => {
   const found = ['images/train2017/a.jpg', 'obj_valid_data/a.jpg', 'Test/a.jpg', 'test.jpg', 'trained/a.jpg'].map(
-    splitOfPath,
+    (file) => splitOfPath(file),
   );
   assert.deepEqual(found, ['train', 'validation', 'test', undefined, undefined]);
 });

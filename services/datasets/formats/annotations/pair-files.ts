@@ -1,6 +1,7 @@
 // Pairs label files with images by file name and folder name, ignoring words such as "images" and "labels".
 
 import path from 'node:path';
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { splitNamed } from '../shared/split-names.ts';
@@ -44,7 +45,7 @@ export function pairFiles(images: readonly string[], labels: readonly string[]):
   for (const file of rest) {
     const [image, another] = stems.get(stemOf(file)) ?? [];
     if (image === undefined || another !== undefined || found.has(image)) continue;
-    if (splitOfPath(image) === splitOfPath(file)) found.set(image, file);
+    if (commonSplitOfPath(image) === commonSplitOfPath(file)) found.set(image, file);
   }
   return {
     pictures: images,
@@ -68,12 +69,16 @@ function grouped(files: Iterable<string>, keyOf: (file: string) => string): Map<
 }
 
 /** Returns the split that a folder in the path is named after, as in images/train2017 or obj_valid_data. */
-export function splitOfPath(file: string): SplitName | undefined {
-  const folders = path.posix.dirname(file).split('/');
-  return folders
-    .flatMap(wordsOf)
-    .map((word) => splitNamed(word))
-    .find((set) => set !== undefined);
+export function splitOfPath(file: string, dataRules?: EarlierRules): SplitName | undefined {
+  const words = wordsOf(path.posix.dirname(file));
+  const first = (rules?: EarlierRules) => words.map((word) => splitNamed(word, rules)).find((set) => set !== undefined);
+  // In eval_data/train, the less common name is part of the dataset's name.
+  return first(4) ?? first(dataRules);
+}
+
+/** Like `splitOfPath`, without names such as dev and eval, which may have other meanings. */
+export function commonSplitOfPath(file: string): SplitName | undefined {
+  return splitOfPath(file, 4);
 }
 
 /**

@@ -1,5 +1,6 @@
 // Lists annotated images as samples: reads, converts and packs the annotations of each image. Only masks are decoded.
 
+import type { Annotations } from '@thaw/common/data/annotations.ts';
 import { packAnnotations } from '@thaw/common/data/annotations.ts';
 import type { Skeleton } from '@thaw/common/data/skeleton.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -19,23 +20,42 @@ import { haveSplits } from './splits/predefined-splits.ts';
 /** Throws DataInvalid for invalid annotations, or if no image has an object to train on. */
 export async function readAnnotations(
   listed: ListedImages,
-  { root, field, of, wanted }: AnnotationSource,
+  { root, field, of, wanted, ledger, mayMiss, dataRules }: AnnotationSource,
 ): Promise<ListedSamples> {
   const samples = new SampleList(root);
   if (wanted === 'points') samples.skeleton = skeletonIn(listed, field);
   const classes = new ClassIndices();
   const mistakes = new LabelMistakes();
   const hasSets = haveSplits(listed.pictures);
+  if (hasSets) ledger.describe({ splits: 'folder names' });
+  const errors = new Map<ListedImage, ThawError>();
+  const reject = (image: ListedImage, thrown: unknown): null => {
+    if (!mayMiss || !(thrown instanceof ThawError) || thrown.code !== 'DataInvalid') throw thrown;
+    errors.set(image, thrown);
+    return null;
+  };
   const readLabels = async (image: ListedImage) => {
     const size = await of.sizeOf?.(image.file);
     // An unreadable image is reported later, when it is decoded.
-    const labels: ListedAnnotations = size ? await image.read(size) : { kind: 'objects', objects: [] };
+    const labels: ListedAnnotations | null = size
+      ? await image.read(size).catch((thrown) => reject(image, thrown))
+      : { kind: 'objects', objects: [] };
     return { picture: image, size: size ?? { width: 1, height: 1 }, labels };
   };
   let hasObjects = false;
   for await (const { picture: image, size, labels } of mapConcurrently(listed.pictures, readLabels, listed.atOnce)) {
     const { id, file, set, group } = image;
-    const regions = convertAnnotations(image, size, { listed: labels, classes, mistakes, wanted });
+    let regions: Annotations | null = null;
+    try {
+      regions = labels && convertAnnotations(image, size, { listed: labels, classes, mistakes, wanted, dataRules });
+    } catch (thrown) {
+      reject(image, thrown);
+    }
+    if (!regions) {
+      samples.lacking.push({ id, problem: errors.get(image)?.message ?? '' });
+      ledger.useFile(file);
+      continue;
+    }
     hasObjects ||= regions.kind !== 'boxes' || regions.boxes.some(isTrainable);
     samples.push({
       ...{ id, file, label: '', regions: packAnnotations(regions) },
@@ -43,6 +63,8 @@ export async function readAnnotations(
       ...(group !== undefined && { group }),
     });
   }
+  const invalid = hasObjects ? undefined : listed.pictures.find((image) => errors.has(image));
+  if (invalid) throw errors.get(invalid);
   requireLabels(listed, { classes, mistakes, hasObjects, wanted }, field);
   samples.annotationClasses = classes.names;
   samples.searched = listed.searched;
@@ -88,6 +110,12 @@ function whyNone({ whyEmpty }: ListedImages, { mistakes, wanted }: LabelSummary)
     return [`${plural(boxes, 'box', 'boxes')} but no segmentation`, `expected polygons or masks; ${detectionHint}`];
   if (withoutKeypoints > 0)
     return [`${plural(withoutKeypoints, 'object')} but no labeled keypoint`, `expected keypoints; ${detectionHint}`];
+  const [empty, outside] = [mistakes.countOf('empty'), mistakes.countOf('outside')];
+  if (empty > 0) {
+    const remedy = wanted === 'points' ? ', also if it has only one keypoint' : '';
+    return [`${plural(empty, 'box', 'boxes')} of zero width or height`, `expected a box around each object${remedy}`];
+  }
+  if (outside > 0) return [`${plural(outside, 'object')} outside the image`, 'expected coordinates within the image'];
   const ignored = mistakes.countOf('ignored');
   if (ignored === 0) return ['no object', whyEmpty ?? 'expected annotated objects'];
   const other = wanted === 'outlines' ? 'CVAT for images' : 'Segmentation mask';

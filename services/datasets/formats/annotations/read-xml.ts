@@ -27,3 +27,33 @@ export function unescaped(text: string): string {
     return String.fromCodePoint(decimal ? Number(decimal) : Number.parseInt(hexadecimal, 16));
   });
 }
+
+export interface XmlElement {
+  readonly tag: string;
+  readonly attributes: Readonly<Record<string, string>>;
+  readonly content: string;
+}
+
+/** Yields the outermost elements, or those that match `tags`, such as `box|polygon`. */
+export function* elementsIn(text: string, tags = '[\\w:.-]+'): Generator<XmlElement> {
+  const element = new RegExp(`<(${tags})(\\s[^>]*?)??(?:/>|>([\\s\\S]*?)</\\1>)`, 'g');
+  for (const [, tag = '', written = '', content = ''] of text.matchAll(element)) {
+    if (written === '') {
+      yield { tag, attributes: {}, content };
+      continue;
+    }
+    const pairs = written.matchAll(/([\w:]+)=(?:"([^"]*)"|'([^']*)')/g);
+    const attributes = Object.fromEntries(
+      [...pairs].map(([, key, one, other]) => [key, unescaped(one ?? other ?? '')]),
+    );
+    yield { tag, attributes, content };
+  }
+}
+
+/** Returns an element's attributes and the contents of its children, by name. */
+export function xmlFields({ attributes, content }: XmlElement): Record<string, string> {
+  const fields = { ...attributes };
+  for (const child of elementsIn(content))
+    fields[child.tag] ||= child.content || Object.values(child.attributes).join(' ');
+  return fields;
+}

@@ -41,6 +41,14 @@ export function requireSameAspect(image: Named, size: SampleSize, { size: declar
     refuse(image, size, { found: `its mask is ${textOf(declared)}`, declared });
 }
 
+/** Requires an RLE mask to cover the whole image, at any scale. Throws DataInvalid. */
+export function requireRleSize({ id, location }: Named, size: SampleSize, runs: SampleSize): void {
+  if (hasSameAspect(runs, size, 3 * aspectTolerance)) return;
+  const found = `${id} has an RLE mask of size [${runs.height}, ${runs.width}]`;
+  const expected = `expected [${size.height}, ${size.width}], the height and width of the upright image`;
+  throw new ThawError('DataInvalid', `${location}: ${found}; ${expected}`);
+}
+
 function refuse(
   { id, location }: Named,
   size: SampleSize,

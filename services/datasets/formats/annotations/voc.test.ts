@@ -119,7 +119,7 @@ test('ImageSets are the split, and images without a file are skipped', async (co
       ['JPEGImages/c.jpg', 'test'],
     ],
   );
-  assertMessages(warnings, [/^skipped 1 image without labels.*JPEGImages\/new\.jpg$/]);
+  assertMessages(warnings, [/^not used: the file JPEGImages\/new\.jpg; .*without labels"\]$/]);
 });
 
 test('invalid input is rejected', async (context) => {

@@ -2,14 +2,19 @@
 // and Roboflow's variant also contain polygons.
 
 import path from 'node:path';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { InputLedger } from '../accounting/input-ledger.ts';
+import { booleanIn } from '../shared/cell-values.ts';
 import { annotationFormat } from './annotation-format.ts';
+import { cvatAttributes } from './coco/coco-fields.ts';
 import { imageList } from './image-list.ts';
 import type { AnnotationSource, ListedObject, ListedObjects } from './listed-image.ts';
 import { rotatedBoxBounds } from './object-bounds.ts';
 import { pairFiles } from './pair-files.ts';
-import { readXml, unescaped } from './read-xml.ts';
+import type { XmlElement } from './read-xml.ts';
+import { elementsIn, readXml, unescaped, xmlFields } from './read-xml.ts';
 import { readImageSets } from './splits/image-sets.ts';
 import { vocWriter } from './write-voc.ts';
 
@@ -35,15 +40,59 @@ export const voc = annotationFormat('Pascal VOC', [vocWriter], async (source) =>
   });
 });
 
-function objectsIn(text: string, file: string, { isAsBefore }: AnnotationSource): ListedObjects {
+const fileFields = {
+  used: ['object', 'size', 'imagesize'],
+  metadata: ['folder', 'filename', 'path', 'source', 'owner', 'segmented', 'verified', 'database', 'metadata'],
+};
+const objectFields = {
+  parent: 'object',
+  used: ['name', 'bndbox', 'polygon', 'segm', 'difficult', 'deleted', 'attributes'],
+  metadata: ['pose', 'truncated', 'occluded', 'part', 'parts', 'actions', 'point', 'verified', 'type', 'score'],
+};
+const boxFields = { parent: 'bndbox', used: ['xmin', 'ymin', 'xmax', 'ymax'] };
+
+function accountForObject(object: XmlElement, file: string, ledger: InputLedger): void {
+  const fields = xmlFields(object);
+  const { bndbox = '', attributes = '' } = fields;
+  ledger.useFields(fields, objectFields, file);
+  ledger.useFields(xmlFields({ tag: 'bndbox', attributes: {}, content: bndbox }), boxFields, file);
+  // LabelMe's XML has plain text here.
+  if (!attributes.includes('<')) ledger.useFields({ attributes }, { parent: 'object', used: [] }, file);
+  else
+    for (const { tag, content } of elementsIn(attributes))
+      ledger.useFields(
+        { [contentOf(content, 'name') ?? tag]: contentOf(content, 'value') ?? content },
+        cvatAttributes,
+        file,
+      );
+}
+
+function objectsIn(text: string, file: string, source: AnnotationSource): ListedObjects {
+  const { ledger, dataRules } = source;
+  const [root] = elementsIn(text, 'annotation');
+  if (root) ledger.useFields(xmlFields(root), fileFields, file);
+  else if (!isReadBy(4, dataRules) && text.trim() !== '')
+    throw new ThawError('DataInvalid', `${file}: found no complete <annotation> element; expected Pascal VOC XML`);
   const size = sizeIn(contentOf(text, 'size') ?? contentOf(text, 'imagesize') ?? '');
   const first = firstPixel(text);
-  const objects = [...text.matchAll(/<object>([\s\S]*?)<\/object>/g)].flatMap(([, object = ''], i) => {
+  const objects = [...elementsIn(text, 'object')].flatMap((element, i) => {
+    const { content: object, attributes } = element;
+    if (Object.keys(attributes).length > 0 ? isReadBy(4, dataRules) : object === '') return [];
+    accountForObject(element, file, ledger);
     // Parts, such as a person's head, have names and boxes of their own.
     const withoutParts = object.replace(/<part>[\s\S]*?<\/part>/g, '');
+    const count = withoutParts.split('<bndbox>').length - 2;
+    if (count > 0)
+      ledger.skip({
+        kind: 'annotation',
+        name: 'additional bndbox',
+        count,
+        location: file,
+        remedy: 'each box needs its own <object>',
+      });
     return contentOf(withoutParts, 'deleted') === '1'
       ? []
-      : [objectIn(withoutParts, { first, location: `${file}: object ${i + 1}`, isAsBefore })];
+      : [objectIn(withoutParts, { first, location: `${file}: object ${i + 1}`, source })];
   });
   return { kind: 'objects', objects, ...(size && { size }) };
 }
@@ -69,10 +118,12 @@ interface ObjectContext {
   /** Coordinate of the first pixel. */
   readonly first: 0 | 1;
   readonly location: string;
-  readonly isAsBefore: boolean;
+  readonly source: AnnotationSource;
 }
 
-function objectIn(text: string, { first, location, isAsBefore }: ObjectContext): ListedObject {
+function objectIn(text: string, { first, location, source }: ObjectContext): ListedObject {
+  const { isAsBefore, dataRules, ledger } = source;
+  const difficult = ledger.ignore.hasName('object.difficult') ? '0' : contentOf(text, 'difficult');
   const name = contentOf(text, 'name') ?? '';
   const polygons = polygonsIn(text).map((points) => points.map((value) => value - first));
   const written = contentOf(text, 'bndbox') ?? '';
@@ -89,7 +140,7 @@ function objectIn(text: string, { first, location, isAsBefore }: ObjectContext):
   const box = [Math.min(x0, x1) - first, Math.min(y0, y1) - first, Math.max(x0, x1), Math.max(y0, y1)] as const;
   return {
     name,
-    isIgnored: contentOf(text, 'difficult') === '1',
+    isIgnored: isReadBy(4, dataRules) ? difficult === '1' : booleanIn(difficult) === true,
     ...(hasBox && { edges: isAsBefore ? box : rotatedBoxBounds(box, rotationIn(text)) }),
     ...(polygons.length > 0 && { polygons }),
   };

@@ -3,6 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/modalities/affine.ts';
 import type { Keypoint } from '@thaw/common/objectives/label.ts';
@@ -13,12 +14,13 @@ import { type ClassList, findClassList, isClassList } from './classes/class-list
 import { imageList } from './image-list.ts';
 import type { AnnotationSource, ListedObject } from './listed-image.ts';
 import { pairFiles } from './pair-files.ts';
-import { type SplitPath, splitPathsIn } from './splits/data-yaml.ts';
+import { accountForYaml, type SplitPath, splitPathsIn } from './splits/data-yaml.ts';
 import { readImageSets } from './splits/image-sets.ts';
+import { haveSplits } from './splits/predefined-splits.ts';
 import { yoloWriter } from './write-yolo.ts';
 
 export const yolo = annotationFormat('YOLO', [yoloWriter], async (source) => {
-  const { root, files, pictures: images, field, wanted } = source;
+  const { root, files, pictures: images, field, ledger } = source;
   const pairs = pairFiles(
     images,
     files.filter((file) => file.endsWith('.txt') && !isClassList(file)),
@@ -36,15 +38,22 @@ export const yolo = annotationFormat('YOLO', [yoloWriter], async (source) => {
       `${field}: ${root}: ${found}; expected a data.yaml with names, or a classes.txt`,
     );
   }
-  const sets = await readImageSets(source, { pictures: images, places: await splitPathsOf(classes, source) });
+  const places = await splitPathsOf(classes, source);
+  const sets = await readImageSets(source, { pictures: images, places });
+  ledger.useFile(classes.file);
+  if (/\.ya?ml$/.test(classes.file)) await accountForYaml(classes.file, sets.splitFiles, ledger);
+  if (haveSplits(places)) ledger.describe({ splits: path.basename(classes.file) });
+  const firstLines = (await Promise.all(texts.map((file) => textOf(path.join(root, file))))).join('\n').split('\n');
+  const isPose = firstLines.some((line) => hasKeypointsAfterBox(line.trim().split(/\s+/).slice(1).map(Number), false));
   const folders = new Set(pairs.labelled.map(({ picture: image }) => path.posix.dirname(image)));
   return imageList(source, {
     pairs: { ...pairs, lost },
     read: async (file, size) => ({
       kind: 'objects',
-      objects: objectsIn(await textOf(file), { file, classes, size, wanted }),
+      objects: objectsIn(await textOf(file), { file, classes, size, source, isPose }),
     }),
     setOf: sets.setOf,
+    splitFiles: sets.splitFiles,
     isInNone: sets.isInNone,
     isBackground: (image) => folders.has(path.posix.dirname(image)),
     names: classes.names.filter((name) => name !== undefined),
@@ -87,7 +96,9 @@ interface ImageContext {
   readonly file: string;
   readonly classes: ClassList;
   readonly size: SampleSize;
-  readonly wanted: AnnotationSource['wanted'];
+  readonly source: AnnotationSource;
+  /** Whether the first label files have keypoints. */
+  readonly isPose: boolean;
 }
 
 function objectsIn(text: string, image: ImageContext): ListedObject[] {
@@ -97,13 +108,20 @@ function objectsIn(text: string, image: ImageContext): ListedObject[] {
 /** Largest value accepted as a normalized coordinate; larger values are pixels. */
 const normalizedMax = 2;
 
-function objectIn(line: string, number: number, { file, classes, size, wanted }: ImageContext): ListedObject {
+function objectIn(line: string, number: number, { file, classes, size, source, isPose }: ImageContext): ListedObject {
+  const { wanted, ledger, dataRules } = source;
   const refuse = (expected: string): never => {
     const shown = line.length > 60 ? `${line.slice(0, 60)}…` : line;
     throw new ThawError('DataInvalid', `${file}:${number}: found "${shown}"; expected ${expected}`);
   };
   const [label = -1, ...all] = line.split(/\s+/).map(Number);
-  const normalized = classes.points ? all.slice(0, 4) : all;
+  const hasPoints = classes.points || (!isReadBy(4, dataRules) && hasKeypointsAfterBox(all, isPose));
+  const normalized = hasPoints ? all.slice(0, 4) : all;
+  if (all.length > normalized.length && wanted !== 'points') {
+    const isMetadata = classes.points !== undefined && all.length === 4 + classes.points.count * classes.points.numbers;
+    const remedy = 'keypoints need a matching kpt_shape in data.yaml, and task: keypointDetection';
+    ledger.skip({ kind: 'annotation', name: 'keypoint', location: `${file}:${number}`, isMetadata, remedy });
+  }
   const name = classes.names[label];
   if (normalized.length === 5) refuse('a class and four numbers; the fifth number looks like a confidence score');
   if (normalized.length < 4 || normalized.length % 2 === 1)
@@ -118,6 +136,16 @@ function objectIn(line: string, number: number, { file, classes, size, wanted }:
   if (wanted !== 'points' || !classes.points) return { name, edges };
   const keypoints = keypointsIn(all.slice(4), classes.points, size);
   return typeof keypoints === 'string' ? refuse(keypoints) : { name, edges, points: keypoints };
+}
+
+/**
+ * Whether the numbers are a box followed by x, y and visibility of keypoints. A polygon can touch the border at 0 or 1,
+ * so only the visibility 2 is conclusive, unless the dataset is known to have keypoints.
+ */
+function hasKeypointsAfterBox(all: readonly number[], isPose: boolean): boolean {
+  if (all.length < 7 || all.length % 3 !== 1) return false;
+  const flags = all.filter((_, i) => i > 3 && i % 3 === 0);
+  return flags.every((flag) => [0, 1, 2].includes(flag)) && (isPose || flags.includes(2));
 }
 
 /**

@@ -41,6 +41,8 @@ export class FileFinder {
   /** The candidates by each suffix of their paths; null if the suffix is ambiguous. */
   #bySuffix: Map<string, string | null> | undefined;
   #claims: Map<string, Claim> | undefined;
+  /** The matches of listed paths that do not exist as written. */
+  readonly #inexact = new Map<string, Match>();
   /** Why the first ambiguous path was not resolved. */
   #ambiguity: string | undefined;
 
@@ -63,7 +65,7 @@ export class FileFinder {
 
   /** Returns the file's absolute path; null if it is missing or ambiguous. */
   find(name: string): string | null {
-    const match = this.#match(name);
+    const match = this.#inexact.get(name) ?? this.#match(name);
     if (!match || match.length === Infinity || this.#isByEarlierRules) return match?.file ?? null;
     const claim = this.#allClaims().get(match.file);
     const own = pathKey(name);
@@ -82,11 +84,15 @@ export class FileFinder {
     const parts = this.#isByEarlierRules ? [] : pathKey(name).split('/');
     for (let length = parts.length; length > 1; length--) {
       const suffix = parts.slice(-length).join('/');
-      const file = this.#inFolders(suffix) ?? this.#candidates().get(suffix);
+      const candidate = this.#candidates().get(suffix);
+      const mayExist = candidate !== undefined || this.#candidates().size === 0;
+      const file = mayExist && (this.#inFolders(suffix) ?? candidate);
       if (file) return { file, length };
     }
     const names = namesOf(name);
-    const file = names.map((one) => this.#inFolders(one)).find((one) => one !== null) ?? this.#byName(written, names);
+    let file: string | null | undefined;
+    for (const one of names) if (one !== written) file ??= this.#inFolders(one);
+    file ??= this.#byName(written, names);
     return file ? { file, length: 1 } : null;
   }
 
@@ -132,6 +138,7 @@ export class FileFinder {
     for (const name of new Set(this.#paths.listed?.())) {
       const { file, length = 0 } = this.#match(name) ?? {};
       if (file === undefined) continue;
+      if (length < Infinity) this.#inexact.set(name, { file, length });
       const claim = this.#claims.get(file);
       if (!claim || length > claim.length) this.#claims.set(file, { length, paths: new Set([pathKey(name)]) });
       else if (length === claim.length) claim.paths.add(pathKey(name));

@@ -5,7 +5,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Keypoint } from '@thaw/common/objectives/label.ts';
 import { z } from 'zod';
 import type { ListedObject, ListedSkeleton } from '../listed-image.ts';
-import { parseWithSchema } from '../parse-labels.ts';
+import { numberSchema, numbersSchema, parseWithSchema } from '../parse-labels.ts';
 
 /**
  * The keypoint fields of a category. Malformed values are ignored, so that they cannot fail a job that needs only
@@ -37,11 +37,19 @@ export function skeletonOfCategory(
     count: names.length,
     names,
     sigmas,
-    links: skeleton.map(([from, to]) => [from - first, to - first]),
+    links: skeleton
+      .map(([from, to]) => [from - first, to - first] as const)
+      .filter((link) => link.every((point) => point in names)),
   };
 }
 
-const keypointsSchema = z.object({ keypoints: z.array(z.number()).nullish(), area: z.number().nullish() });
+const keypointsSchema = z.object({
+  // Some tools write one list per keypoint.
+  keypoints: z
+    .preprocess((all) => (Array.isArray(all) && Array.isArray(all[0]) ? all.flat() : all), numbersSchema)
+    .nullish(),
+  area: numberSchema.nullish(),
+});
 
 /** Parses the `count` keypoints of an annotation. Throws DataInvalid. */
 export function keypointsIn(

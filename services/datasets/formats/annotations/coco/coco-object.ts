@@ -1,24 +1,31 @@
 // Parses one COCO annotation: a bounding box, an instance mask (polygons or RLE), and keypoints.
 
-import { decodeCocoRle } from '@thaw/common/data/coco-rle.ts';
+import { decodeCocoRle, isCocoRle } from '@thaw/common/data/coco-rle.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { z } from 'zod';
-import type { ListedObject } from '../listed-image.ts';
+import { booleanIn, numberIn } from '../../shared/cell-values.ts';
+import { parsePythonLiteral } from '../../shared/python-literal.ts';
+import type { AnnotationSource, Edges, ListedObject, Rle } from '../listed-image.ts';
 import { rotatedBoxBounds } from '../object-bounds.ts';
-import { parseWithSchema } from '../parse-labels.ts';
+import { numberSchema, numbersSchema, parseWithSchema } from '../parse-labels.ts';
 import { keypointsIn } from './coco-keypoints.ts';
 
-const numbers = z.array(z.number());
-const rleSchema = z.object({ size: z.tuple([z.number(), z.number()]), counts: z.union([z.string(), numbers]) });
+const rleSchema = z.object({
+  size: z.tuple([numberSchema, numberSchema]),
+  counts: z.union([z.string(), numbersSchema]),
+});
 const annotationSchema = z.object({
   category_id: z.union([z.number(), z.string()]),
-  bbox: numbers.nullish(),
-  segmentation: z.union([z.array(numbers), numbers, rleSchema]).nullish(),
-  iscrowd: z.union([z.number(), z.boolean()]).nullish(),
+  bbox: numbersSchema.nullish(),
+  segmentation: z.union([z.array(numbersSchema), numbersSchema, rleSchema]).nullish(),
+  iscrowd: z.union([z.number(), z.boolean(), numberSchema]).nullish(),
+  ignore: z.unknown().optional(),
+  bbox_mode: z.unknown().optional(),
   attributes: z.unknown().optional(),
 });
 
-interface AnnotationContext {
+interface AnnotationContext extends Partial<Pick<AnnotationSource, 'dataRules' | 'wanted'>> {
   /** Class names by category id. */
   readonly classes: ReadonlyMap<string, string>;
   /** Number of keypoints by category id; absent if the task needs no keypoints. */
@@ -32,7 +39,7 @@ interface AnnotationContext {
 /** Converts an annotation. Throws DataInvalid. */
 export function objectOf(
   value: unknown,
-  { classes, pointCounts, location, isAsBefore }: AnnotationContext,
+  { classes, pointCounts, location, isAsBefore, dataRules, wanted }: AnnotationContext,
 ): ListedObject {
   const {
     category_id: id,
@@ -40,6 +47,8 @@ export function objectOf(
     segmentation,
     iscrowd,
     attributes,
+    ignore,
+    bbox_mode: mode,
   } = parseWithSchema(annotationSchema, value, () => location);
   const name = classes.get(String(id));
   if (name === undefined) {
@@ -47,17 +56,53 @@ export function objectOf(
     throw new ThawError('DataInvalid', `${location}: unknown category_id ${id}; ${expected}`);
   }
   const [x = 0, y = 0, width = 0, height = 0] = bbox ?? [];
-  const edges = [x, y, x + width, y + height] as const;
-  const outline = segmentationOf(segmentation);
+  const isByEarlierRules = isReadBy(4, dataRules);
+  const hasCorners = !isByEarlierRules && areCorners(mode, location);
+  const edges: Edges = hasCorners ? [x, y, width, height] : [x, y, x + width, y + height];
+  const outline = segmentationOf(segmentation, isByEarlierRules);
+  const usesMask = wanted === 'masks' || wanted === 'outlines' || !(width > 0 && height > 0);
+  if (!isByEarlierRules && outline.runs && usesMask) requireCompleteRuns(outline.runs, location);
+  if (!isByEarlierRules && bbox && bbox.length > 4 && !outline.polygons && !outline.runs)
+    throw new ThawError(
+      'DataInvalid',
+      `${location}: found ${bbox.length} numbers in bbox; expected x, y, width and height`,
+    );
   const count = pointCounts?.get(String(id));
   const isAsWritten = isAsBefore || outline.polygons || outline.runs;
   return {
     name,
-    isIgnored: Boolean(iscrowd),
+    isIgnored: Boolean(iscrowd) || (!isByEarlierRules && ignore !== undefined && booleanIn(ignore) === true),
     ...(bbox?.length === 4 && { edges: isAsWritten ? edges : rotatedBoxBounds(edges, rotationIn(attributes)) }),
     ...outline,
     ...(count !== undefined && keypointsIn(value, count, location)),
   };
+}
+
+/** Whether Detectron2's `bbox_mode` declares two corners. Throws DataInvalid for relative and rotated boxes. */
+function areCorners(mode: unknown, location: string): boolean {
+  if (mode === undefined || mode === null || /^1$|xywh(_abs)?$/i.test(String(mode))) return false;
+  if (/^0$|xyxy(_abs)?$/i.test(String(mode))) return true;
+  throw new ThawError('DataInvalid', `${location}: found bbox_mode ${mode}; expected 0 (XYXY_ABS) or 1 (XYWH_ABS)`);
+}
+
+/** Throws DataInvalid unless the runs add up to the mask's size. The last background run may be omitted. */
+function requireCompleteRuns({ width, height, counts }: Rle, location: string): void {
+  const pixels = counts.reduce((sum, count) => sum + count, 0);
+  const areCounts = [width, height, ...counts].every((count) => Number.isSafeInteger(count) && count >= 0);
+  const isShortened = counts.length > 0 && counts.length % 2 === 0 && pixels < width * height;
+  if (areCounts && (pixels === width * height || isShortened)) return;
+  const found = areCounts ? `RLE counts that add up to ${pixels} pixels` : 'invalid RLE counts';
+  const expected = `expected run lengths that cover the size [${height}, ${width}], as pycocotools writes them`;
+  throw new ThawError('DataInvalid', `${location}: found ${found}; ${expected}`);
+}
+
+/** Decodes compressed counts, or the str() of Python's bytes or list. Other text gives an invalid count. */
+function countsIn(written: string): number[] {
+  const [value = written] = /^b['"]|^\[\d+,/.test(written)
+    ? Object.values(parsePythonLiteral(`[${written}]`) ?? [])
+    : [];
+  if (Array.isArray(value)) return value.map((count) => numberIn(count) ?? NaN);
+  return isCocoRle(String(value)) ? decodeCocoRle(String(value)) : [NaN];
 }
 
 /** Returns CVAT's rotation attribute in degrees. CVAT exports the box itself unrotated. */
@@ -67,12 +112,14 @@ function rotationIn(attributes: unknown): number {
 
 function segmentationOf(
   found: z.infer<typeof annotationSchema>['segmentation'],
+  isByEarlierRules: boolean,
 ): Pick<ListedObject, 'polygons' | 'runs'> {
   if (!found) return {};
   if (!Array.isArray(found)) {
     const [height, width] = found.size;
+    const decode = isByEarlierRules ? decodeCocoRle : countsIn;
     return {
-      runs: { width, height, counts: typeof found.counts === 'string' ? decodeCocoRle(found.counts) : found.counts },
+      runs: { width, height, counts: typeof found.counts === 'string' ? decode(found.counts) : found.counts },
     };
   }
   const lists = typeof found[0] === 'number' ? [found as number[]] : (found as number[][]);

@@ -42,7 +42,7 @@ test('a file may list very many missing images', async (context) => {
   await writeFiles(root, { 'result.json': all, 'a.jpg': image, 'b.jpg': image });
   const { missing, warnings } = await loadImages(root);
   assert.equal(missing.length, many.length);
-  assert.match(warnings.join(), /^skipped 150000 annotations/);
+  assert.match(warnings.join(), /not used: 150000 orphaned annotations/);
 });
 
 test('masks have background between objects, and crowd pixels keep their class', async (context) => {
@@ -166,7 +166,7 @@ test('label problems are corrected or skipped, and counted', async (context) => 
 test('invalid input is rejected with location, finding and remedy', async (context) => {
   const cases: readonly (readonly [text: string, refused: RegExp])[] = [
     [list({ annotations: [{ ...dog, category_id: 4 }] }), /annotation 1 of a\.jpg: .*category_id 4; .*: 3, 9/],
-    [list({ annotations: [{ ...dog, bbox: ['1', 2, 3, 4] }] }), /annotation 1 of a\.jpg\.bbox\.0: .*expected number/],
+    [list({ annotations: [{ ...dog, bbox: ['one', 2, 3, 4] }] }), /annotation 1 of a\.jpg\.bbox\.0: .*expected number/],
     [list({ images: [images[0], images[0]] }), /images: duplicate id 0, .*a\.jpg/],
     [list({ images: [null] }), /images\.0: .*expected object/],
     [list({ categories: [7] }), /categories\.0: .*expected object/],
@@ -247,7 +247,8 @@ test('other fields are not mistaken for ids, and unusable sizes or keypoints are
   });
   await writeFiles(root, { 'result.json': text, 'a.jpg': image });
   const found = await loadImages(root);
-  assert.deepEqual([boxLines(found), found.warnings], [['a.jpg 7 1 2 4 4'], []]);
+  assert.deepEqual(boxLines(found), ['a.jpg 7 1 2 4 4']);
+  assertMessages(found.warnings, [/\["annotations\.attribution"\]$/]);
 });
 
 test('an unrotated Label Studio image is compared with its listed size', async (context) => {

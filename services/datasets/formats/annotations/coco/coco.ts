@@ -6,13 +6,21 @@ import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/modalities/affine.ts';
-import { plural } from '@thaw/common/text/number-text.ts';
 import { z } from 'zod';
+import { isFields } from '../../shared/cell-values.ts';
 import { FileFinder, type SearchPaths } from '../../shared/find-file.ts';
 import { groupOf } from '../image-list.ts';
-import type { ListedAnnotations, ListedImage, ListedImages, ListedObject, ListedSkeleton } from '../listed-image.ts';
+import type {
+  AnnotationSource,
+  ListedAnnotations,
+  ListedImage,
+  ListedImages,
+  ListedObject,
+  ListedSkeleton,
+} from '../listed-image.ts';
 import { scaled, withBounds } from '../object-bounds.ts';
-import { parseWithSchema } from '../parse-labels.ts';
+import { numberSchema, parseWithSchema } from '../parse-labels.ts';
+import { accountForAnnotation, cocoFields } from './coco-fields.ts';
 import { skeletonFields, skeletonOfCategory } from './coco-keypoints.ts';
 import { objectOf } from './coco-object.ts';
 import { idIn, parseWithId } from './exact-ids.ts';
@@ -22,9 +30,7 @@ export interface CocoFile extends SearchPaths {
   readonly file: string;
   readonly json: JsonScanner;
   readonly set?: SplitName | undefined;
-  /** Whether to follow the legacy data rules (version 3 or earlier). */
-  readonly isAsBefore: boolean;
-  readonly wantsPoints?: boolean;
+  readonly source: AnnotationSource;
 }
 
 const idSchema = z.union([z.number(), z.string()]);
@@ -33,8 +39,8 @@ const imageSchema = z
     id: idSchema,
     file_name: z.string().nullish(),
     coco_url: z.string().nullish(),
-    width: z.number().nullish(),
-    height: z.number().nullish(),
+    width: numberSchema.nullish(),
+    height: numberSchema.nullish(),
   })
   .refine((image) => image.file_name ?? image.coco_url, 'expected a file_name');
 const categorySchema = z.object({
@@ -48,24 +54,29 @@ const categorySchema = z.object({
 export function readCoco(lists: readonly CocoFile[], root: string): ListedImages {
   const missing: string[] = [];
   const indices: CocoIndex[] = [];
+  let searched: string | undefined;
   const images = new Map<string, ListedImage>();
   for (const list of lists) {
     const index = indexOf(list);
     indices.push(index);
-    for (const listedImage of imagesOf(list, { index, root, missing })) {
+    const finder = new FileFinder({
+      ...list,
+      dataRules: list.source.dataRules,
+      listed: () => index.images.map(nameOf),
+    });
+    for (const listedImage of imagesOf(list, { index, root, missing, finder })) {
       const other = images.get(listedImage.file);
       images.set(listedImage.file, other ? mergeImages(other, listedImage) : listedImage);
     }
+    if (missing.length > 0) searched ??= finder.searched;
   }
-  const strays = indices.flatMap((index) => index.strays);
+
   const names = indices.flatMap(({ classes }) => [...classes.values()]);
-  const [stray] = strays;
-  const warnings =
-    stray === undefined ? [] : [`skipped ${plural(strays.length, 'annotation')} of unlisted images, such as ${stray}`];
+
   const whyEmpty =
     'expected annotations; Label Studio exports brush labels with "Brush labels to COCO", not with "COCO"';
   const skeletons = indices.flatMap((index) => [...index.skeletons.values()]);
-  return { names, pictures: [...images.values()], missing, warnings, whyEmpty, skeletons };
+  return { names, pictures: [...images.values()], missing, searched, warnings: [], whyEmpty, skeletons };
 }
 
 type Span = readonly [start: number, end: number];
@@ -78,18 +89,21 @@ interface CocoIndex {
   readonly skeletons: ReadonlyMap<string, ListedSkeleton>;
   /** Byte ranges of the annotations by image id, as interleaved start and end offsets. */
   readonly annotations: ReadonlyMap<string, readonly number[]>;
-  /** Annotations whose image is not listed. */
-  readonly strays: readonly string[];
+
   readonly isOfLabelStudio: boolean;
 }
 
-function indexOf({ file, json, isAsBefore }: CocoFile): CocoIndex {
+function indexOf({ file, json, source }: CocoFile): CocoIndex {
+  const { ledger, isAsBefore } = source;
+  ledger.useFile(file);
+  ledger.useFields(json.preview(), cocoFields.file, file);
   const fields = json.fields();
-  const elements = <T>(key: string, schema: z.ZodType<T>): T[] => {
+  const elements = <T>(key: 'images' | 'categories', schema: z.ZodType<T>): T[] => {
     const found: T[] = [];
     json.eachElement(requiredField(fields, key, file)[0], (start, end) => {
       const what = `${key}.${found.length}`;
       const value = parseWithId(json, start, end, { key: 'id', what, isAsBefore });
+      if (isFields(value)) ledger.useFields(value, cocoFields[key], file);
       found.push(parseWithSchema(schema, value, () => `${file}: ${what}`));
     });
     return found;
@@ -104,13 +118,20 @@ function indexOf({ file, json, isAsBefore }: CocoFile): CocoIndex {
     annotations.set(String(id), []);
   }
   const used = new Set<string>();
-  const strays: string[] = [];
+
   json.eachElement(requiredField(fields, 'annotations', file)[0], (start, end) => {
     const { picture: listedImage, category } = referencesIn(json, start);
     used.add(category);
     const offsets = annotations.get(listedImage);
     if (offsets) offsets.push(start, end);
-    else strays.push(`image_id ${listedImage} in ${file}`);
+    else
+      ledger.skip({
+        kind: 'annotation',
+        name: 'orphaned',
+        value: { image_id: listedImage },
+        location: file,
+        remedy: 'an image_id must be listed in "images"',
+      });
   });
   const [start, end] = fields.get('info') ?? [0, 0];
   const isOfLabelStudio = /"contributor":\s*"Label Studio"/.test(json.slice(start, end));
@@ -118,9 +139,14 @@ function indexOf({ file, json, isAsBefore }: CocoFile): CocoIndex {
   const skeletons = new Map<string, ListedSkeleton>();
   for (const category of categories.filter(({ id }) => used.has(String(id)))) {
     const skeleton = skeletonOfCategory(category, `${file}: category "${category.name}"`);
-    if (skeleton) skeletons.set(String(category.id), skeleton);
+    if (!skeleton) continue;
+    skeletons.set(String(category.id), skeleton);
+    const count = (category.skeleton?.length ?? 0) - (skeleton.links?.length ?? 0);
+    const remedy = `a link must connect two of the ${skeleton.count} keypoints; links are only drawn`;
+    if (count > 0 && source.wanted === 'points')
+      ledger.skip({ kind: 'annotation', name: 'skeleton link', count, location: file, remedy });
   }
-  return { images, annotations, strays, classes: classesOf(categories, used), skeletons, isOfLabelStudio };
+  return { images, annotations, classes: classesOf(categories, used), skeletons, isOfLabelStudio };
 }
 
 function requiredField(fields: ReadonlyMap<string, Span>, key: string, file: string): Span {
@@ -152,20 +178,25 @@ function classesOf(
   return new Map(classes.map(({ id, name }) => [String(id), name]));
 }
 
+function nameOf(image: z.infer<typeof imageSchema>): string {
+  return image.file_name ?? path.posix.basename(image.coco_url as string);
+}
+
 interface ImageContext {
+  readonly finder: FileFinder;
   readonly index: CocoIndex;
   readonly root: string;
   readonly missing: string[];
 }
 
-function* imagesOf(list: CocoFile, { index, root, missing }: ImageContext): Generator<ListedImage> {
-  const { file: location, json, set, isAsBefore } = list;
-  const finder = new FileFinder(list);
+function* imagesOf(list: CocoFile, { index, root, missing, finder }: ImageContext): Generator<ListedImage> {
+  const { file: location, json, set, source } = list;
+  const { isAsBefore, dataRules, wanted } = source;
   const counts = Array.from(index.skeletons, ([id, { count }]) => [id, count] as const);
-  const pointCounts = list.wantsPoints ? new Map(counts) : undefined;
+  const pointCounts = wanted === 'points' ? new Map(counts) : undefined;
   for (const image of index.images) {
     const { id, width, height } = image;
-    const name = image.file_name ?? (image.coco_url as string);
+    const name = nameOf(image);
     const file = finder.find(name);
     if (file === null) {
       missing.push(name);
@@ -177,7 +208,14 @@ function* imagesOf(list: CocoFile, { index, root, missing }: ImageContext): Gene
         const what = `annotation ${i + 1} of ${name}`;
         const [start, end] = [offsets[2 * i] as number, offsets[2 * i + 1] as number];
         const value = parseWithId(json, start, end, { key: 'category_id', what, isAsBefore });
-        return objectOf(value, { classes: index.classes, pointCounts, location: `${location}: ${what}`, isAsBefore });
+        return objectOf(accountForAnnotation(value, source, location), {
+          dataRules,
+          wanted,
+          classes: index.classes,
+          pointCounts,
+          location: `${location}: ${what}`,
+          isAsBefore,
+        });
       });
       const size = width && height ? { width, height } : undefined;
       return index.isOfLabelStudio && size && isRotated(size, uprightSize)

@@ -2,6 +2,7 @@
 
 import path from 'node:path';
 import { boxTasks } from '../../label-studio/write-tasks.ts';
+import { skipFiles } from '../../shared/skip-files.ts';
 import { annotationFormat } from '../annotation-format.ts';
 import { isBoxTable } from '../box-tables/box-records.ts';
 import type { AnnotationSource } from '../listed-image.ts';
@@ -28,12 +29,22 @@ export const coco = annotationFormat('COCO', [cocoWriter, boxTasks], async (sour
     const isCoco = json.fields().has('images') && json.fields().has('annotations');
     if (isCoco || source.only !== undefined)
       lists.push({
-        ...{ file, json, isAsBefore: source.isAsBefore, wantsPoints: source.wanted === 'points' },
-        set: splitOfPath(`${name.replace(/\.json$/, '')}/-`),
+        file,
+        json,
+        source,
+        set: splitOfPath(`${name.replace(/\.json$/, '')}/-`, source.dataRules),
         ...imageFolders(name, source),
       });
   }
   if (lists.length === 0) return null;
+  const files = lists.map(({ file }) => path.relative(source.root, file)).join(', ');
+  source.ledger.describe({ labels: files, ...(haveSplits(lists) && { splits: 'one annotation file per split' }) });
+  if (names.some((name) => keypointsFileName.test(name)))
+    skipFiles(
+      source.files.filter((file) => knownName.test(file)),
+      source,
+      { name: 'labels of other tasks', isMetadata: true },
+    );
   const listed = readCoco(haveSplits(lists) ? lists : lists.map((list) => ({ ...list, set: undefined })), source.root);
   return { ...listed, warnings: [...listed.warnings, ...predefinedSplitWarnings(lists)] };
 });

@@ -6,8 +6,11 @@ import { readFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
+import { structureIn } from '../../shared/cell-values.ts';
 
 const [quote, backslash, comma, openList, closeList, openObject, closeObject] = Buffer.from('"\\,[]{}');
+
+const previewBytes = 60;
 
 type Visit = (start: number, end: number) => void;
 
@@ -32,6 +35,16 @@ export class JsonScanner {
       fields.set(String(this.parse(key, keyEnd, 'a key')), [value, end]);
     });
     return fields;
+  }
+
+  /** Returns the top-level fields for accounting. A long value is represented by its start. */
+  preview(): Record<string, unknown> {
+    const entries = Array.from(this.fields(), ([key, [start, end]]) => {
+      const text = this.#bytes.toString('utf8', start, Math.min(end, start + previewBytes));
+      const parsed = end - start > previewBytes ? null : structureIn(`[${text}]`);
+      return [key, Array.isArray(parsed) ? parsed[0] : text];
+    });
+    return Object.fromEntries(entries);
   }
 
   isList(start: number): boolean {

@@ -180,9 +180,6 @@ test('an invalid skeleton is rejected with the reason', () => {
     [{ mirrored: [0] }, /^a: .*flip_idx \[0\]; .*2 values/],
     [{ sigmas: [0.1] }, /^a: .*sigmas \[0\.1\]; .*2 numbers/],
     [{ sigmas: [0.1, 0] }, /^a: .*sigmas \[0\.1, 0\]; .*above 0/],
-    [{ links: [[0, 2]] }, /^a: .*skeleton link.* 2 keypoints$/],
-    [{ links: [[0, 0.5]] }, /^a: .*skeleton link.* 2 keypoints$/],
-    [{ links: [[-1, 1]] }, /^a: .*skeleton link.* 2 keypoints$/],
   ] as const)
     assert.throws(() => resolveSkeleton([{ location: 'a', count: 2, ...fields }]), {
       code: 'DataInvalid',

@@ -57,7 +57,7 @@ function isCocoPerson({ count, names, mirrored }: ListedSkeleton): boolean {
   return count === cocoPerson.names.length && isDeepStrictEqual(mirrored, mirroredByName(cocoPerson.names));
 }
 
-function requireValid({ location, count, names, mirrored, sigmas, links = [] }: ListedSkeleton): void {
+function requireValid({ location, count, names, mirrored, sigmas }: ListedSkeleton): void {
   const refuse = (found: string, expected: string): never => {
     throw new ThawError('DataInvalid', `${location}: found ${found}; expected ${expected}`);
   };
@@ -73,8 +73,6 @@ function requireValid({ location, count, names, mirrored, sigmas, links = [] }: 
     );
   if (sigmas && (sigmas.length !== count || sigmas.some((sigma) => !(sigma > 0))))
     refuse(`the sigmas [${sigmas.join(', ')}]`, `${count} numbers above 0`);
-  const stray = links.find((link) => link.some((point) => !Number.isInteger(point) || point < 0 || point >= count));
-  if (stray) refuse('a skeleton link to a keypoint that does not exist', `links between the ${count} keypoints`);
 }
 
 const otherSide: ReadonlyMap<string, string> = new Map([

@@ -27,11 +27,13 @@ const white = 255;
 export async function findMaskLegend(source: AnnotationSource, examples: readonly PngValues[]): Promise<MaskLegend> {
   const colors = await colorList(source);
   if (colors) {
+    source.ledger.useFile(colors.file);
     const expected = `a color listed in ${colors.file}`;
     return legendOf((value, png) => colors.meaning(value, png), { names: colors.names, expected });
   }
   const values = new Set(examples.flatMap((png) => [...new Set(png.values)].map((value) => grayOf(value, png))));
   const list = await findClassList(source);
+  if (list) source.ledger.useFile(list.file);
   return list ? namedLegend(list, values) : plainLegend(values);
 }
 

@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { skipFiles } from '../../shared/skip-files.ts';
 import { annotationFormat } from '../annotation-format.ts';
 import { namesInCvat } from '../cvat.ts';
 import { imageList } from '../image-list.ts';
@@ -53,6 +54,8 @@ export const masks = annotationFormat('PNG masks', [maskWriter], async (source) 
     warnings: legend.warnings,
     whyEmpty: 'expected masks that contain more than background',
   });
+  const vocFiles = source.files.filter((file) => /(^|\/)Annotations\/.*\.xml$/.test(file));
+  if (/SegmentationClass/.test(first)) skipFiles(vocFiles, source, { name: 'labels of other tasks', isMetadata: true });
   return { ...listed, atOnce: 4 };
 });
 

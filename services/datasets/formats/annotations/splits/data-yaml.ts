@@ -10,6 +10,7 @@ import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { parse } from 'yaml';
 import { z } from 'zod';
+import type { InputLedger } from '../../accounting/input-ledger.ts';
 
 export interface SplitPath {
   readonly set: SplitName;
@@ -23,7 +24,7 @@ const paths = z
   .union([text.transform((one) => [one]), z.array(text)])
   .optional()
   .catch(undefined);
-const schema = z.object({
+const schema = z.looseObject({
   path: text.optional().catch(undefined),
   train: paths,
   val: paths,
@@ -80,6 +81,18 @@ export async function requireSplitPaths(file: string, field: string): Promise<vo
   const where = path.resolve(path.dirname(file), config?.path ?? '', first[1]);
   const expected = 'expected `path`, `train` and `val` to point to the images, relative to this file';
   throw new ThawError('SourceNotFound', `${field}: ${file}: found nothing at ${where}; ${expected}`);
+}
+
+const yamlFields = {
+  used: [...Object.keys(schema.shape), 'names', 'nc', 'kpt_shape', 'kpt_names', 'flip_idx', 'kpt_oks_sigmas'],
+  metadata: ['download', 'roboflow', 'channels'],
+};
+
+/** Accounts for the keys of a data.yaml. CVAT writes one for each subset, which names one of the `splitFiles`. */
+export async function accountForYaml(file: string, splitFiles: readonly string[], ledger: InputLedger): Promise<void> {
+  const isRead = (value: unknown) => splitFiles.some((one) => path.basename(one) === value);
+  const fields = Object.entries((await openYaml(file)) ?? {}).filter(([, value]) => !isRead(value));
+  ledger.useFields(Object.fromEntries(fields), yamlFields, file);
 }
 
 async function openYaml(file: string): Promise<DataYaml | undefined> {

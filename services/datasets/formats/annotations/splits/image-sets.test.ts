@@ -93,7 +93,7 @@ test('images missing from the Pascal VOC split files are skipped, except under d
       ['train', 'validation'],
       location,
     );
-    assert.match(warnings.join(), /^skipped 1 image .*split.*JPEGImages\/c\.jpg$/);
+    assert.match(warnings.join(), /^not used: the file \S*JPEGImages\/c\.jpg; .*without a split"\]$/);
   }
   await writeFiles(root, { [`${of}/ImageSets/Main/train.txt`]: '' });
   assert.equal((await loadImages(root)).taken.length, 3, 'nothing is left to learn from');

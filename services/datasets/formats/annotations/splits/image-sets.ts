@@ -3,15 +3,18 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { splitNamed } from '../../shared/split-names.ts';
 import type { AnnotationSource } from '../listed-image.ts';
-import { splitOfPath } from '../pair-files.ts';
+import { commonSplitOfPath, splitOfPath } from '../pair-files.ts';
 import type { SplitPath } from './data-yaml.ts';
 import { ListedNames } from './listed-names.ts';
 
 export interface ImageSets {
+  /** Absolute paths of the split files that were read. */
+  readonly splitFiles: readonly string[];
   /** Returns the split of an image path, from the split files or the folder names. */
   readonly setOf: (image: string) => SplitName | undefined;
   /** Whether a split file lists the image, which makes it a background image if it has no labels. */
@@ -24,6 +27,8 @@ export interface ImageSets {
 
 /** A split file, with one image per line. */
 interface SplitFile {
+  /** Absolute path. */
+  readonly location: string;
   /** The folder that contains the images, relative to the source; empty for the source itself. */
   readonly folder: string;
   readonly set: SplitName | undefined;
@@ -37,7 +42,7 @@ interface SplitInputs {
   readonly places?: readonly SplitPath[];
 }
 
-type Source = Pick<AnnotationSource, 'root' | 'files' | 'wanted' | 'isAsBefore'>;
+type Source = Pick<AnnotationSource, 'root' | 'files' | 'wanted' | 'isAsBefore' | 'dataRules'>;
 
 export async function readImageSets(
   source: Source,
@@ -56,11 +61,15 @@ export async function readImageSets(
     const folder = folders.find(({ start }) => start === '' || image.startsWith(`${start}/`));
     const entry = listed.get(image);
     // A folder named after a split takes precedence over a bare file name in a split file.
-    return folder?.set ?? (entry?.hasFolder ? entry.set : (splitOfPath(image) ?? entry?.set));
+    return (
+      folder?.set ??
+      (entry?.hasFolder ? entry.set : (commonSplitOfPath(image) ?? entry?.set ?? splitOfPath(image, source.dataRules)))
+    );
   };
   const sets = new Set(lists.length + paths.length === 0 ? [] : images.map(setOf));
   const areSplitsComplete = sets.has('train') && (sets.has('validation') || sets.has('test'));
   return {
+    splitFiles: lists.map(({ location }) => location),
     setOf,
     isBackground: (image) => listed.get(image) !== undefined,
     isInNone: (image) => areSplitsComplete && listed.get(image) === undefined && setOf(image) === undefined,
@@ -69,24 +78,30 @@ export async function readImageSets(
 
 /** Matches split files, but not Pascal VOC's per-class files such as cat_train.txt. */
 const vocSplitFiles = /^(?:(.+)\/)?ImageSets\/(?:(\w+)\/)?(?!.*_(?:train|val|trainval|test)\.txt$)([^/]+)\.txt$/;
-const plainSplitFiles = /^(?:(.+)\/)?()(train|val|valid|validation|test)\.txt$/;
+const plainSplitFiles = /^(?:(.+)\/)?()([A-Za-z]+)\.txt$/;
+/** The plain split files of data rules 4 and earlier. */
+const earlierNames = /^(train|val|valid|validation|test)$/;
 
-async function splitFilesIn({ root, files, wanted, isAsBefore }: Source): Promise<SplitFile[]> {
+async function splitFilesIn({ root, files, wanted, isAsBefore, dataRules }: Source): Promise<SplitFile[]> {
   const kind = wanted === 'masks' ? 'Segmentation' : 'Main';
   const lists = files.flatMap((file) => {
     const [, folder = '', of, name] = vocSplitFiles.exec(file) ?? plainSplitFiles.exec(file) ?? [];
     const isLeftOut = name === undefined || (isAsBefore && folder !== '');
-    return isLeftOut ? [] : [{ file, folder, of, set: splitNamed(name) }];
+    if (isLeftOut) return [];
+    const set = splitNamed(name, dataRules);
+    const isSplitFile = of !== '' || (isReadBy(4, dataRules) ? earlierNames.test(name) : set !== undefined);
+    return isSplitFile ? [{ file, folder, of, set }] : [];
   });
   const taskLists = lists.filter(({ of }) => of === kind);
   const read = (taskLists.length > 0 ? taskLists : lists).map(async ({ file, folder, set }) => {
-    return { folder, set, lines: await linesIn(path.join(root, file), isAsBefore) };
+    const location = path.join(root, file);
+    return { location, folder, set, lines: await linesIn(location, isAsBefore) };
   });
   return Promise.all(read);
 }
 
 async function readSplitFile({ location, set }: SplitPath): Promise<SplitFile> {
-  return { folder: '', set, lines: await linesIn(location) };
+  return { location, folder: '', set, lines: await linesIn(location) };
 }
 
 async function linesIn(file: string, isAsBefore = false): Promise<string[]> {
@@ -103,7 +118,8 @@ function splitsByName(lists: readonly SplitFile[]): ImageSets {
   for (const { set, lines } of lists)
     for (const line of lines) listed.set(stemOf(line), set ?? listed.get(stemOf(line)));
   return {
-    setOf: (image) => splitOfPath(image) ?? listed.get(stemOf(image)),
+    splitFiles: lists.map(({ location }) => location),
+    setOf: (image) => commonSplitOfPath(image) ?? listed.get(stemOf(image)),
     isBackground: (image) => listed.has(stemOf(image)),
     isInNone: () => false,
   };
