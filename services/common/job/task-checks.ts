@@ -34,7 +34,7 @@ export function taskProblems({ task, model, data, train, output }: JobFile['spec
     checkMetric(['train', 'schedule', 'stages', index, 'advanceOn', 'metric'], advanceOn?.metric);
   }
   for (const key of ['labels', 'separator'] as const) {
-    if (data.columns?.[key] !== undefined && labels !== 'tags')
+    if (data.columns?.[key] !== undefined && labels !== 'tags' && !(key === 'separator' && labels === 'moments'))
       addProblem(['data', 'columns', key], `found ${key}; expected none`);
   }
   for (const { path, message } of inapplicableViews({ task, data })) addProblem(path, message);

@@ -1,66 +1,112 @@
 // Reads action segments from a BORIS table ("Export events → Aggregated events"). BORIS times start at the
 // observation's offset and run continuously across the videos of an observation.
 
-import path from 'node:path';
-import { plural } from '@thaw/common/text/number-text.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { headOf } from '../records/read-text.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import type { CsvRows, Row } from '../tables/table-rows.ts';
+import type { BorisEvent, Playlist } from './boris-playlists.ts';
+import { borisPlaylists } from './boris-playlists.ts';
+import { lastSecond } from './convert-segments.ts';
+import type { SegmentSource } from './listed-video.ts';
 import { segmentFormat } from './segment-format.ts';
 import { segmentsOf } from './segment-table.ts';
+import { secondsIn } from './segment-times.ts';
 
 /** The columns that identify a BORIS table, and the standard segment columns that are derived from them. */
 const borisColumns = ['Behavior', 'Behavior type', 'Start (s)', 'Stop (s)'];
 const segmentColumns = ['path', 'start', 'end', 'label'];
 
+const toolColumns = {
+  used: [...borisColumns, 'Media file', 'Media file name', 'Source', 'Time offset (s)', 'Total length'],
+  metadata:
+    /^(Observation |Description|Total duration|Coding duration|FPS|Subject|Behavioral category|Image (index|file path)|Comment)/,
+};
+
 export const boris = segmentFormat('a BORIS export', async (source) => {
   if (!/\.[ct]sv$/i.test(source.file)) return null;
+  await rejectTabularEvents(source.file);
   const list = await readRows({ ...source, encoding: source.encoding });
   const isBoris = borisColumns.every((name) => list.header.includes(name)) && !list.header.includes('path');
-  return isBoris ? segmentsOf(withColumns(list), source) : null;
+  if (!isBoris) return null;
+  source.ledger.describe({ labels: 'column "Behavior" of state events' });
+  return segmentsOf(await withColumns(list, source), source, toolColumns);
 });
 
-/** Adds the standard segment columns to the table, and drops point events, which have no duration. */
-function withColumns(list: CsvRows): CsvRows {
-  const { header, rows, warnings = [] } = list;
-  const cellOf = ({ values }: Row, ...names: string[]): string =>
-    names.map((name) => values[header.indexOf(name)]).find((value) => value !== undefined) ?? '';
-  const isPoint = (row: Row): boolean => cellOf(row, 'Behavior type') === 'POINT';
-  const states = function* (): Generator<Row> {
-    for (const row of rows) {
-      if (isPoint(row)) continue;
-      // Older BORIS versions use another column name.
-      const file = cellOf(row, 'Media file name', 'Media file');
-      const before = secondsBefore(file, {
-        source: cellOf(row, 'Source'),
-        seconds: cellOf(row, 'Media duration (s)'),
-      });
-      const offset = before + (Number(cellOf(row, 'Time offset (s)')) || 0);
-      const inVideo = (name: string): string => {
-        const time = cellOf(row, name);
-        return offset === 0 || time === '' ? time : String(Number((Number(time) - offset).toFixed(3)));
-      };
-      const segmentCells = [file, inVideo('Start (s)'), inVideo('Stop (s)'), cellOf(row, 'Behavior')];
-      yield { ...row, values: [...row.values, ...segmentCells] };
-    }
-  };
-  const points = [...rows].filter(isPoint).length;
-  const pointWarning = `skipped ${plural(points, 'BORIS point event')}: only state events have a start and an end`;
-  return {
-    ...list,
-    header: [...header, ...segmentColumns],
-    rows: { [Symbol.iterator]: states },
-    warnings: points > 0 ? [...warnings, pointWarning] : warnings,
-  };
+/** Throws DataInvalid for BORIS's other export, whose header may follow a description of the observation. */
+async function rejectTabularEvents(file: string): Promise<void> {
+  for (const line of String(await headOf(file)).split('\n')) {
+    const names = line.split(/[,;\t]/).map((name) => name.replaceAll('"', '').trim());
+    const hasStatus = names.includes('Behavior type') || names.includes('Status');
+    if (
+      !hasStatus ||
+      !names.includes('Time') ||
+      !names.includes('Behavior') ||
+      names.some((name) => /^start/i.test(name))
+    )
+      continue;
+    const expected = 'expected one row per state: use "Export events → Aggregated events"';
+    throw new ThawError('DataInvalid', `${file}: found BORIS's tabular events, with START and STOP rows; ${expected}`);
+  }
 }
 
-/**
- * Returns the total duration of the first player's videos before this one, from values such as "player #1:a.mp4;b.mp4"
- * and "10.0;20.0".
- */
-function secondsBefore(file: string, all: { readonly source: string; readonly seconds: string }): number {
-  const [source, seconds] = [all.source, all.seconds].map((one) => one.split('|')[0] ?? '');
-  const files = (source ?? '').replace(/^player #\d+:/, '').split(';');
-  const index = files.findIndex((one) => path.basename(one) === path.basename(file));
-  const before = (seconds ?? '').split(';').slice(0, Math.max(0, index));
-  return before.reduce((sum, one) => sum + (Number(one) || 0), 0);
+/** Adds the standard segment columns to the table, and drops point events, which have no duration. */
+async function withColumns(list: CsvRows, source: SegmentSource): Promise<CsvRows> {
+  const { header } = list;
+  const events = Array.from(list.rows, (row): BorisEvent => {
+    const cell = (name: string): string => row.values[header.indexOf(name)] ?? '';
+    const offset = secondsIn(cell('Time offset (s)')) || 0;
+    // Older BORIS versions use another column name.
+    const video = cell('Media file name') || cell('Media file');
+    return {
+      row,
+      cell,
+      video,
+      start: secondsIn(cell('Start (s)')) - offset,
+      end: secondsIn(cell('Stop (s)')) - offset,
+    };
+  });
+  const { playlistOf, warnings } = await borisPlaylists(events, source);
+  const rows = events.flatMap((event): Row[] => {
+    const { row, cell } = event;
+    if (cell('Behavior type') === 'POINT') {
+      const remedy = 'only state events have a start and an end';
+      source.ledger.skip({
+        kind: 'row',
+        name: 'POINT',
+        value: cell('Behavior'),
+        location: `${source.file}:${row.line}`,
+        remedy,
+      });
+      return [];
+    }
+    const values = row.values.map((value, i) => (value === 'None' && header[i]?.startsWith('Modifier') ? '' : value));
+    const timeText = (seconds: number, written: string): string =>
+      Number.isNaN(seconds) || seconds === secondsIn(written) ? written : String(Number(seconds.toFixed(3)));
+    return partsOf(event, playlistOf(event), source).map(({ video, start, end }) => {
+      const times = [timeText(start, cell('Start (s)')), timeText(end, cell('Stop (s)'))];
+      return { ...row, values: [...values, video, ...times, cell('Behavior')] };
+    });
+  });
+  return { ...list, header: [...header, ...segmentColumns], rows, warnings: [...(list.warnings ?? []), ...warnings] };
+}
+
+type Part = Pick<BorisEvent, 'video' | 'start' | 'end'>;
+
+/** Divides a state among the videos that it spans, with times from the start of each. */
+function partsOf(event: Part, playlist: Playlist, { dataRules }: SegmentSource): Part[] {
+  const first = playlist.findIndex(({ video }) => video === event.video);
+  if (first < 0) return [event];
+  const before = playlist.slice(0, first).reduce((sum, { seconds }) => sum + seconds, 0);
+  let [start, end] = [event.start - before, event.end - before];
+  const parts: Part[] = [];
+  for (const [i, { video, seconds }] of playlist.slice(first).entries()) {
+    const hasNext = first + i + 1 < playlist.length && seconds > 0 && !isReadBy(4, dataRules);
+    const continues = hasNext && (end > lastSecond(seconds) || start >= seconds);
+    if (!continues) return [...parts, { video, start, end }];
+    if (start < seconds) parts.push({ video, start, end: seconds });
+    [start, end] = [Math.max(0, start - seconds), end - seconds];
+  }
+  return parts;
 }

@@ -66,8 +66,25 @@ export class SegmentConverter {
     const [first, ...others] = this.#repeated;
     const repeated = `skipped ${plural(this.#repeated.length, 'duplicate segment')}`;
     const where = `(${others.length === 0 ? 'at' : 'first at'} ${first})`;
-    return [...(first === undefined ? [] : [`${repeated} ${where}`]), ...similarNameWarnings(this.classes.names)];
+    return [
+      ...(first === undefined ? [] : [`${repeated} ${where}`]),
+      ...similarNameWarnings(this.classes.names),
+      ...combinedNameWarnings(this.classes.names),
+    ];
   }
+}
+
+/** Warns about a class whose name combines other classes, such as "dig + drink". */
+function combinedNameWarnings(names: readonly string[]): string[] {
+  const known = new Set(names);
+  const combined = names.find((name) =>
+    [/[|;,+&/]| and /, /\s+/].some(
+      (separator) => separator.test(name) && name.split(separator).every((part) => known.has(part.trim())),
+    ),
+  );
+  return combined === undefined
+    ? []
+    : [`"${combined}" counts as a class of its own; list simultaneous actions as separate segments`];
 }
 
 /** Warns about class names that differ only in case or punctuation, which suggests a typo. */

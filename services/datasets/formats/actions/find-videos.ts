@@ -17,7 +17,7 @@ export interface FoundVideo extends ListedVideo {
 export function findVideos(
   videos: readonly ListedVideo[],
   { file: list, of, dataRules }: Pick<SegmentSource, 'file' | 'of' | 'dataRules'>,
-): FoundVideo[] {
+): { readonly videos: FoundVideo[]; readonly searched: string } {
   const root = path.dirname(list);
   const listed = () => videos.map(({ name }) => name);
   const finder = new FileFinder({ folders: [root], below: root, extensions: of.extensions, listed, dataRules });
@@ -25,8 +25,8 @@ export function findVideos(
   const found = new Map<string, FoundVideo & { readonly moments: ListedSegment[] }>();
   for (const video of videos) {
     const known = byName.get(video.name);
-    const other = video.alias === undefined ? null : finder.find(video.alias);
-    const file = known === undefined ? (finder.find(video.name) ?? other) : known;
+    const file =
+      known === undefined ? (finder.find(video.name) ?? (video.alias ? finder.find(video.alias) : null)) : known;
     byName.set(video.name, file);
     const id = file?.startsWith(root + path.sep) ? path.relative(root, file) : video.name;
     const first = found.get(file ?? id);
@@ -38,7 +38,7 @@ export function findVideos(
       found.set(file ?? id, { ...video, moments: [...video.moments], id, file });
     }
   }
-  return [...found.values()];
+  return { videos: [...found.values()], searched: finder.searched };
 }
 
 function requireSame(first: FoundVideo, video: ListedVideo, list: string): void {

@@ -7,10 +7,9 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { isSampleFile } from '../data-path.ts';
 import { jsonFileNames, objectsOf } from '../records/json-objects.ts';
 import { textOf } from '../records/read-text.ts';
+import { type Fields, isFields } from '../shared/cell-values.ts';
 import type { ListedSegment, ListedVideo, SegmentSource } from './listed-video.ts';
 import { segmentFormat } from './segment-format.ts';
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /** The frame rate that Label Studio assumes if the <Video> tag has no `frameRate`. */
 const defaultFps = 24;
@@ -26,7 +25,8 @@ export const labelStudio = segmentFormat(
     if (!/"(annotations|timelinelabels|labels)"/.test(text)) return null;
     const videos: ListedVideo[] = [];
     let [unlabeled, areTasks, areLabels, usesDefaultFps] = [0, false, false, false];
-    for (const { object, line, place } of objectsOf(text, file)) {
+    const tasks = [...objectsOf(text, file, source)];
+    for (const { object, line, place } of tasks) {
       areTasks ||= Array.isArray(object.annotations) && isFields(object.data);
       const values = valuesIn(object);
       if (values === null) {
@@ -49,11 +49,9 @@ export const labelStudio = segmentFormat(
       throw new ThawError('DataInvalid', `${file}: found ${found}; ${expected}`);
     }
     if (!areLabels) return null;
-    return {
-      videos,
-      misplaced: [],
-      warnings: [...unannotatedWarnings(unlabeled), ...(usesDefaultFps ? [defaultFpsWarning] : [])],
-    };
+    for (const { object, line, place } of tasks) accountForTask(object, `${file}:${place ?? line}`, source);
+    source.ledger.describe({ labels: 'the first annotation of each task' });
+    return { videos, misplaced: [], warnings: usesDefaultFps ? [defaultFpsWarning] : [] };
   },
   hasTimeline,
 );
@@ -62,8 +60,48 @@ const defaultFpsWarning =
   `assuming Label Studio's default of ${defaultFps} fps; if the <Video> tag sets ` +
   'another frameRate, add it as "fps" to the data of each task';
 
-function unannotatedWarnings(tasks: number): string[] {
-  return tasks === 0 ? [] : [`skipped ${plural(tasks, 'unannotated task')}`];
+const taskMetadata = (
+  'file_upload drafts predictions project total_annotations cancelled_annotations total_predictions comment_count ' +
+  'unresolved_comment_count comment_authors comments updated_by agreement is_labeled overlap allow_skip state'
+).split(' ');
+const regionFields = {
+  parent: 'value',
+  used: ['ranges', 'timelinelabels', 'labels', 'start', 'end'],
+  metadata: ['channel', 'original_length'],
+};
+
+function accountForTask(task: Fields, location: string, { ledger, of }: SegmentSource): void {
+  const values = valuesIn(task);
+  if (values === null) {
+    ledger.skip({ kind: 'row', name: 'unannotated', location });
+    return;
+  }
+  const { annotations } = task;
+  const data = isFields(task.data) ? task.data : task;
+  const video = videoIn(data, of);
+  const isRead = (value: unknown) =>
+    videoIn({ value }, of) === video || (data === task && Array.isArray(value) && value.some(isFields));
+  const used = [...rateNames, ...Object.keys(data).filter((key) => isRead(data[key]))];
+  ledger.useFields(task, { used: data === task ? used : ['data', 'annotations'], metadata: taskMetadata }, location);
+  if (data !== task) ledger.useFields(data, { parent: 'data', used }, location);
+  const count = Array.isArray(annotations) ? annotations.filter(isSubmitted).length - 1 : 0;
+  if (count > 0)
+    ledger.skip({
+      kind: 'annotation',
+      name: 'additional',
+      count,
+      location,
+      remedy: 'only the first annotation of a task is read',
+    });
+  for (const value of values) {
+    if (segmentsIn(value, { rate: defaultFps, place: location }).length > 0)
+      ledger.useFields(value, regionFields, location);
+    else ledger.skip({ kind: 'annotation', name: 'non-segment', value, location });
+  }
+}
+
+function isSubmitted(annotation: unknown): boolean {
+  return isFields(annotation) && annotation.was_cancelled !== true;
 }
 
 /** Whether the first task of an export has timeline labels. */
@@ -75,7 +113,7 @@ function hasTimeline(task: Fields): boolean {
 function valuesIn(task: Fields): Fields[] | null {
   const { annotations } = task;
   if (!Array.isArray(annotations)) return Object.values(task).filter(Array.isArray).flat().filter(isFields);
-  const done: unknown = annotations.find((one) => isFields(one) && one.was_cancelled !== true);
+  const done: unknown = annotations.find(isSubmitted);
   if (!isFields(done)) return null;
   const results: unknown[] = Array.isArray(done.result) ? done.result : [];
   return results.flatMap((result) => (isFields(result) && isFields(result.value) ? [result.value] : []));
@@ -110,8 +148,4 @@ function videoIn(data: Fields, of: SegmentSource['of']): string | null {
     if (isSampleFile(of, name)) return name;
   }
   return null;
-}
-
-function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -48,6 +48,8 @@ export interface ListedSegment {
   /** Seconds from the start of the video. */
   readonly start: number;
   readonly end: number;
+  /** Whether the times are written with colons, and so cannot be frames or milliseconds. */
+  readonly isClockTime?: boolean;
   /** True for an ambiguous segment, which training and evaluation ignore. */
   readonly isIgnored?: boolean | undefined;
   /** File and line of the segment, for messages. */

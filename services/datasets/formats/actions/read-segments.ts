@@ -19,7 +19,9 @@ const why = 'and the file reports no duration, so it may be corrupt';
 /** Throws DataInvalid. */
 export async function readSegments(listed: ListedVideos, source: SegmentSource): Promise<SampleListing> {
   const samples = new SampleList(path.dirname(source.file));
-  const videos = await measureVideos(findVideos(listed.videos, source), { samples, source });
+  const found = findVideos(listed.videos, source);
+  samples.searched = found.searched;
+  const videos = await measureVideos(found.videos, { samples, source });
   requireSeconds(videos, source.file);
   const converter = new SegmentConverter();
   const boxes = videos.map((video) => converter.boxesOf(video));

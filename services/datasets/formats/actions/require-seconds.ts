@@ -1,5 +1,4 @@
-// Detects times given in frames or milliseconds: read as seconds, nearly all segments would start after their videos
-// end.
+// Detects times given in another unit: read as seconds, nearly all segments would start after their videos end.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { lastSecond, type MeasuredVideo } from './convert-segments.ts';
@@ -15,11 +14,13 @@ const fpsMax = 62;
 export function requireSeconds(videos: readonly MeasuredVideo[], list: string): void {
   let [count, late, furthest, areIntegers] = [0, 0, 0, true];
   let example = '';
+  let areMinutes = true;
   for (const { id, seconds, moments } of videos) {
-    for (const { start, end, location } of moments) {
+    for (const { start, end, location, isClockTime = false } of moments) {
       count += 1;
       furthest = Math.max(furthest, end / seconds);
-      areIntegers &&= Number.isInteger(start) && Number.isInteger(end);
+      areMinutes &&= isClockTime && start % 60 === 0 && end / 60 <= lastSecond(seconds);
+      areIntegers &&= !isClockTime && Number.isInteger(start) && Number.isInteger(end);
       if (start <= lastSecond(seconds)) continue;
       late += 1;
       example ||= `${location} starts at ${start}, but ${id} lasts ${Number(seconds.toFixed(2))} s`;
@@ -27,6 +28,10 @@ export function requireSeconds(videos: readonly MeasuredVideo[], list: string): 
   }
   if (late <= lateFractionMin * count) return;
   const found = `${late} of ${count} segments start after the end of their videos (${example})`;
+  if (areMinutes) {
+    const cause = 'a spreadsheet seems to have saved minutes and seconds (1:09) as hours and minutes (01:09:00)';
+    throw new ThawError('DataInvalid', `${list}: ${found}; ${cause}; divide the times by 60, or enter them as 0:01:09`);
+  }
   const likely = furthest <= fpsMax ? 'frames: divide by the frame rate' : 'milliseconds: divide by 1000';
   const remedy = areIntegers ? `, but these look like ${likely}` : ' from the start of each file';
   throw new ThawError('DataInvalid', `${list}: ${found}; expected seconds${remedy}`);

@@ -4,26 +4,30 @@
 import path from 'node:path';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { plural } from '@thaw/common/text/number-text.ts';
 import { z } from 'zod';
 import { ignored } from '../annotations/classes/reserved-classes.ts';
-import { parseWithSchema } from '../annotations/parse-labels.ts';
+import { numberSchema, parseWithSchema } from '../annotations/parse-labels.ts';
 import { jsonFileNames } from '../records/json-objects.ts';
 import { textOf } from '../records/read-text.ts';
 import { splitNamed } from '../shared/split-names.ts';
-import type { ListedVideo, ListedVideos } from './listed-video.ts';
+import type { ListedVideo, ListedVideos, SegmentSource } from './listed-video.ts';
 import { segmentFormat } from './segment-format.ts';
 
-const schema = z.object({
+const schema = z.looseObject({
   database: z.record(
     z.string(),
-    z.object({
+    z.looseObject({
       subset: z.string().optional(),
-      duration: z.number().optional(),
-      annotations: z.array(z.object({ segment: z.tuple([z.number(), z.number()]), label: z.string() })).default([]),
+      duration: numberSchema.optional(),
+      annotations: z
+        .array(z.looseObject({ segment: z.tuple([numberSchema, numberSchema]), label: z.string() }))
+        .default([]),
     }),
   ),
 });
+
+const videoMetadata = ['resolution', 'fps', 'frame', 'frames', 'frame_num', 'duration_frame'];
+const segmentFields = { parent: 'annotations', used: ['segment', 'label'], metadata: ['label_id', 'segment(frames)'] };
 
 /** The class that THUMOS gives to ambiguous segments. */
 const ambiguousClass = 'Ambiguous';
@@ -31,19 +35,30 @@ const ambiguousClass = 'Ambiguous';
 export const segmentDatabase = segmentFormat(
   'ActivityNet or THUMOS JSON with a "database" key',
   async (source) => {
-    const { file } = source;
+    const { file, ledger, dataRules } = source;
     const text = jsonFileNames.test(file) ? await textOf(file, source) : '';
     if (!/^\s*\{/.test(text) || !/"database"\s*:\s*\{/.test(text)) return null;
-    const { database } = parseWithSchema(schema, jsonIn(text, file), () => file);
+    const parsed = parseWithSchema(schema, jsonIn(text, file), () => file);
+    const { database } = parsed;
+    ledger.useFields(parsed, { used: ['database'], metadata: ['taxonomy'] }, file);
+    const hasSplits =
+      !ledger.ignore.hasName('subset') &&
+      Object.values(database).every(({ subset = '' }) => splitNamed(subset, dataRules));
+    const used = ['duration', 'annotations', ...(hasSplits ? ['subset'] : [])];
+    for (const [name, video] of Object.entries(database)) {
+      ledger.useFields(video, { used, metadata: videoMetadata }, `${file}:${name}`);
+      for (const segment of video.annotations) ledger.useFields(segment, segmentFields, `${file}:${name}`);
+    }
+    ledger.describe({ labels: 'field "annotations"', ...(hasSplits && { splits: 'field "subset"' }) });
     const videos = Object.entries(database).map(([name, { subset = '', duration, annotations }]): ListedVideo => {
       const location = `${path.basename(file)}:${name}`;
       const segments = annotations.map(({ segment: [start, end], label }) => {
         return { name: label === ambiguousClass ? ignored : label, start, end, location };
       });
       // ActivityNet's download script prefixes file names with "v_".
-      return { name, alias: `v_${name}`, set: splitNamed(subset), seconds: duration, moments: segments };
+      return { name, alias: `v_${name}`, set: splitNamed(subset, dataRules), seconds: duration, moments: segments };
     });
-    return { ...withSplits(videos), misplaced: [] };
+    return { ...withSplits(videos, source), misplaced: [] };
   },
   ({ database }) => typeof database === 'object' && database !== null,
 );
@@ -60,19 +75,20 @@ function jsonIn(text: string, file: string): unknown {
  * Assigns the videos to splits. ActivityNet's test set is skipped because its labels are withheld. THUMOS trains on its
  * validation set because its training videos are trimmed.
  */
-function withSplits(all: readonly ListedVideo[]): Pick<ListedVideos, 'videos' | 'warnings'> {
+function withSplits(
+  all: readonly ListedVideo[],
+  { ledger, file }: SegmentSource,
+): Pick<ListedVideos, 'videos' | 'warnings'> {
   const isUnlabeled = (set: SplitName): boolean =>
     all.every((video) => video.set !== set || video.moments.length === 0);
   const unlabeledSplits = splitNames.filter((set) => all.some((video) => video.set === set) && isUnlabeled(set));
   const videos = all.filter(({ set }) => set === undefined || !unlabeledSplits.includes(set));
-  const skippedCount = all.length - videos.length;
-  const warnings =
-    skippedCount === 0
-      ? []
-      : [`skipped ${plural(skippedCount, 'video')}: the ${unlabeledSplits.join(' and ')} set has no labeled segment`];
-  if (videos.some(({ set }) => set === undefined))
-    return { videos: videos.map((video) => ({ ...video, set: undefined })), warnings };
-  if (videos.some(({ set }) => set === 'train')) return { videos, warnings };
+  for (const { name, set } of all)
+    if (set && unlabeledSplits.includes(set))
+      ledger.skip({ kind: 'row', name: `unlabeled ${set}`, value: name, location: file, isMetadata: set === 'test' });
+  if (ledger.ignore.hasName('subset') || videos.some(({ set }) => set === undefined))
+    return { videos: videos.map((video) => ({ ...video, set: undefined })), warnings: [] };
+  if (videos.some(({ set }) => set === 'train')) return { videos, warnings: [] };
   const trained = videos.map((video) => (video.set === 'validation' ? { ...video, set: 'train' as const } : video));
-  return { videos: trained, warnings: [...warnings, 'there is no training set; training on the validation set'] };
+  return { videos: trained, warnings: ['there is no training set; training on the validation set'] };
 }

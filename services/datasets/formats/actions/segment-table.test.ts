@@ -121,7 +121,7 @@ test('videos are split whole, with all classes in each split, and the manifest s
   const spec = { source: 'file:list.csv', split, of: clipModality, labels: 'moments', missingMax: 0.1 } as const;
   const options = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
   const { manifest: made, warnings } = await indexDataset(spec, options);
-  assertMessages(warnings, [/^1 of 13 .*missing \(lost\.mp4\)/]);
+  assertMessages(warnings, [/^1 of 13 .*missing \(lost\.mp4; searched .* and its subfolders\)/]);
   const manifest = readManifest(writeManifest(made));
   assert.deepEqual(manifest.classes, ['jump', 'once', 'rare', 'run']);
   const lines: string[] = [];

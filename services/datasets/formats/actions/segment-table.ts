@@ -2,8 +2,10 @@
 // video without actions.
 
 import path from 'node:path';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { splitNamed } from '../shared/split-names.ts';
+import { accountForColumns } from '../tables/account-columns.ts';
 import {
   columnKey,
   nonSecondTimeColumns,
@@ -20,6 +22,7 @@ import { findColumns } from '../tables/table-columns.ts';
 import type { CsvRows, Row } from '../tables/table-rows.ts';
 import type { ListedVideo, ListedVideos, SegmentSource } from './listed-video.ts';
 import { segmentFormat } from './segment-format.ts';
+import { segmentLabels } from './segment-labels.ts';
 import { secondsIn } from './segment-times.ts';
 
 /** Column names for the duration of the whole video. */
@@ -29,18 +32,38 @@ export const segmentTable = segmentFormat('a table with the columns path, start,
   segmentsOf(await readRows({ ...source, encoding: source.encoding }), source),
 );
 
+/** Columns that repeat the times in another form, or that describe the video file. */
+const metadataColumns = /^(duration|length|fps?|framerate|width|height|resolution|(start|end|stop)frame)$/;
+
+/** The columns of an annotation tool's table, whose label cells always contain one class. */
+export interface ToolColumns {
+  /** The columns from which the standard ones are derived. */
+  readonly used: readonly string[];
+  readonly metadata: RegExp;
+}
+
 /** Returns the videos and segments of a table. Throws DataInvalid. */
-export function segmentsOf(list: CsvRows, source: SegmentSource): ListedVideos {
-  const { file, field } = source;
+export function segmentsOf(list: CsvRows, source: SegmentSource, tool?: ToolColumns): ListedVideos {
+  const { file, field, ledger, dataRules } = source;
   const columns = columnsOf(list, source);
   const { header, rows, separator, warnings = [] } = list;
   const seconds = header.findIndex((name) => durationColumns.has(timeKey(name)));
-  const reading = { columns, seconds, header, file };
+  const { label, stretch, split, group, likelyGroup } = columns;
+  const derivedFrom = tool?.used.map((name) => header.indexOf(name)) ?? [];
+  const used = [columns.path, label, stretch.start, stretch.end, split, group, likelyGroup, seconds, ...derivedFrom];
+  const isMetadata = (name: string) => metadataColumns.test(timeKey(name)) || tool?.metadata.test(name) === true;
+  accountForColumns(list, { file, ledger, used, isMetadata });
+  ledger.describe({
+    labels: `column "${header[label]}", from "${header[stretch.start]}" to "${header[stretch.end]}" in seconds`,
+    ...(split !== undefined && { splits: `column "${header[split]}"` }),
+  });
+  const labelsOf = tool || isReadBy(4, dataRules) ? undefined : segmentLabels(list, label, source);
+  const reading = { columns, seconds, header, file, labelsOf };
   const misplaced: ListedVideos['misplaced'][number][] = [];
   const videos: ListedVideo[] = [];
   for (const row of rows) {
-    const read = videoOf(row, reading);
-    if (read === null) continue;
+    const read = ledger.parseRow({ file, line: row.place ?? row.line }, () => videoOf(row, reading));
+    if (!read) continue;
     if (typeof read.reason === 'string') misplaced.push({ id: locationOf(row, file), reason: read.reason });
     if (read.video) videos.push(read.video);
   }
@@ -75,6 +98,8 @@ function missingTimesMessage({ header }: CsvRows): string {
 }
 
 interface RowContext {
+  /** Absent if each cell contains one class. */
+  readonly labelsOf: ReturnType<typeof segmentLabels> | undefined;
   readonly columns: SegmentColumns;
   /** Index of the video duration column; -1 if there is none. */
   readonly seconds: number;
@@ -89,7 +114,7 @@ interface ReadRow {
 }
 
 /** Returns null for an empty row. Throws DataInvalid for a malformed row. */
-function videoOf(row: Row, { columns, seconds: durationColumn, header, file }: RowContext): ReadRow | null {
+function videoOf(row: Row, { columns, seconds: durationColumn, header, file, labelsOf }: RowContext): ReadRow | null {
   const { values, line } = row;
   const value = (index: number | undefined): string => {
     const structure = row.structures?.get(index ?? -1);
@@ -99,7 +124,9 @@ function videoOf(row: Row, { columns, seconds: durationColumn, header, file }: R
   };
   const { path: pathColumn, label, stretch, split, group, likelyGroup } = columns;
   const indices = [label, stretch.start, stretch.end];
-  const [name = '', first = '', last = ''] = indices.map(value);
+  const names = labelsOf?.(row) ?? [value(label)];
+  const cells = [names.join('|'), value(stretch.start), value(stretch.end)] as const;
+  const [name, first, last] = cells;
   const isEmpty = name === '' && first === '' && last === '';
   if (value(pathColumn) === '') return isEmpty ? null : { reason: `has no "${header[pathColumn]}"` };
   const set = splitNamed(value(split));
@@ -117,7 +144,7 @@ function videoOf(row: Row, { columns, seconds: durationColumn, header, file }: R
     ...(seconds > 0 && { seconds }),
   };
   if (isEmpty) return { video };
-  const lacking = indices.find((index) => value(index) === '');
+  const lacking = indices[cells.indexOf('')];
   if (lacking !== undefined) return { video, reason: `has no "${header[lacking]}"` };
   const noValueReason = whyNoValue(name);
   if (noValueReason !== null) return { video, reason: `has the label "${name}", ${noValueReason}` };
@@ -125,7 +152,8 @@ function videoOf(row: Row, { columns, seconds: durationColumn, header, file }: R
   const invalidTime = Number.isNaN(start) ? first : Number.isNaN(end) ? last : null;
   if (invalidTime !== null)
     return { video, reason: `has the invalid time "${invalidTime}" (expected a form like 62.5 or 0:01:02.5)` };
-  return { video: { ...video, moments: [{ name, start, end, location: locationOf(row, file) }] } };
+  const times = { start, end, isClockTime: last.includes(':'), location: locationOf(row, file) };
+  return { video: { ...video, moments: names.map((one) => ({ name: one, ...times })) } };
 }
 
 function locationOf({ place, line }: Row, file: string): string {

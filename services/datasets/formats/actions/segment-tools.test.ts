@@ -36,7 +36,7 @@ test('Label Studio frames default to 24 fps, with a warning', async () => {
     { id: 3, data: { video: 'c.mp4' }, annotations: [] },
   ]);
   assert.deepEqual(lines, ['a.mp4 run 1-2', 'b.mp4']);
-  assert.match(warnings.join('\n'), /^skipped 1 unannotated task\n.* 24 fps/);
+  assert.match(warnings.join('\n'), / 24 fps.*\nnot used: 1 unannotated row/);
   assert.match(column.misplaced[0]?.id ?? '', /^export\.json:1 \(24 fps\)$/);
 });
 
@@ -58,7 +58,7 @@ test('states of BORIS are segments, and its point events are skipped with a warn
   const rows = ['one,a.mp4,groom,STATE,1.800,8.125', 'one,a.mp4,blink,POINT,3.000,3.000'];
   const { lines, warnings } = await taken('events.csv', [header, ...rows].join('\n'));
   assert.deepEqual(lines, ['a.mp4 groom 1.8-8.125']);
-  assertMessages(warnings, [/^skipped 1 BORIS point event/]);
+  assertMessages(warnings, [/^not used: 1 POINT row .*only state events/]);
   assert.deepEqual((await taken('states.csv', [header, rows[0]].join('\n'))).warnings, []);
 });
 
@@ -74,7 +74,7 @@ test("ActivityNet's unlabeled test set is skipped", async () => {
     samples.map(({ set }) => set),
     ['train', 'validation'],
   );
-  assertMessages(warnings, [/^skipped 1 video: the test set/]);
+  assert.deepEqual(warnings, []);
 });
 
 test('THUMOS trains on its validation set, and ambiguous segments are ignored for all classes', async () => {
@@ -100,13 +100,13 @@ test('a video that a column names in two splits is rejected with its line', asyn
 
 test('a row that cannot be understood, and a table without videos or times, are rejected', async () => {
   for (const [name, content, message] of [
-    ['l.csv', 'path,start,end,label,split\na.mp4,1,2,run,dev', /l\.csv:2: unknown split "dev"/],
+    ['l.csv', 'path,start,end,label,split\na.mp4,1,2,run,extra', /l\.csv:2: unknown split "extra"/],
     ['l.csv', 'path,start,end,label\n,1,2,run', /l\.csv has no row/],
     ['l.csv', 'path,label\na.mp4,run', /l\.csv: found the columns path, label; expected "start" and "end" in seconds/],
     [
       'l.jsonl',
-      { path: 'a.mp4', start: 1, end: 2, label: [...'abcd'] },
-      /l\.jsonl:1: column "label" .* 4 values \("a", "b", "c", …\)/,
+      { path: 'a.mp4', start: 1, end: 2, label: [{}, {}] },
+      /l\.jsonl:1: column "label" .* a list of 2 objects/,
     ],
   ] as const)
     await assert.rejects(taken(name, content), { code: 'DataInvalid', message });
@@ -323,13 +323,55 @@ test('two classes at the same time are two segments, and a start alone is a mist
 
 test('a database reports only the unlabeled splits that it has, and has no line numbers', async () => {
   const { warnings, column } = await taken('two.json', {
-    database: { a: entry('training', 'run'), b: entry('testing') },
+    database: { a: entry('training', 'run'), b: entry('validation') },
   });
-  assertMessages(warnings, [/^skipped 1 video: the test set/]);
+  assertMessages(warnings, [/^not used: 1 unlabeled validation row .*\["unlabeled validation"\]$/]);
   assert.deepEqual(column.lists, []);
 });
 
 test('JSON-MIN segments are the objects in its arrays', async () => {
   const task = { video: 'a.mp4', meta: { start: 1, end: 2, labels: ['note'] }, tricks: [null, sound.value] };
   assert.deepEqual((await taken('min.json', [task])).lines, ['a.mp4 call 3-4']);
+});
+
+const byEarlierRules = (name: string) =>
+  loadSegments(path.join(folder, name), { of: { ...clipModality, secondsOf: async () => 100 }, dataRules: 4 });
+
+test('a cell may name simultaneous actions, except under data rules 4', async () => {
+  const table = (cell: string) => `path,start,end,label\nb.mp4,1,2,run\nb.mp4,3,4,call\na.mp4,5,6,"${cell}"`;
+  assert.deepEqual((await taken('two.csv', table('run, fast'))).lines.slice(2), ['a.mp4 run, fast 5-6']);
+  assertMessages((await taken('two.csv', table('run + call'))).warnings, [/^"run \+ call" counts as a class/]);
+  for (const cell of ["['run', 'call']", 'run, call', 'run;call', 'run|call'])
+    assert.deepEqual((await taken('two.csv', table(cell))).lines.slice(2), ['a.mp4 run 5-6', 'a.mp4 call 5-6']);
+  assert.deepEqual((await byEarlierRules('two.csv')).lines.slice(2), ['a.mp4 run|call 5-6']);
+});
+
+test('clock times that fit when divided by 60 are explained as a spreadsheet conversion', async () => {
+  await assert.rejects(taken('hours.csv', 'path,start,end,label\na.mp4,00:50:00,01:10:00,run'), /hours and minutes/);
+  await assert.rejects(taken('hours.csv', 'path,start,end,label\na.mp4,00:50:01,01:10:00,run'), /each file$/);
+});
+
+test('a BORIS state is divided among the videos that it spans', async () => {
+  const header = 'Source,Media duration (s),Media file name,Behavior,Behavior type,Start (s),Stop (s)';
+  const { lines } = await taken(
+    'long.csv',
+    `${header}\nplayer #1:a.mp4;b.mp4;v_c.mp4,100;100;100,a.mp4,sit,STATE,90,205`,
+  );
+  assert.deepEqual(lines, ['a.mp4 sit 90-100', 'b.mp4 sit 0-100', 'v_c.mp4 sit 0-5']);
+  assert.equal((await byEarlierRules('long.csv')).column.misplaced.length, 1);
+});
+
+test('the videos of a BORIS 7 observation must add up to its total length', async () => {
+  const header = 'Observation id,Total length,Media file,Behavior,Behavior type,Start (s),Stop (s)';
+  const events = ['b.mp4,sit,STATE,110,120', 'a.mp4,sit,STATE,1,2'];
+  const lasting = (total: number, rows = events) =>
+    taken('old.csv', [header, ...rows.map((row) => `x,${total},${row}`)].join('\n'));
+  assert.deepEqual((await lasting(200)).lines, ['b.mp4 sit 10-20', 'a.mp4 sit 1-2']);
+  await assert.rejects(lasting(300), /Total length of 300 s, .* 200 s/);
+  assertMessages((await lasting(200, events.slice(1))).warnings, [/assuming that a\.mp4 is the first/]);
+});
+
+test("BORIS's tabular events are refused with the name of the supported export", async () => {
+  const text = 'Observation id,x\n\nTime,Media file path,Behavior,Status\n1,a.mp4,sit,START';
+  await assert.rejects(taken('tabular.csv', text), /Aggregated events/);
 });
