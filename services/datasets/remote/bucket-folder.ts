@@ -98,11 +98,16 @@ export async function siblingObjects(
 }
 
 /** Lists the objects directly in a folder or in its split folders. A dataset of tars has few of them. */
-export async function objectsInSplits(root: BucketRoot, field: string): Promise<ListedObject[]> {
+export async function objectsInSplits(
+  root: BucketRoot,
+  field: string,
+  dataRules?: EarlierRules,
+): Promise<{ readonly objects: ListedObject[]; readonly otherFolders: string[] }> {
   const top = await allIn(root, '', { field, isFlat: true });
-  const sets = top.folders.filter((folder) => splitInName(folder) !== undefined);
-  const inner = await Promise.all(sets.map((folder) => allIn(root, folder, { field, isFlat: true })));
-  return [top, ...inner].flatMap(({ objects }) => objects);
+  const sets = top.folders.filter((folder) => splitInName(folder, dataRules) !== undefined);
+  const all = [top, ...(await Promise.all(sets.map((folder) => allIn(root, folder, { field, isFlat: true }))))];
+  const otherFolders = all.flatMap(({ folders }) => folders).filter((folder) => !sets.includes(folder));
+  return { objects: all.flatMap(({ objects }) => objects), otherFolders };
 }
 
 function folderOf(file: string): string {

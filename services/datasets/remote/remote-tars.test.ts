@@ -50,7 +50,7 @@ async function requireSamples({ manifest, remote }: IndexedDataset): Promise<voi
 
 test('a bucket holds the samples of the same tars on a disk', async (context) => {
   const folder = await temporaryFolder(context);
-  const files = { ...tars, 'classes.txt': 'cat\ndog\n' };
+  const files = { ...tars, 'classes.txt': 'cat\ndog\n', 'train-0.parquet': '', 'fixes.csv': '', 'more/0.bin': '' };
   await writeFiles(path.join(folder, 'set'), files);
   const objects = Object.entries(files).map(([name, bytes]) => [`data/set/${name}`, bytes] as const);
   const server = await startS3Server(await temporaryFolder(context), Object.fromEntries(objects));
@@ -60,6 +60,7 @@ test('a bucket holds the samples of the same tars on a disk', async (context) =>
   assert.deepEqual(found.manifest.classes, ['cat', 'dog']);
   assert.deepEqual(toldOf(found), toldOf(await indexed(`file:${folder}/set`, folder)));
   await requireSamples(found);
+  assert.match(found.warnings.join('\n'), /data\.ignore: \["fixes\.csv", "more\/"\]/);
   const named = await indexed('s3://data/set/{train-0,val-0,test-0}.tar', folder, server.reader);
   assert.equal(named.manifest.sets.train.ids.length, 10);
   const missing = { code: 'SourceNotFound', message: /1 of 3 tars are missing, such as train-2\.tar/ };
@@ -70,7 +71,7 @@ test('a bucket holds the samples of the same tars on a disk', async (context) =>
 async function serving(context: TestContext, givesParts = true) {
   const sent = { bytes: 0 };
   const web = createServer(({ url = '', headers }, response) => {
-    const file = tars[url.slice(1) as keyof typeof tars];
+    const file = tars[url.slice(1).replace('/', '-') as keyof typeof tars];
     const [, start, end] = /^bytes=(\d+)-(\d+)$/.exec(headers.range ?? '') ?? [];
     const part = file?.subarray(Number(start), Number(end) + 1);
     if (!file || !part) return response.writeHead(404).end();
@@ -93,6 +94,13 @@ test('only the headers of tars on a web server are read, and only once', async (
   sent.bytes = 0;
   assert.deepEqual((await indexed(source, folder)).manifest, found.manifest);
   assert.equal(sent.bytes, Object.keys(tars).length);
+});
+
+test('a brace pattern may name the folders of tars on a web server', async (context) => {
+  const { address } = await serving(context);
+  const found = await indexed(`${address}/{train,val,test}/0.tar`, await temporaryFolder(context));
+  assert.equal(found.manifest.sets.test.paths.at(0), 'test/0.tar');
+  await requireSamples(found);
 });
 
 test('a server without range requests is reported', async (context) => {

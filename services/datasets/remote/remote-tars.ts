@@ -7,11 +7,12 @@ import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { ListedObject } from '@thaw/fetching/list-objects.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
 import { bucketRoot, type RemoteRoot, webRoot } from '@thaw/fetching/remote-root.ts';
+import { accountForFiles, withoutIgnoredFiles } from '../formats/accounting/unused-files.ts';
 import { type ClassList, classListIn, isClassList } from '../formats/annotations/classes/class-list.ts';
 import { expandPath } from '../formats/brace-expansion.ts';
-import { isSampleFile } from '../formats/data-path.ts';
-import { listTars, type ReadTar } from '../formats/tars/tar-dataset.ts';
-import { type TarSource, tarReader } from '../formats/tars/tar-index-cache.ts';
+import { isSampleFile, isSystemEntry } from '../formats/data-path.ts';
+import { listTars } from '../formats/tars/tar-dataset.ts';
+import type { TarSource } from '../formats/tars/tar-index-cache.ts';
 import { compressedRemedy } from '../formats/tars/tar-members.ts';
 import { isCompressedTar, isTar } from '../formats/tars/tar-names.ts';
 import type { DataSpec } from '../list-samples.ts';
@@ -31,6 +32,8 @@ interface FoundTars {
   readonly tars: readonly ListedObject[];
   /** Path of a file next to the tars that may list the classes. */
   readonly classList?: string | undefined;
+  /** The other files of a folder, and the subfolders that were not listed. */
+  readonly others?: readonly string[];
 }
 
 /** Lists the samples; null if the source has no tars. Throws JobInvalid, SourceNotFound, DataInvalid or SetupMissing. */
@@ -38,21 +41,33 @@ export async function listRemoteTars(spec: DataSpec, options: RemoteOptions): Pr
   const found = spec.source.startsWith('s3:') ? await tarsInBucket(spec, options) : await tarsOfWeb(spec);
   if (!found) return null;
   const { labels, of, columns } = spec;
-  const { root, tars, classList } = found;
+  const { root, classList, others = [] } = found;
+  const { ledger, dataRules, cacheDirectory } = options;
+  const byName = new Map(found.tars.map((tar) => [tar.path, tar]));
+  const { files } = withoutIgnoredFiles({ files: [...byName.keys(), ...others], folders: [] }, ledger);
+  const tars = [...files].flatMap((file) => byName.get(file) ?? []);
   const { shown } = root;
   options.fetching?.(`the headers of ${tars.length} tars in ${shown}`);
   const hasLabels = labels !== 'none';
-  const samplesOf = await tarReader(
-    { of, columns, hasLabels },
-    { root: shown, cacheDirectory: options.cacheDirectory },
-  );
-  const read = async (tar: ListedObject): Promise<ReadTar> => ({
-    name: tar.path,
-    ...(await samplesOf(tarAt(root, tar))),
+  const hasClassList =
+    labels !== 'numbers' && classList !== undefined && ledger.ignore.patternOf(classList) === undefined;
+  const { samples, warnings } = await listTars({
+    field,
+    root: shown,
+    names: tars.map(({ path }) => path),
+    otherFiles: [...files].filter((file) => !byName.has(file)),
+    of,
+    columns,
+    hasLabels,
+    ledger,
+    dataRules,
+    cacheDirectory,
+    concurrency,
+    mayMiss: spec.missingMax !== undefined,
+    classes: hasClassList ? await classesIn(root, classList) : null,
+    open: async (name) => tarAt(root, byName.get(name) as ListedObject),
   });
-  const classes = labels === 'numbers' || classList === undefined ? null : await classesIn(root, classList);
-  const about = { field, root: shown, names: tars.map(({ path }) => path), of, hasLabels, classes };
-  const { samples, warnings } = await listTars(mapConcurrently(tars, read, concurrency), about);
+  accountForFiles({ root: shown, files, samples: [] }, ledger);
   const stamps = new Map(tars.map(({ path, etag }) => [`${shown}/${path}`, etagStamp(etag)]));
   const looked = {
     bytes: Float64Array.from(samples.lengths),
@@ -64,7 +79,10 @@ export async function listRemoteTars(spec: DataSpec, options: RemoteOptions): Pr
   return { ...origin, samples, warnings, looked, remote: filesOf(root, hasEtags) };
 }
 
-async function tarsInBucket({ source, of }: DataSpec, { s3 = {} }: RemoteOptions): Promise<FoundTars | null> {
+async function tarsInBucket(
+  { source, of }: DataSpec,
+  { s3 = {}, ledger, dataRules }: RemoteOptions,
+): Promise<FoundTars | null> {
   if (isTar(source)) {
     const [, above = '', name = ''] = /^(.+)\/([^/]+)$/.exec(source) ?? [];
     const { folder, files } = expandPath(source) ?? { folder: above, files: [name] };
@@ -79,14 +97,18 @@ async function tarsInBucket({ source, of }: DataSpec, { s3 = {} }: RemoteOptions
     return { root, tars: sorted(files.map((file) => objects.get(file) as ListedObject)), classList };
   }
   const root = bucketRoot(source, field, s3);
-  const objects = await objectsInSplits(root, field);
-  if (objects.some(({ path }) => isSampleFile(of, path) && !isClassList(path))) return null;
-  const compressed = objects.find(({ path }) => isCompressedTar(path));
+  const { objects, otherFolders } = await objectsInSplits(root, field, dataRules);
+  const included = objects.filter(({ path }) => ledger.ignore.patternOf(path) === undefined);
+  if (included.some(({ path }) => isSampleFile(of, path) && !isClassList(path))) return null;
+  const compressed = included.find(({ path }) => isCompressedTar(path));
   if (compressed)
     throw new ThawError('DataInvalid', `${field}: found ${root.shown}/${compressed.path}; ${compressedRemedy}`);
   const tars = objects.filter(({ path }) => isTar(path));
   const classList = objects.find(({ path }) => isClassList(path))?.path;
-  return tars.length === 0 ? null : { root, tars: sorted(tars), classList };
+  const others = [...objects.map(({ path }) => path), ...otherFolders].filter(
+    (name) => !isTar(name) && name !== '' && !name.split('/').some(isSystemEntry),
+  );
+  return tars.length === 0 ? null : { root, tars: sorted(tars), classList, others };
 }
 
 /** A web server has no folder listing, so each tar's size is requested separately. */
@@ -94,7 +116,7 @@ async function tarsOfWeb({ source }: DataSpec): Promise<FoundTars | null> {
   if (!isTar(source)) return null;
   const [, above = '', name = ''] = /^(.+)\/([^/]+)$/.exec(source) ?? [];
   const { folder, files } = expandPath(source) ?? { folder: above, files: [name] };
-  const root = webRoot(`${folder}/${files[0]}`, field);
+  const root = webRoot(`${folder}/`, field);
   const statTar = async (path: string): Promise<ListedObject> => {
     const { etag, fileBytes = 0 } = await readRemote(root.fileAt(path), field, {
       bytesMax: 1,

@@ -1,94 +1,205 @@
 // Merges the indexes of a dataset's tars into one sample list with labels. Tar names can define the splits.
 
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { plural } from '@thaw/common/text/number-text.ts';
+import { mapConcurrently } from '../../map-concurrently.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
+import type { SkippedInput } from '../accounting/input-ledger.ts';
 import type { ClassList } from '../annotations/classes/class-list.ts';
-import { skippedFileWarnings } from '../folders/skipped-files.ts';
-import { splitInName } from '../shared/split-names.ts';
+import type { ReaderOptions } from '../sample-format.ts';
+import { skipFiles } from '../shared/skip-files.ts';
+import { splitFilesText, splitInName, splitNamed, splitsOfFiles } from '../shared/split-names.ts';
+import type { TarSource } from './tar-index-cache.ts';
+import { tarReader } from './tar-index-cache.ts';
+import { areCaptions } from './tar-labels.ts';
 import type { TarOptions, TarSamples } from './tar-samples.ts';
 
 /** One tar of the dataset, with its samples. */
-export interface ReadTar extends TarSamples {
+interface ReadTar extends TarSamples {
   /** Path below the root. */
   readonly name: string;
 }
 
-export interface TarDataset extends Pick<TarOptions, 'of' | 'hasLabels'> {
+export interface TarDataset extends TarOptions, Pick<ReaderOptions, 'ledger' | 'mayMiss' | 'cacheDirectory'> {
   /** The job field to name in errors. */
   readonly field: string;
   /** The folder or URL that contains the tars. */
   readonly root: string;
-  /** Names of all tars, from which splits are inferred. */
+  /** Names of all tars in byte order, from which splits are inferred. */
   readonly names: readonly string[];
   /** Class names by index, if a file next to the tars lists them. */
   readonly classes: ClassList | null;
+  /** The other files below the root. */
+  readonly otherFiles: readonly string[];
+  /** Number of tars that are read at once. */
+  readonly concurrency: number;
+  open(name: string): Promise<TarSource>;
 }
 
-/** Lists the samples of all tars, which must arrive in name order. Throws DataInvalid. */
-export async function listTars(tars: AsyncIterable<ReadTar>, about: TarDataset): Promise<SampleListing> {
-  const { field, root, names, of, hasLabels } = about;
+/** Lists the samples of all tars. Throws SourceNotFound or DataInvalid. */
+export async function listTars(about: TarDataset): Promise<SampleListing> {
+  const { field, root, names, ledger, without = [] } = about;
   const samples = new SampleList(root);
   const sets = splitsOf(names, about);
-  const [others, links]: [string[], string[]] = [[], []];
+  const samplesOf = await tarReader(about, { root, cacheDirectory: about.cacheDirectory });
+  const read = async (name: string): Promise<ReadTar> => ({ name, ...(await samplesOf(await about.open(name))) });
+  const unused: SkippedInput[] = [];
   let first: ReadTar | undefined;
-  for await (const tar of tars) {
+  for await (const tar of mapConcurrently(names, read, about.concurrency)) {
     const { name, labelledBy } = tar;
+    // All tars need the same label source, so the listing restarts if a source turns out to be unsuitable.
+    const excluded = tar.labelNames.filter((one) => tar.hasCaptions || ledger.ignore.hasName(one));
+    if (excluded.length > 0) return listTars({ ...about, without: [...without, ...excluded] });
     if (tar.samples.length > 0 && labelledBy !== undefined) first ??= tar;
     if (first && labelledBy !== undefined && labelledBy !== first.labelledBy) {
       const found = `${name} has its labels in ${labelledBy}, but ${first.name} in ${first.labelledBy}`;
       throw new ThawError('DataInvalid', `${field}: ${root}: ${found}; choose with data.columns: {label: EXTENSION}`);
     }
-    const set = sets.get(name);
-    const file = root.endsWith('/') ? root + name : `${root}/${name}`;
-    for (const [inside, offset, bytes, label] of tar.samples) {
-      const id = `${name}/${inside}`;
-      if (label === undefined && hasLabels) samples.lacking.push({ id, column: 'label' });
-      else samples.push({ id, file, label: label ?? '', offset, bytes, ...(set && { set }) });
-    }
-    for (const one of tar.others) others.push(`${name}/${one}`);
-    for (const one of tar.links) links.push(`${name}/${one}`);
+    addSamples(tar, sets.get(name), { samples, unused }, about);
   }
-  if (samples.length === 0) throw nothingFound(samples, { ...about, others });
-  const warnings = skippedFileWarnings({ root, of, read: samples.length, others, topLevel: [] });
-  if (links.length > 0) {
-    const left = `skipped ${plural(links.length, 'link')} in the tars, such as ${links[0]}`;
-    warnings.push(`${left}; to store the files themselves, run tar with --dereference --hard-dereference`);
+  if (samples.length === 0) throw nothingFound(samples, unused, about);
+  if (first?.labelledBy === '.txt') rejectCaptions(samples, about);
+  for (const one of unused) ledger.skip(one);
+  for (const name of names) ledger.useFile(fileAt(root, name));
+  const stems = new Set(names.map((name) => name.replace(/\.tar$/i, '')));
+  const indexes = about.otherFiles.filter((file) => datasetIndex.test(file) || stems.has(file.replace(shardIndex, '')));
+  skipFiles(indexes, about, { name: 'shard indexes', isMetadata: true });
+  if (about.classes) {
+    nameClasses(samples, about.classes);
+    ledger.useFile(about.classes.file);
   }
-  if (about.classes) nameClasses(samples, about.classes);
-  return { samples, warnings };
+  ledger.describe({
+    format: 'tar shards',
+    ...(first?.labelledBy && { labels: first.labelledBy }),
+    ...(sets.size > 0 && { splits: splitFilesText(sets) }),
+  });
+  return { samples, warnings: [] };
+}
+
+/** Files that img2dataset, timm, OpenCLIP and DALI write for each tar, and for all of them. */
+const shardIndex = /(_stats\.json|\.parquet|(\.tar)?\.(idx|index))$/;
+const datasetIndex = /(^|\/)(_?info\.json|sizes\.json|nshards\.txt|__len__)$/;
+
+function fileAt(root: string, name: string): string {
+  return root.endsWith('/') ? root + name : `${root}/${name}`;
+}
+
+interface Collected {
+  readonly samples: SampleList;
+  readonly unused: SkippedInput[];
+}
+
+function addSamples(
+  tar: ReadTar,
+  tarSet: SplitName | undefined,
+  { samples, unused }: Collected,
+  about: TarDataset,
+): void {
+  const { root, names, hasLabels, ledger, mayMiss, dataRules } = about;
+  const file = fileAt(root, tar.name);
+  const inner = tarSet || isReadBy(4, dataRules) ? null : splitsOfMembers(tar);
+  const sets = names.length === 1 && !ledger.ignore.hasName('split folders') ? inner : null;
+  if (sets) ledger.describe({ splits: `folders in ${tar.name}` });
+  else if (inner) {
+    const remedy = 'with several tars, splits must be in the names of the tars';
+    unused.push({
+      kind: 'field',
+      name: 'split folders',
+      count: inner.length,
+      value: tar.samples[0]?.[0],
+      location: tar.name,
+      remedy,
+    });
+  }
+  for (const [i, [inside, offset, bytes, label]] of tar.samples.entries()) {
+    const [id, set] = [`${tar.name}/${inside}`, tarSet ?? sets?.[i]];
+    const pattern = ledger.ignore.isEmpty
+      ? undefined
+      : (ledger.ignore.patternOf(id) ?? ledger.ignore.patternOf(inside));
+    if (pattern !== undefined) unused.push({ kind: 'member', name: pattern, location: id });
+    else if (label === undefined && hasLabels) samples.lacking.push({ id, column: 'label' });
+    else samples.push({ id, file, label: label ?? '', offset, bytes, ...(set && { set }) });
+  }
+  for (const [inside, problem] of tar.invalid) {
+    if (!mayMiss) throw new ThawError('DataInvalid', problem);
+    samples.lacking.push({ id: `${tar.name}/${inside}`, problem });
+  }
+  for (const one of tar.unused) unused.push({ ...one, location: `${tar.name}/${one.location}` });
+}
+
+/** Returns each sample's split if the tar contains split folders, as in train/cat/1.jpg; otherwise null. */
+function splitsOfMembers({ samples, labelNames, labelledBy }: ReadTar): SplitName[] | null {
+  const hasClassFolders = labelledBy !== undefined && labelNames.length === 0;
+  const sets: SplitName[] = [];
+  for (const [name] of samples) {
+    const [set] = name
+      .split('/')
+      .slice(0, hasClassFolders ? -2 : -1)
+      .flatMap((folder) => splitNamed(folder) ?? []);
+    if (!set) return null;
+    sets.push(set);
+  }
+  return sets.includes('train') && new Set(sets).size > 1 ? sets : null;
+}
+
+function rejectCaptions({ labels, length }: SampleList, { field, root, columns, dataRules }: TarDataset): void {
+  // A set for evaluation may have one sample of each class.
+  const isExempt = field !== 'spec.data.source' || columns?.label !== undefined || isReadBy(4, dataRules);
+  if (isExempt || !areCaptions(labels, length)) return;
+  const found = `found captions instead of labels in the .txt files, such as ${JSON.stringify(labels[0]?.slice(0, 60))}`;
+  throw new ThawError(
+    'DataInvalid',
+    `${field}: ${root}: ${found}; name the label's extension or JSON field in data.columns: {label: NAME}`,
+  );
 }
 
 function nothingFound(
   { lacking: [first] }: SampleList,
-  { field, root, of, others }: TarDataset & { others: string[] },
-) {
+  unused: readonly SkippedInput[],
+  { field, root, of }: TarDataset,
+): ThawError {
+  if (first?.problem) return new ThawError('DataInvalid', first.problem);
+  const others = unused.filter(({ kind }) => kind === 'member').map(({ location }) => location);
+  const fields = [
+    ...new Set(
+      unused
+        .filter(({ kind, isMetadata }) => kind === 'field' && !isMetadata)
+        .map(({ name }) => name.replace(/^json\./, '')),
+    ),
+  ];
+  const hint =
+    fields.length > 0
+      ? `; the .json files have the fields ${fields.slice(0, 10).join(', ')}, and a label must be a single value`
+      : '';
   const found = first ? `no labels, for example for ${first.id}` : `no ${of.noun} in its tars`;
   const otherFiles = others.length > 0 ? `, only files such as ${others[0]}` : '';
   const expected = first
     ? 'expected a .cls, .txt or .json file with the name of each sample, or data.columns: {label: EXTENSION}'
     : `expected ${[...of.extensions].join(' ')} files`;
-  return new ThawError('DataInvalid', `${field}: ${root}: found ${found}${otherFiles}; ${expected}`);
+  return new ThawError('DataInvalid', `${field}: ${root}: found ${found}${otherFiles}; ${expected}${hint}`);
 }
 
 /**
  * Infers each tar's split from its name, such as train-000.tar or val/000.tar; empty if fewer than two splits occur.
  */
-function splitsOf(names: readonly string[], { field, root }: TarDataset): ReadonlyMap<string, SplitName> {
-  const sets = new Map<string, SplitName>();
-  for (const name of names) {
-    const set = name
-      .split('/')
-      .map((part) => splitInName(part))
-      .find((found) => found !== undefined);
-    if (set) sets.set(name, set);
-  }
+function splitsOf(names: readonly string[], { field, root, dataRules }: TarDataset): ReadonlyMap<string, SplitName> {
+  const sets = isReadBy(4, dataRules) ? earlierSplitsOf(names) : (splitsOfFiles(names) ?? new Map<string, SplitName>());
   if (new Set(sets.values()).size < 2) return new Map();
   const left = names.find((name) => !sets.has(name));
   if (left === undefined) return sets;
   const found = `${left} has no split in its name, unlike ${[...sets.keys()][0]}`;
   throw new ThawError('DataInvalid', `${field}: ${root}: ${found}; expected train, val or test in every name`);
+}
+
+/** Data rules 4 and earlier take the first split name in each path. */
+function earlierSplitsOf(names: readonly string[]): ReadonlyMap<string, SplitName> {
+  return new Map(
+    names.flatMap((name) => {
+      const set = splitInName(name, 4);
+      return set ? [[name, set] as const] : [];
+    }),
+  );
 }
 
 /** Replaces numeric labels with their names from the class list. */

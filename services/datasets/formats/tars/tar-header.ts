@@ -84,5 +84,7 @@ function numberIn(block: Buffer, field: keyof typeof fields): number {
 function sumOf(block: Buffer, readAs: (byte: number) => number): number {
   const [start, end] = fields.sum;
   const space = 32;
-  return block.reduce((sum, byte, at) => sum + (at >= start && at < end ? space : readAs(byte)), 0);
+  let sum = 0;
+  for (let at = 0; at < block.length; at++) sum += at >= start && at < end ? space : readAs(block[at] as number);
+  return sum;
 }

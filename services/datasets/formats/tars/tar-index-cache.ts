@@ -3,6 +3,7 @@
 
 import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { LineCache } from '@thaw/common/data/line-cache.ts';
 import type { OpenTar } from './tar-members.ts';
 import { readTarSamples, type TarOptions, type TarSamples } from './tar-samples.ts';
@@ -11,7 +12,7 @@ import { readTarSamples, type TarOptions, type TarSamples } from './tar-samples.
 export const tarFolder = 'tars';
 
 /** Version of the cached index format. */
-const version = 1;
+const version = 2;
 const stampDigits = 32;
 
 export interface TarSource {
@@ -34,8 +35,16 @@ export async function tarReader(
   { root, cacheDirectory }: CacheOptions,
 ): Promise<(tar: TarSource) => Promise<TarSamples>> {
   if (cacheDirectory === undefined) return ({ use }) => use((tar) => readTarSamples(tar, options));
-  const { of, columns, hasLabels } = options;
-  const source = JSON.stringify([version, root, [...of.extensions], columns, hasLabels]);
+  const { of, columns, hasLabels, without = [], dataRules } = options;
+  const source = JSON.stringify([
+    version,
+    root,
+    [...of.extensions],
+    columns,
+    hasLabels,
+    without,
+    isReadBy(4, dataRules),
+  ]);
   const name = `${path.posix.basename(root)}-${digestOf(source).slice(-12)}`;
   const lines = new LineCache(path.join(cacheDirectory, tarFolder, name));
   const known = new Map((await lines.read()).map((line) => [line.slice(0, stampDigits), line]));

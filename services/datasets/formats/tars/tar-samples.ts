@@ -1,13 +1,18 @@
 // Indexes one tar in WebDataset format: files with the same name up to the first dot form one sample, such as 0001.mp4
-// and 0001.cls. The index is cached, so it must be serializable as JSON.
+// and 0001.cls. A name with more dots forms a sample with the files that differ only in the last extension.
+// The index is cached, so it must be serializable as JSON.
 
 import path from 'node:path';
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
-import { decodeText } from '@thaw/common/text/decode-text.ts';
-import { columnKey, commonColumnNames } from '../tables/column-names.ts';
+import type { SkippedInput } from '../accounting/input-ledger.ts';
+import type { Sidecar } from './tar-labels.ts';
+import { areCaptions, LabelSources } from './tar-labels.ts';
 import { type OpenTar, type TarMember, tarMembers } from './tar-members.ts';
+import { UnusedMembers } from './unused-members.ts';
 
 export interface TarOptions {
   readonly of: Pick<SampleFiles, 'noun' | 'extensions'>;
@@ -15,6 +20,9 @@ export interface TarOptions {
   readonly columns?: ColumnNames | undefined;
   /** Whether the task uses labels. */
   readonly hasLabels: boolean;
+  /** Extensions (".txt") and fields ("json.label") that must not supply labels. */
+  readonly without?: readonly string[];
+  readonly dataRules?: EarlierRules | undefined;
 }
 
 export interface TarSamples {
@@ -24,10 +32,14 @@ export interface TarSamples {
    * so changing it requires a new cache version.
    */
   readonly labelledBy?: string;
-  /** Names of the files that belong to no sample. */
-  readonly others: readonly string[];
-  /** Files that are stored as links to others. */
-  readonly links: readonly string[];
+  /** The same source by its names in `data.ignore`. */
+  readonly labelNames: readonly string[];
+  /** Whether the labels are captions, although a JSON field has classes. */
+  readonly hasCaptions: boolean;
+  /** The members and fields that are not used. */
+  readonly unused: readonly SkippedInput[];
+  /** The samples whose label files cannot be read. */
+  readonly invalid: readonly (readonly [name: string, problem: string])[];
 }
 
 /** A sample's file name, offset in the tar, length and optional label. */
@@ -38,57 +50,122 @@ interface Group {
   readonly names: Set<string>;
   /** The members with a sample extension, such as .jpg. */
   readonly found: TarMember[];
-  /** The label from the highest-priority source, and that source's rank. */
-  label?: readonly [rank: number, label: string];
+  readonly sidecars: Sidecar[];
 }
 
-/** Maximum size of a label file. */
-const labelBytesMax = 2 ** 24;
+interface Sample {
+  readonly member: TarMember;
+  readonly sidecars: Sidecar[];
+}
 
 /** Reads the byte ranges and labels of the samples. Throws DataInvalid. */
 export async function readTarSamples(tar: OpenTar, options: TarOptions): Promise<TarSamples> {
   const groups = new Map<string, Group>();
-  const labelSources = new LabelSources(options);
-  const links: string[] = [];
+  const sources = new LabelSources(options);
+  const unused = new UnusedMembers(sources);
   for await (const member of tarMembers(tar)) {
     const { name } = member;
     if (path.posix.basename(name).startsWith('.')) continue;
     if (member.isLink) {
-      links.push(name);
+      unused.addLink(name);
       continue;
     }
     const [key, extension] = partsOf(name);
-    const group = groups.get(key) ?? { names: new Set(), found: [] };
+    const group = groups.get(key) ?? { names: new Set(), found: [], sidecars: [] };
     groups.set(key, group);
     if (group.names.has(name)) throw invalid(tar, `${name} occurs twice, the second time at byte ${member.offset}`);
     group.names.add(name);
     if (isSample(extension, options)) group.found.push(member);
-    else if (options.hasLabels && member.bytes <= labelBytesMax) {
-      const label = await labelSources.labelIn(member, extension, tar);
-      if (label && label[0] <= (group.label?.[0] ?? Number.POSITIVE_INFINITY)) group.label = label;
-    }
+    else group.sidecars.push(await sources.read(member, extension && `.${extension}`));
   }
-  const samples: TarSample[] = [];
-  const others: string[] = [];
-  const best = labelSources.best;
-  for (const { names, found, label } of groups.values()) {
-    const [one, second] = chosen(found, options);
-    if (second) {
-      const conflict = `${one?.name} and ${second.name} are one sample, because their names match up to the first dot`;
+  const samples = [...groups].flatMap(([key, group]) => samplesOf(key, group, { tar, options, unused }));
+  const labeled = withLabels(samples, sources, { tar, options, unused });
+  return { ...labeled, labelNames: [...unused.labelNames], unused: unused.entries };
+}
+
+interface TarContext {
+  readonly tar: OpenTar;
+  readonly options: TarOptions;
+  readonly unused: UnusedMembers;
+}
+
+/** Assigns a group's other members to its samples. Throws DataInvalid if a label could belong to two of them. */
+function samplesOf(key: string, { found, sidecars }: Group, { tar, options, unused }: TarContext): Sample[] {
+  const ownerOf = ({ name, extension }: Sidecar): string => name.slice(0, name.length - extension.length);
+  const [first] = found;
+  if (first && found.length === 1 && sidecars.every((one) => ownerOf(one) === key))
+    return [{ member: first, sidecars }];
+  const owners = new Set(sidecars.filter(({ label }) => label).map(ownerOf));
+  // a.left.jpg and a.right.jpg are views of one sample unless each has a label, but cat.1.jpg and cat.2.jpg are not.
+  const areNumbered = found.some(({ name }) => /\d/.test(name.slice(key.length, name.lastIndexOf('.'))));
+  const isOne = owners.has(key) || (owners.size === 0 && !areNumbered) || isReadBy(4, options.dataRules);
+  const preferred = new Set(chosen(found, options));
+  const byOwner = new Map<string, Sample>();
+  const rest = [...sidecars];
+  for (const member of found) {
+    const { name } = member;
+    const stem = name.slice(0, name.lastIndexOf('.'));
+    const hasLabel = stem !== key && (owners.has(stem) || owners.has(name));
+    if (!preferred.has(member) && !hasLabel) {
+      rest.push({ name, extension: `.${partsOf(name)[1]}` });
+      continue;
+    }
+    const owner = isOne && (!hasLabel || found.length === 1) ? key : stem;
+    const other = byOwner.get(owner)?.member.name;
+    if (other !== undefined) {
+      const conflict = `${other} and ${name} are one sample, because their names match up to the ${owner === key ? 'first' : 'last'} dot`;
       throw invalid(tar, `${conflict}; expected one ${options.of.noun} per name, or data.columns: {path: EXTENSION}`);
     }
-    if (one) {
-      const entry = [one.name, one.offset, one.bytes] as const;
-      samples.push(label && label[0] === best ? [...entry, label[1]] : entry);
-    } else others.push(...names);
+    const sample = { member, sidecars: [] };
+    byOwner.set(owner, sample).set(name, sample);
   }
-  if (best !== undefined) return { samples, others, links, labelledBy: labelSources.titleOf(best) };
-  const areInFolders = options.hasLabels && samples.length > 0 && samples.every(([name]) => name.includes('/'));
-  if (!areInFolders) return { samples, others, links };
-  const inFolders = samples.map(([name, offset, bytes]): TarSample => {
-    return [name, offset, bytes, path.posix.basename(path.posix.dirname(name))];
+  for (const sidecar of rest) {
+    const { name } = sidecar;
+    const [own, shared] = [byOwner.get(ownerOf(sidecar)), byOwner.get(key)];
+    if (own) own.sidecars.push(sidecar);
+    else if (shared) shared.sidecars.push({ name, extension: `.${partsOf(name)[1]}` });
+    else unused.addUnmatched(sidecar);
+  }
+  return [...new Set(byOwner.values())];
+}
+
+/** Takes all labels from the best source that any sample has, or else from the folders. */
+function withLabels(
+  all: readonly Sample[],
+  sources: LabelSources,
+  { tar, options, unused }: TarContext,
+): Omit<TarSamples, 'unused' | 'labelNames'> {
+  const { hasLabels, columns, dataRules } = options;
+  let best = Infinity;
+  for (const { sidecars } of all) for (const { label } of sidecars) best = Math.min(best, label?.[0] ?? best);
+  const isByEarlierRules = isReadBy(4, dataRules);
+  const mayUseFolders = hasLabels && best === Infinity && (columns?.label === undefined || isByEarlierRules);
+  const areInFolders = mayUseFolders && all.length > 0 && all.every(({ member }) => member.name.includes('/'));
+  const [samples, invalid]: [TarSample[], [string, string][]] = [[], []];
+  for (const {
+    member: { name, offset, bytes },
+    sidecars,
+  } of all) {
+    const used = sidecars.findLast(({ label }) => label?.[0] === best);
+    const problem = hasLabels && !used && sidecars.find((one) => one.problem)?.problem;
+    const label = areInFolders ? path.posix.basename(path.posix.dirname(name)) : used?.label?.[1];
+    if (problem) invalid.push([name, `${tar.shown}: ${problem}`]);
+    else samples.push(label === undefined ? [name, offset, bytes] : [name, offset, bytes, label]);
+    // A sample without a label is counted as a whole, unless no sample has one.
+    if (used || best === Infinity) unused.addSidecars(sidecars, used);
+  }
+  const labelledBy = areInFolders ? 'names of folders' : best < Infinity ? sources.titleOf(best) : undefined;
+  const hasCaptions =
+    labelledBy === '.txt' && !isByEarlierRules && columns?.label === undefined && hasClassesAndCaptions(all);
+  return { samples, invalid, hasCaptions, ...(labelledBy && { labelledBy }) };
+}
+
+function hasClassesAndCaptions(all: readonly Sample[]): boolean {
+  const [texts = [], classes = []] = ['.txt', '.json'].map((wanted) => {
+    const files = all.flatMap(({ sidecars }) => sidecars.filter(({ extension }) => extension === wanted));
+    return [...new Set(files.flatMap(({ label }) => label?.[1] ?? []))];
   });
-  return { samples: inFolders, others, links, labelledBy: 'names of folders' };
+  return classes.length > 0 && classes.length < 0.9 * texts.length && areCaptions(texts, all.length);
 }
 
 /** Splits a member name at the first dot of its base name, into the sample key and the lowercase extension. */
@@ -106,70 +183,6 @@ function isSample(extension: string, { of, columns }: TarOptions): boolean {
 function chosen(found: readonly TarMember[], { of }: TarOptions): readonly TarMember[] {
   const plain = found.filter(({ name }) => of.extensions.has(`.${partsOf(name)[1]}`));
   return plain.length > 0 ? plain : found;
-}
-
-/** The possible label sources in priority order, and the best one found so far. */
-class LabelSources {
-  /** Extensions of label files. They rank before the JSON fields in `#fields`. */
-  readonly #endings: readonly string[];
-  readonly #fields: readonly string[];
-  best: number | undefined;
-
-  constructor({ columns }: TarOptions) {
-    const named = columns?.label;
-    const labelNames = commonColumnNames('label').flat();
-    this.#endings = named === undefined ? ['cls', ...labelNames, 'txt'] : [named.toLowerCase().replace(/^\./, '')];
-    this.#fields = named === undefined ? labelNames : [columnKey(named)];
-  }
-
-  titleOf(rank: number): string {
-    const field = this.#fields[rank - this.#endings.length];
-    return field === undefined ? `.${this.#endings[rank]}` : `the field "${field}" of .json`;
-  }
-
-  /** Returns a file's label with the rank of its source; null if it has none, or if a better source has been found. */
-  async labelIn(member: TarMember, extension: string, tar: OpenTar): Promise<readonly [number, string] | null> {
-    const rank = this.#endings.indexOf(extension);
-    if (rank >= 0) return this.#isWorse(rank) ? null : this.#taken(rank, textOf(await member.read(), member, tar));
-    if (extension !== 'json' || this.#isWorse(this.#endings.length)) return null;
-    const fields = fieldsOf(textOf(await member.read(), member, tar), member, tar);
-    const known = new Map(Object.entries(fields).map(([name, value]) => [columnKey(name), value]));
-    const index = this.#fields.findIndex((field) => isValue(known.get(field)));
-    return index < 0
-      ? null
-      : this.#taken(this.#endings.length + index, String(known.get(this.#fields[index] as string)));
-  }
-
-  #isWorse(rank: number): boolean {
-    return this.best !== undefined && rank > this.best;
-  }
-
-  /** Returns the rank with the trimmed label, and updates `best`; null for an empty label. */
-  #taken(rank: number, text: string): readonly [number, string] | null {
-    const label = text.trim();
-    if (label === '') return null;
-    if (!this.#isWorse(rank)) this.best = rank;
-    return [rank, label];
-  }
-}
-
-function isValue(value: unknown): boolean {
-  return ['string', 'number', 'boolean'].includes(typeof value);
-}
-
-function textOf(bytes: Buffer, { name }: TarMember, tar: OpenTar): string {
-  const text = decodeText(bytes);
-  if (typeof text === 'string') return text;
-  throw invalid(tar, `${name}: found ${text.found}; expected a label in UTF-8`);
-}
-
-function fieldsOf(text: string, { name }: TarMember, tar: OpenTar): object {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null ? value : {};
-  } catch (cause) {
-    throw invalid(tar, `${name} is not valid JSON: ${(cause as Error).message}`);
-  }
 }
 
 function invalid({ shown }: OpenTar, what: string): ThawError {

@@ -9,6 +9,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { type TarFiles, tarEntry, tarFile } from '../../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { DataPath } from '../data-path.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
@@ -40,7 +41,7 @@ test('files whose names are alike up to the first dot are a sample with its labe
   });
   const { samples, lines, warnings } = await listed(root);
   assert.deepEqual(lines, ['0.tar/a.jpg 7', '1.tar/0/a.jpg cat', '1.tar/b.PNG dog']);
-  assert.deepEqual(warnings, []);
+  assertMessages(warnings, [/^not used: .*\[".seg.jpg", ".txt"\]$/]);
   for (const [i, content] of ['another', 'picture a', 'picture b'].entries()) {
     const { file, offset = 0, bytes = 0 } = samples[i] ?? assert.fail('too few samples');
     assert.equal((await readFile(file)).toString('utf8', offset, offset + bytes), content);
@@ -105,7 +106,7 @@ test('incomplete samples are reported', async (context) => {
   const { lines, lacking, warnings } = await listed(root);
   assert.deepEqual(lines, ['0.tar/a.jpg cat']);
   assert.deepEqual(lacking, ['0.tar/b.jpg', '0.tar/e.jpg']);
-  assert.match(warnings.join('\n'), /^skipped 2 of 3 files .*1 \.heif2/);
+  assert.match(warnings.join('\n'), /^not used: .*0\.tar\/c\.cls, .*0\.tar\/d\.heif2;/);
 });
 
 test('unreadable tars are rejected with the location', async (context) => {
@@ -139,7 +140,7 @@ test('links in a tar are skipped with a warning, and hidden files without one', 
   await writeFiles(root, { '0.tar': Buffer.concat([tarEntry('b.jpg', '', '1'), tarEntry('c.jpg', '', '2'), rest]) });
   const { lines, lacking, warnings } = await listed(root);
   assert.deepEqual([lines, lacking], [['0.tar/a.jpg cat'], []]);
-  assert.match(warnings.join(), /^skipped 2 links .*0\.tar\/b\.jpg; .*--dereference/);
+  assert.match(warnings.join(), /^not used: 2 archive members .*0\.tar\/b\.jpg; .*--dereference/);
 });
 
 test('a job selects one image of a sample by extension, and unlabeled tasks need no labels', async (context) => {

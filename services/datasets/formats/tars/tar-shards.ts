@@ -6,13 +6,12 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { withReader } from '@thaw/common/modalities/read-content.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { mapConcurrently } from '../../map-concurrently.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import { findClassList, isClassList } from '../annotations/classes/class-list.ts';
 import { type DataPath, isSampleFile } from '../data-path.ts';
-import type { SampleFormat, SampleReadOptions } from '../sample-format.ts';
-import { listTars, type ReadTar } from './tar-dataset.ts';
-import { type TarSource, tarReader } from './tar-index-cache.ts';
+import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
+import { listTars } from './tar-dataset.ts';
+import type { TarSource } from './tar-index-cache.ts';
 import { compressedRemedy, tarMembers } from './tar-members.ts';
 import { isCompressedTar, isTar } from './tar-names.ts';
 
@@ -81,18 +80,14 @@ const concurrency = 8;
 async function readTars(
   { root, tars, otherFiles }: FoundTars,
   { field }: DataPath,
-  options: SampleReadOptions,
+  options: ReaderOptions,
 ): Promise<SampleListing> {
-  const { of, columns, labels, cacheDirectory } = options;
+  const { labels } = options;
   const hasLabels = labels !== 'none';
-  const samplesOf = await tarReader({ of, columns, hasLabels }, { root, cacheDirectory });
-  const read = async (name: string): Promise<ReadTar> => {
-    const tar = await tarAt(path.join(root, name), field);
-    return { name, ...(await samplesOf(tar)) };
-  };
+  const open = (name: string) => tarAt(path.join(root, name), field);
   const classes =
     labels === 'classes' || labels === undefined ? await findClassList({ root, files: otherFiles }) : null;
-  return listTars(mapConcurrently(tars, read, concurrency), { field, root, names: tars, of, hasLabels, classes });
+  return listTars({ ...options, field, root, names: tars, otherFiles, hasLabels, classes, concurrency, open });
 }
 
 /** Read-ahead sizes for a local disk, where a few kilobytes cost as much as a few bytes. */
