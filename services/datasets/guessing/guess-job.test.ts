@@ -326,6 +326,7 @@ test('files of splits, and tables of boxes, scores or instructions, get their ow
       'textClassification: 20 texts in 2 classes',
     ],
     [{ 'a.csv': lines('text,score', (i) => `It is day ${i},${i}.5`) }, 'textRegression: 20 texts with numeric targets'],
+    [{ 'a.csv': lines('', (i) => `It is day ${i},It was night ${i},${i}.5`) }, 'textRegression: 20 text pairs'],
     [{ 'a.csv': lines('instruction,output', (i) => `Say ${i},It is ${i}`) }, 'chat: 20 conversations'],
     [{ 'a.csv': lines('id,text', (i) => `${i},It is day ${i}`) }, 'languageModeling: 20 texts'],
     [

@@ -13,6 +13,7 @@ import { splitNamed } from '../formats/shared/split-names.ts';
 import { columnKey, commonColumnNames, isTimeColumn } from '../formats/tables/column-names.ts';
 import { readRows } from '../formats/tables/csv-rows.ts';
 import { listedFiles } from '../formats/tables/listed-files.ts';
+import { positionalName } from '../formats/tables/missing-header.ts';
 import { parseNumber } from '../formats/tables/numbers/parse-number.ts';
 import type { CsvRows } from '../formats/tables/table-rows.ts';
 import { defaultPairColumns, otherTexts } from '../formats/tables/text-pairs.ts';
@@ -115,7 +116,9 @@ function sampleColumns(
   }
   const family = families.text;
   if (!fits(family)) return { family };
-  const [text, textPair] = defaultPairColumns(header)?.map((index) => header[index]) ?? [];
+  const unnamed = header[0] === positionalName(0) ? otherTexts(table, new Set()) : [];
+  const [text, textPair] =
+    defaultPairColumns(header)?.map((index) => header[index]) ?? (unnamed.length === 2 ? unnamed : []);
   if (text) return { family, columns: { text, textPair } };
   const texts = all.filter((column) => !isNumeric(column) && !labelNames.flat().includes(columnKey(column.name)));
   const [longest] = texts.toSorted((a, b) => characterCount(b) - characterCount(a));
