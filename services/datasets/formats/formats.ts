@@ -24,7 +24,7 @@ import { conversations } from './conversations/list-conversations.ts';
 import type { DataPath } from './data-path.ts';
 import { entities } from './entities/list-entities.ts';
 import { classFolder } from './folders/class-folder.ts';
-import { fileKinds } from './folders/skipped-files.ts';
+import { fileKinds } from './folders/file-kinds.ts';
 import type { LabelWriter } from './label-writer.ts';
 import { answers } from './question-answering/list-answers.ts';
 import type { FoundData, SampleFormat, SampleReadOptions } from './sample-format.ts';

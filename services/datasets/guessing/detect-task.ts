@@ -16,7 +16,7 @@ import { isInClassFolder } from '../formats/annotations/pair-files.ts';
 import { DataPath, isSampleFile } from '../formats/data-path.ts';
 import { beginsWithTags, entityFileNames } from '../formats/entities/list-entities.ts';
 import { classFolder } from '../formats/folders/class-folder.ts';
-import { fileKinds } from '../formats/folders/skipped-files.ts';
+import { fileKinds } from '../formats/folders/file-kinds.ts';
 import { detectableFormats, formats } from '../formats/formats.ts';
 import { parquetFileNames } from '../formats/records/parquet-file.ts';
 import { csvFileNames, readRecords, recordFileNames } from '../formats/records/read-records.ts';
@@ -28,6 +28,7 @@ import { structureIn } from '../formats/shared/cell-values.ts';
 import { tablesIn } from '../formats/tables/table-formats.ts';
 import { firstRows } from '../formats/tables/table-rows.ts';
 import { defaultPairColumns } from '../formats/tables/text-pairs.ts';
+import { isTar } from '../formats/tars/tar-names.ts';
 import { firstTarMembers } from '../formats/tars/tar-shards.ts';
 import type { DetectedTask } from './guess-table.ts';
 import { guessTable } from './guess-table.ts';
@@ -37,7 +38,8 @@ const nameTask = `name the task with --task (${manualPage('data.md')})`;
 /** Throws SourceNotFound or DataInvalid. */
 export async function detectTask(dataPath: DataPath): Promise<DetectedTask> {
   const inTars = await taskInTars(dataPath);
-  if (inTars) return { task: inTars };
+  // The reader explains what a tar without samples contains.
+  if (inTars || isTar(dataPath.location)) return { task: inTars ?? 'imageClassification' };
   if (dataPath.isFile) return taskOfFile(dataPath);
   const all = [...(await dataPath.listing()).files];
   const files = all.filter((file) => !isMetadataFile(file));

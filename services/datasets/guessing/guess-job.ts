@@ -13,6 +13,7 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { nullIfInvalid } from '../formats/accounting/invalid-rows.ts';
 import { unusedWarnings } from '../formats/accounting/unused-warnings.ts';
+import { boxTable } from '../formats/annotations/box-table.ts';
 import { DataPath, isSampleFile } from '../formats/data-path.ts';
 import { findData, supportsTables } from '../formats/formats.ts';
 import { missingText } from '../formats/tables/missing.ts';
@@ -108,7 +109,8 @@ type Description = (
   about: { readonly noun: string; readonly format: string | undefined },
 ) => string;
 
-const annotated: Description = ({ length }, { format }) => `${plural(length, 'image')} with ${format} annotations`;
+const annotated: Description = ({ length }, { format }) =>
+  `${plural(length, 'image')} with ${format === boxTable.title ? format : `${format} annotations`}`;
 
 /** Phrases to follow "found", by label type. */
 const descriptions: Readonly<Record<Objective['labels'], Description>> = {

@@ -1,5 +1,6 @@
 // Detects tables that are clearly multi-label: several labels per cell, one column per label, or several rows per file.
 
+import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
@@ -33,7 +34,8 @@ const flagsMin = 3;
 export function guessTags(list: CsvRows, of: TableOptions): GuessedTags | null {
   const { columns = of.columns, ...labelled } = withLabelColumn(list, of);
   const flags = list.header.length - labelled.header.length + 1;
-  if (flags > 1) return flags >= flagsMin ? {} : null;
+  // Roboflow's multi-label export has this name.
+  if (flags > 1) return flags >= flagsMin || path.basename(of.file) === '_classes.csv' ? {} : null;
   if (columns.label !== undefined || hasUsualLabel(list.header)) return multiLabelColumn(list, { ...of, columns });
   const others = list.header.filter((name) => name !== '' && !Object.values(columns).includes(name));
   const found = others.flatMap((label) => {

@@ -164,6 +164,11 @@ it('reads tools and their calls alike in every notation', () => {
       { from: 'observation', value: '[1]' },
     ],
     [
+      { tools: [definition] },
+      { role: assistant, content: [{ type: 'tool_call', value: JSON.stringify(call) }] },
+      { role: 'tool', content: [{ type: 'text', value: '[1]' }] },
+    ],
+    [
       { tools: [{ name, input_schema: definition.parameters }] },
       { role: assistant, content: [{ type: 'tool_use', id, name, input: values }] },
       { role: user, content: [{ type: 'tool_result', tool_use_id: id, content: '[1]' }] },

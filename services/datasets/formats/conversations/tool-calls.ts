@@ -13,15 +13,16 @@ export function toolCallsAt(owner: RecordPart, key: string): ToolCall[] {
 /** Reads a call; its id is empty if it has none. Throws DataInvalid. */
 export function toolCallOf(outer: RecordPart): ToolCall {
   const id = asText(outer.take(outer.find(['call_id', 'id'])) ?? '');
-  const nested = structureIn(outer.fields.function);
-  const call = isFields(nested) ? outer.child('function', nested) : outer;
+  const wrapper = outer.find(['function', 'value']) ?? '';
+  const nested = structureIn(outer.fields[wrapper]);
+  const call = isFields(nested) ? outer.child(wrapper, nested) : outer;
   const name = call.take('name');
   if (typeof name !== 'string' || name === '') return call.refuseField('name', 'the function name of a tool call');
   const key = call.find(['arguments', 'parameters', 'args', 'input']);
   const values = structureIn(call.take(key)) ?? {};
   if (!isFields(values)) return call.refuseField(key ?? '', 'the arguments of a tool call as a JSON object');
   if (call !== outer) {
-    outer.take('function');
+    outer.take(wrapper);
     call.finish();
   }
   outer.take('type');

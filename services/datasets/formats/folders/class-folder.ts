@@ -11,7 +11,7 @@ import type { InputLedger } from '../accounting/input-ledger.ts';
 import { type FolderListing, isSampleFile, listingBelow } from '../data-path.ts';
 import type { SampleFormat } from '../sample-format.ts';
 import { splitFilesText } from '../shared/split-names.ts';
-import { fileKinds, noClassesError } from './skipped-files.ts';
+import { fileKinds, noClassesError } from './file-kinds.ts';
 import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
 import { folderWriter } from './write-folders.ts';
 

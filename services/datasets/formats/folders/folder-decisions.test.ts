@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { splitNamed } from '../shared/split-names.ts';
 import { classNameWarnings } from './class-names.ts';
-import { fileKinds } from './skipped-files.ts';
+import { fileKinds } from './file-kinds.ts';
 import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
 
 test('suspicious class names are reported, three of each kind', () => {

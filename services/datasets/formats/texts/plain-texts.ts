@@ -7,7 +7,7 @@ import { documentSeparators } from '@thaw/common/modalities/texts/end-of-text.ts
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import { isMetadataFile } from '../accounting/metadata.ts';
 import { type DataPath, isSampleFile } from '../data-path.ts';
-import { fileKinds } from '../folders/skipped-files.ts';
+import { fileKinds } from '../folders/file-kinds.ts';
 import { rejectSplitFolders } from '../folders/split-folders.ts';
 import type { ListingPart } from '../merge-listings.ts';
 import { mergeListings } from '../merge-listings.ts';
