@@ -34,7 +34,7 @@ export function mergeListings(root: string, parts: readonly ListingPart[], field
   };
   inAll('time ranges', (listing) => listing.samples.stretches);
   inAll('inline samples', (listing) => listing.samples.offsets.length > 0);
-  if (parts.some(({ set }) => !set)) inAll('a split column', (listing) => listing.samples.at(0)?.set);
+  if (parts.every(({ set }) => !set)) inAll('a split column', (listing) => listing.samples.at(0)?.set);
   const arePairs = inAll('text pairs', (listing) => listing.arePairs);
   const areParts = parts.every(({ listing }) => listing.areParts);
   return { samples, warnings, ...(areParts && { areParts }), ...(arePairs && { arePairs }) };

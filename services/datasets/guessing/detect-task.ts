@@ -24,6 +24,7 @@ import { headOf } from '../formats/records/read-text.ts';
 import type { SplitFile } from '../formats/records/split-files.ts';
 import { splitFilesAt } from '../formats/records/split-files.ts';
 import type { FoundData, SampleFormat } from '../formats/sample-format.ts';
+import type { Fields } from '../formats/shared/cell-values.ts';
 import { structureIn } from '../formats/shared/cell-values.ts';
 import { tablesIn } from '../formats/tables/table-formats.ts';
 import { firstRows } from '../formats/tables/table-rows.ts';
@@ -195,6 +196,9 @@ async function taskOfRecords({ location, field }: DataPath): Promise<DetectedTas
   const task = format && taskNames.find((name) => objectiveOf(name).labels === format.labels);
   const names = Object.keys(records[0] ?? {});
   const isLabeledPair = defaultPairColumns(names) && names.some((name) => /^(label|class)$/i.test(name));
+  // An answer that is not a span of its context has to be generated, as in text-to-SQL.
+  const isFree = ({ answer, context }: Fields) => typeof answer === 'string' && !String(context).includes(answer);
+  if (task === 'questionAnswering' && 2 * records.filter(isFree).length > records.length) return { task: 'chat' };
   if (task && !isLabeledPair) return { task };
   const table = await guessTable(location, field).catch((thrown: unknown) => {
     if (!(thrown instanceof ThawError)) throw thrown;

@@ -327,6 +327,9 @@ test('files of splits, and tables of boxes, scores or instructions, get their ow
     ],
     [{ 'a.csv': lines('text,score', (i) => `It is day ${i},${i}.5`) }, 'textRegression: 20 texts with numeric targets'],
     [{ 'a.csv': lines('', (i) => `It is day ${i},It was night ${i},${i}.5`) }, 'textRegression: 20 text pairs'],
+    [{ 'a.csv': lines('text,intent_id', (i) => `It is day ${i},${i % 2}`) }, 'textClassification'],
+    [{ 'a.csv': lines('question,context,answer', (i) => `How many?,TABLE t${i},SELECT ${i}`) }, 'chat'],
+    [{ 'bus/license_1.png': '', 'freight_train/license_2.png': '', 'a.csv': 'day,camera' }, 'imageClassification: 2'],
     [{ 'a.csv': lines('instruction,output', (i) => `Say ${i},It is ${i}`) }, 'chat: 20 conversations'],
     [{ 'a.csv': lines('id,text', (i) => `${i},It is day ${i}`) }, 'languageModeling: 20 texts'],
     [

@@ -9,7 +9,7 @@ import { anySample, modalityOf } from '@thaw/common/tasks.ts';
 import { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { isMetadataField } from '../formats/accounting/metadata.ts';
 import { isSampleFile } from '../formats/data-path.ts';
-import { splitNamed } from '../formats/shared/split-names.ts';
+import { splitNamed, wordsOf } from '../formats/shared/split-names.ts';
 import { columnKey, commonColumnNames, isTimeColumn } from '../formats/tables/column-names.ts';
 import { readRows } from '../formats/tables/csv-rows.ts';
 import { listedFiles } from '../formats/tables/listed-files.ts';
@@ -176,11 +176,16 @@ function namedColumn(columns: readonly Column[], names: readonly (readonly strin
 }
 
 /** Whether a column has another role than a label: an id, a split, a group, a time or a file's size. */
-function isBookkeeping({ name, distinct }: Column): boolean {
+function isBookkeeping({ name, values, distinct }: Column): boolean {
   const isSplit = distinct.length > 0 && distinct.every((value) => splitNamed(value));
   const isGroup = [...commonColumnNames('group').flat(), 'fold'].includes(columnKey(name));
-  // "author" and "source" are metadata next to a label, but can be the label themselves.
-  const isMetadata = isMetadataField(name, distinct[0]) && !/^(author|source)$/i.test(name);
+  // These are metadata next to a label, but can be the label themselves if their values repeat.
+  const [word = ''] = wordsOf(name);
+  const mayBeLabel =
+    ['author', 'source', ...commonColumnNames('label').flat()].includes(word) &&
+    distinct.length > 1 &&
+    2 * distinct.length <= values.length;
+  const isMetadata = isMetadataField(name, distinct[0]) && !mayBeLabel;
   return isSplit || isGroup || isMetadata || isTimeColumn(name) || isFileProperty(name);
 }
 

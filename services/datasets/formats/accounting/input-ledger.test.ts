@@ -129,3 +129,10 @@ test('a new field name in every record needs bounded memory, and is still counte
   assert.deepEqual([ledger.entries.length, ledger.entries.at(-1)?.count], [1001, 4000]);
   assert.ok(JSON.stringify([ledger.reading, unusedWarnings(ledger)]).length < 4000);
 });
+
+test('a field is reported if one of its first values is content', () => {
+  const ledger = new InputLedger();
+  for (const source of ['web', '今天下了一整天的雨我们没有出门', 'web'])
+    ledger.useFields({ source }, { used: [] }, 'a:1');
+  assert.deepEqual(ledger.reading.unused, [{ kind: 'field', name: 'source', count: 3, status: 'reported' }]);
+});

@@ -45,6 +45,8 @@ export type LedgerEntry = SkippedInput & { count: number; status: UnusedInput['s
 /** Further names share one entry, because a file can have a new field name in every record. */
 const entriesMax = 1000;
 const [summarizedMax, nameCharactersMax] = [30, 100];
+/** Number of values that must look like metadata. */
+const inspectedValuesMax = 50;
 const invalidRowsMax = 100_000;
 
 export class InputLedger {
@@ -87,12 +89,18 @@ export class InputLedger {
       if (isEmptyValue(value)) continue;
       const name = parent === undefined ? key : `${parent}.${key}`;
       const known = this.#entries.get(`field ${name}`);
-      if (known) known.count += 1;
+      if (known && isSettled(known)) known.count += 1;
       else {
         const isMetadata = metadata?.includes(key) || isMetadataField(key, value);
         this.skip({ kind: 'field', name, value, location, isMetadata });
       }
     }
+  }
+
+  /** Whether a field's next value helps to decide if it is metadata. Later values are only counted. */
+  isInspecting(name: string): boolean {
+    const known = this.#entries.get(`field ${name}`);
+    return !known || !isSettled(known);
   }
 
   /** Returns a record without the fields in `data.ignore`, which no reader may see. */
@@ -160,6 +168,8 @@ export class InputLedger {
     return { ...this.#sources, unused };
   }
 }
+
+const isSettled = ({ status, count }: LedgerEntry): boolean => status !== 'metadata' || count >= inspectedValuesMax;
 
 interface RowPosition {
   readonly file: string;

@@ -18,7 +18,7 @@ const proseWordsMin = 6;
 
 /** Whether a column or field is metadata, given its name and one of its values. */
 export function isMetadataField(name: string, value: unknown): boolean {
-  if (typeof value === 'string' && (value.match(/\p{L}{2,}\s/gu) ?? []).length >= proseWordsMin - 1) return false;
+  if (isProse(value)) return false;
   // pandas writes its index under these names.
   if (/^(|#|Unnamed: \d+|__index_level_\d+__)$/.test(name)) return /^\d+$/.test(String(value));
   const words = wordsOf(name);
@@ -26,9 +26,18 @@ export function isMetadataField(name: string, value: unknown): boolean {
   return metadataWords.has(words.at(-1) ?? '') || ['lead time', 'time zone'].includes(words.join(' '));
 }
 
+/** Whether a value is a sentence. In scripts without spaces, two characters count as a word. */
+export function isProse(value: unknown): boolean {
+  if (typeof value !== 'string' || value.length < 2 * proseWordsMin) return false;
+  const words = value.slice(0, 500).match(/[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Thai}]{2}|\p{L}{2}\s/gu);
+  return (words?.length ?? 0) >= proseWordsMin - 1;
+}
+
 const metadataFiles = [
-  /^(readme|licen[cs]e|copying|citation|changelog|contributing|notice|authors)([._ -][^/]*)?$/i,
+  /^(readme|licen[cs]e|copying|citation|changelog|contributing|notice|authors)(([.-][a-z.-]+)?\.(md|txt|rst|html|pdf))?$/i,
   /^(thumbs\.db|desktop\.ini|makefile|dockerfile|requirements\.txt|dataset_(infos?|dict)\.json|\w*sums)$/i,
+  // Kaggle's template has placeholders as labels.
+  /^sample_?submission\.csv$/i,
   /\.(py|pyc|ipynb|sh|bat|toml|cff|bib|log|cache|md5|sha256)$/i,
 ];
 

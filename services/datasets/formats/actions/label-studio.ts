@@ -5,6 +5,7 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { isSampleFile } from '../data-path.ts';
+import { accountForTask, taskFields } from '../label-studio/account-task.ts';
 import { jsonFileNames, objectsOf } from '../records/json-objects.ts';
 import { textOf } from '../records/read-text.ts';
 import { type Fields, isFields } from '../shared/cell-values.ts';
@@ -49,7 +50,7 @@ export const labelStudio = segmentFormat(
       throw new ThawError('DataInvalid', `${file}: found ${found}; ${expected}`);
     }
     if (!areLabels) return null;
-    for (const { object, line, place } of tasks) accountForTask(object, `${file}:${place ?? line}`, source);
+    for (const { object, line, place } of tasks) accountForVideo(object, `${file}:${place ?? line}`, source);
     source.ledger.describe({ labels: 'the first annotation of each task' });
     return { videos, misplaced: [], warnings: usesDefaultFps ? [defaultFpsWarning] : [] };
   },
@@ -60,39 +61,28 @@ const defaultFpsWarning =
   `assuming Label Studio's default of ${defaultFps} fps; if the <Video> tag sets ` +
   'another frameRate, add it as "fps" to the data of each task';
 
-const taskMetadata = (
-  'file_upload drafts predictions project total_annotations cancelled_annotations total_predictions comment_count ' +
-  'unresolved_comment_count comment_authors comments updated_by agreement is_labeled overlap allow_skip state'
-).split(' ');
 const regionFields = {
   parent: 'value',
   used: ['ranges', 'timelinelabels', 'labels', 'start', 'end'],
   metadata: ['channel', 'original_length'],
 };
 
-function accountForTask(task: Fields, location: string, { ledger, of }: SegmentSource): void {
+function accountForVideo(task: Fields, location: string, { ledger, of }: SegmentSource): void {
   const values = valuesIn(task);
   if (values === null) {
     ledger.skip({ kind: 'row', name: 'unannotated', location });
     return;
   }
-  const { annotations } = task;
   const data = isFields(task.data) ? task.data : task;
   const video = videoIn(data, of);
   const isRead = (value: unknown) =>
     videoIn({ value }, of) === video || (data === task && Array.isArray(value) && value.some(isFields));
   const used = [...rateNames, ...Object.keys(data).filter((key) => isRead(data[key]))];
-  ledger.useFields(task, { used: data === task ? used : ['data', 'annotations'], metadata: taskMetadata }, location);
-  if (data !== task) ledger.useFields(data, { parent: 'data', used }, location);
-  const count = Array.isArray(annotations) ? annotations.filter(isSubmitted).length - 1 : 0;
-  if (count > 0)
-    ledger.skip({
-      kind: 'annotation',
-      name: 'additional',
-      count,
-      location,
-      remedy: 'only the first annotation of a task is read',
-    });
+  if (data === task) ledger.useFields(task, { ...taskFields, used }, location);
+  else {
+    accountForTask(task, () => true, { ledger, location });
+    ledger.useFields(data, { parent: 'data', used }, location);
+  }
   for (const value of values) {
     if (segmentsIn(value, { rate: defaultFps, place: location }).length > 0)
       ledger.useFields(value, regionFields, location);

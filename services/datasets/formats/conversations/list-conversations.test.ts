@@ -82,7 +82,7 @@ test("the split field, or the field that the job names, defines each conversatio
 
 test('a split that is unknown, missing or inconsistent within a group is rejected with its line', async (context) => {
   for (const [fields, message] of [
-    [{ split: 'spare' }, /chat\.jsonl:6: split: found "spare"; expected train, validation, test$/],
+    [{ split: 'spare' }, /chat\.jsonl:6: split: found "spare"; expected train, validation, test, or /],
     [{}, /chat\.jsonl:6: split: found none; expected train/],
     [{ split: 'train', topic: 0 }, /chat\.jsonl:6: group "0" .*train .*test /],
   ] as const) {

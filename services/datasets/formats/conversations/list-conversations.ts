@@ -101,14 +101,27 @@ async function readFiles(
       );
       if (!turns) continue;
       if (!turns.some(isLearned)) {
-        misplaced.push({ id, reason: 'has no answer' });
+        misplaced.push({
+          id,
+          reason: turns.some(({ role }) => role === 'user') ? 'has no answer' : 'has no user turn',
+        });
         continue;
       }
       const group = groupIn(object[named ?? 'group']);
       const paragraphs = longParagraphs(turns);
       const value = object[columns?.split ?? 'split'];
+accountForOwnSplit({ file, set }, value, ledger);
       const split = set || isEmptyValue(value) ? undefined : value;
-      found.push({ id, position, set, split, group, paragraphs, file, ...written?.add(JSON.stringify(turns)) });
+      found.push({
+        id,
+        position,
+        set,
+        split,
+        group,
+        paragraphs,
+        file,
+        ...written?.add(JSON.stringify(turns)),
+      });
     }
   }
   return found;
@@ -139,7 +152,13 @@ function withSplitField(
     const set = one.set ?? (typeof one.split === 'string' ? splitNamed(one.split) : undefined);
     if (set) return [{ ...one, set }];
     const wrong = `${locationOf(one)}: ${named ?? 'split'}: found ${JSON.stringify(one.split) ?? 'none'}`;
-    ledger.rejectRow(one.position, new ThawError('DataInvalid', `${wrong}; expected ${splitNames.join(', ')}`));
+    ledger.rejectRow(
+      one.position,
+      new ThawError(
+        'DataInvalid',
+        `${wrong}; expected ${splitNames.join(', ')}, or data.ignore: [${named ?? 'split'}]`,
+      ),
+    );
     return [];
   });
 }

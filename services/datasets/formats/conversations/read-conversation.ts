@@ -8,6 +8,7 @@ import {
   conversationFields,
   fieldNamed,
 } from '@thaw/common/modalities/texts/conversation-fields.ts';
+import { isProse } from '../accounting/metadata.ts';
 import type { ReaderOptions } from '../sample-format.ts';
 import { booleanIn, type Fields, isEmptyValue, isFields, structureIn } from '../shared/cell-values.ts';
 import { contentAt, hasTurns, isBooleanWord, reasoningNames, reasoningOf, turnsAt } from './read-turns.ts';
@@ -24,11 +25,9 @@ const bookkeeping =
   /^((sub)?category|topic|subject|domain|task|lang(uage)?|model(_name)?|generator|parallel_tool_calls)$/i;
 const systemNames = ['system', 'system_prompt', 'system_message', 'system_instruction'];
 const namesShownMax = 5;
-const checkedNamesMax = 1000;
 
 /** Returns a reader for the records of one dataset. */
 export function conversationReader(options: Options = {}): ReadConversation {
-  const checked = new Set<string>();
   let isDescribed = false;
   return (fields, source) => {
     const record = new RecordPart(fields, source);
@@ -44,10 +43,8 @@ export function conversationReader(options: Options = {}): ReadConversation {
     const rejected = record.find(['rejected', 'rejected_response']);
     if (rejected !== undefined)
       record.report(rejected, 'preference training is not supported, so only the chosen answers are trained on');
-    // The ledger classifies a field by its first value.
-    const fresh = record.unread.filter((key) => !checked.has(key) && !isEmptyValue(fields[key]));
-    record.finish(fresh.filter((key) => bookkeeping.test(key) || isCopy(fields[key], turns)));
-    if (checked.size < checkedNamesMax) for (const key of fresh) checked.add(key);
+    const isMetadata = (key: string) => (bookkeeping.test(key) && !isProse(fields[key])) || isCopy(fields[key], turns);
+    record.finish(record.unread.filter((key) => source.ledger.isInspecting(key) && isMetadata(key)));
     return turns;
   };
 }

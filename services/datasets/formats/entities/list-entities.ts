@@ -72,12 +72,20 @@ async function listEntities(lists: readonly SplitFile[], dataPath: DataPath, opt
   }
   ledger.describe({ format: 'texts with named entities' });
   const allTexts = all.flatMap(({ texts }) => texts);
-  const [aligner, splitOf] = [new EntityAligner(allTexts), recordSplits(allTexts, dataPath.location, options)];
+  const [aligner, splitOf] = [
+    new EntityAligner(allTexts),
+    recordSplits(lists[0]?.set ? [] : allTexts, dataPath.location, options),
+  ];
   const samples = new EntitySamples(dataPath.location, options);
   for (const { list, texts } of all) {
     for (const one of texts) {
+accountForOwnSplit(list, one.split, ledger);
       const aligned = aligner.align(one, `${list.name}:${one.line}`);
-      samples.add({ ...list, set: list.set ?? splitOf(one) }, { ...one, text: normalizeNewlines(one.text) }, aligned);
+      samples.add(
+        { ...list, set: list.set ?? splitOf(one) },
+        { ...one, text: normalizeNewlines(one.text) },
+        aligned,
+      );
     }
   }
   const listed = samples.done();

@@ -9,7 +9,7 @@ export interface TaskPosition {
   readonly location: string;
 }
 
-const taskFields: KnownFields = {
+export const taskFields: KnownFields = {
   used: ['data', 'annotations', 'completions'],
   metadata: (
     'file_upload drafts predictions total_annotations cancelled_annotations total_predictions comment_count ' +

@@ -50,11 +50,12 @@ async function listAnswers(
       ledger.useFields(fields, { used, metadata: ['title', 'plausible_answers'] }, `${file}:${place}`);
       for (const one of [structureIn(fields.answers)].flat().filter(isFields))
         ledger.useFields(one, answerFields, `${file}:${place}`);
+accountForOwnSplit(list, fields[splitField], ledger);
       found.push({ list, question, ...rolesOf(fields, options) });
     }
   }
   ledger.describe({ format: 'questions with contexts', labels: 'answer spans' });
-  const splitOf = recordSplits(found, location, options);
+  const splitOf = recordSplits(lists[0]?.set ? [] : found, location, options);
   const samples = new SampleList(location);
   for (const { list, question, ...roles } of found)
     add(samples, question, { list: { ...list, set: list.set ?? splitOf(roles) }, written });

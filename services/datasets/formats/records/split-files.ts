@@ -4,6 +4,7 @@ import path from 'node:path';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
+import { splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
@@ -39,22 +40,37 @@ export async function splitFilesAt(
     if (isCandidate && (isByEarlierRules ? !name.includes('/') : !isMetadataFile(name))) all.push(name);
   }
   const byType = patterns.map((pattern) => all.filter((name) => pattern.test(name)).sort());
-  const candidates = byType.flatMap(byFolder).filter(({ length }) => length > 0);
-  const assign = isByEarlierRules ? earlierSplitsOf : splitsOfFiles;
-  const names = (isByEarlierRules ? undefined : candidates.find(assign)) ?? candidates[0] ?? [];
-  const splits = assign(names);
+  const names = isByEarlierRules ? (byType.find(({ length }) => length > 0) ?? []) : datasetFiles(byType);
+  const splits = (isByEarlierRules ? earlierSplitsOf : splitsOfFiles)(names);
   const chosen = [...(splits?.keys() ?? names)];
   requireOneDataset(chosen, dataPath);
   return chosen.map((name) => ({ file: path.join(location, name), name, set: splits?.get(name) }));
 }
 
-/** Returns the files directly in the folder, and then those in subfolders, such as data/ or train/ and test/. */
-function byFolder(names: readonly string[]): string[][] {
-  const top = names.filter((name) => !name.includes('/'));
-  const hasTrain = top.some((name) => splitInName(name) === 'train');
-  const nested = names.filter((name) => name.includes('/'));
-  const heldOut = nested.filter((name) => ![undefined, 'train'].includes(splitNamed(path.dirname(name))));
-  return hasTrain ? [top, [...top, ...heldOut]] : [top, nested];
+/** Prefers files that are named after splits. Subfolders such as data/ or train/ count next to other files only then. */
+function datasetFiles(byType: readonly (readonly string[])[]): readonly string[] {
+  const hasTop = byType.flat().some((name) => !name.includes('/'));
+  const isUsual = (name: string) =>
+    name
+      .split('/')
+      .slice(0, -1)
+      .every((part) => part === 'data' || splitNamed(part));
+  const inFolders = byType.map((names) => names.filter((name) => name.includes('/') && (!hasTop || isUsual(name))));
+  const atTop = byType.map((names) => names.filter((name) => !name.includes('/')));
+  const candidates = [...atTop, ...inFolders].filter(({ length }) => length > 0);
+  const splitsIn = (names: readonly string[]) => names.map((name) => splitInName(name));
+  const main =
+    candidates.find(splitsOfFiles) ??
+    candidates.find((names) => splitsIn(names).includes('train')) ??
+    candidates[0] ??
+    [];
+  // Each split may have its own file type, such as train.csv and test.jsonl.
+  const known = new Set(splitsIn(main));
+  const others = candidates.flat().filter((name) => {
+    const set = path.dirname(name) === path.dirname(main[0] ?? '') && splitNamed(path.parse(name).name);
+    return set && known.has('train') && !known.has(set) && known.add(set);
+  });
+  return [...main, ...others];
 }
 
 /** Rejects files in unrelated folders, such as the configurations of a hub dataset, which must not be mixed. */
@@ -89,6 +105,26 @@ export function useSplitFiles(files: readonly SplitFile[], ledger: InputLedger):
   if (splits.size > 0) ledger.describe({ splits: splitFilesText(splits) });
 }
 
+/** Reports a record whose own split differs from that of its file, because the file name wins. */
+export function accountForOwnSplit({ file, set }: Omit<SplitFile, 'name'>, value: unknown, ledger: InputLedger): void {
+  if (!set || typeof value !== 'string' || (splitNamed(value) ?? set) === set) return;
+  ledger.skip({ kind: 'field', name: 'split', value, location: file, remedy: 'the file names define the splits' });
+}
+
+/** Warns about files that are joined although they are not shards, because they may be alternatives or copies. */
+export function joinedFileWarnings(files: readonly SplitFile[]): string[] {
+  const stemOf = ({ name }: SplitFile): string => (/fold/i.test(name) ? name : name.replace(/[\da-f]{16}|\d+/g, ''));
+  for (const set of [undefined, ...splitNames]) {
+    const [first, ...others] = files.filter((file) => file.set === set);
+    const other = first && others.find((file) => stemOf(file) !== stemOf(first));
+    if (!other || (!set && !files.some(({ name }) => splitInName(name) || /backup|copy|fold|predict/i.test(name))))
+      continue;
+    const joined = `${others.length + 1} files are joined into ${set ? `the ${set} set` : 'one dataset'}`;
+    return [`${joined}, such as ${first.name} and ${other.name}; list unwanted files in data.ignore`];
+  }
+  return [];
+}
+
 export interface SplitFileFormat extends Pick<SampleFormat, 'title' | 'begins' | 'writers'> {
   /** Match the format's files in a folder, in order of preference. */
   readonly names: readonly RegExp[];
@@ -104,9 +140,13 @@ export function splitFileFormat({ names, read, ...format }: SplitFileFormat): Sa
       const files = await splitFilesAt(dataPath, names, options.dataRules);
       if (files.length === 0) return null;
       useSplitFiles(files, options.ledger);
+      const readAll = async () => {
+        const listing = await read(files, dataPath, options);
+        return { ...listing, warnings: [...joinedFileWarnings(files), ...listing.warnings] };
+      };
       return {
         hasColumns: true,
-        read: () => read(files, dataPath, options),
+        read: readAll,
         files: async () => files.map(({ file }) => file),
       };
     },

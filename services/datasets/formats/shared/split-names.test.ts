@@ -10,6 +10,7 @@ for (const [names, expected] of [
   ['training_data_train.csv training_data_dev.csv', 'train validation'],
   ['eng.train eng.testa eng.testb', 'train validation test'],
   ['train/0.csv test/0.csv', 'train test'],
+  ['general.csv unit_testing.csv web_dev.csv', '- - -'],
   ['train.csv more.csv', '- -'],
   ['contest.csv latest.csv', '- -'],
 ] as const) {

@@ -44,6 +44,9 @@ export function splitsOfFiles(names: readonly string[]): ReadonlyMap<string, Spl
   // Next to another validation set, "eval" is the test set.
   const isEvalTest = !found.includes('test') && found.some((set, i) => set === 'validation' && !isEval(i));
   const unnamed = found.includes('train') ? undefined : 'train';
+  // Without a training file, a name such as unit_testing or web_dev is a topic.
+  const isTopic = (name: string, i: number): boolean => found[i] !== undefined && !splitNamed(name.split(' ')[0] ?? '');
+  if (unnamed && found.includes(undefined) && own.some(isTopic)) return null;
   const assigned = new Map<string, SplitName>();
   for (const [i, name] of names.entries()) {
     const set = isEvalTest && isEval(i) ? 'test' : (found[i] ?? unnamed);

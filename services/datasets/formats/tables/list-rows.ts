@@ -10,6 +10,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
 import type { ListedSample } from '../../sample-list.ts';
 import { SampleList } from '../../sample-list.ts';
+import type { InputLedger } from '../accounting/input-ledger.ts';
 import type { ReaderOptions, SampleReadOptions } from '../sample-format.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import type { TagIndices } from '../tags/tag-indices.ts';
@@ -80,6 +81,7 @@ export async function listRows(table: OpenedTable, reading: TableReadOptions & R
     if (!parsed) continue;
     const listed = tags ? tags.tagged(parsed) : parsed;
     const found = files?.find(row.values[columns.path] as string) ?? null;
+    if (!columns.hasInlineSamples && isIgnored(found ?? listed.file, root, ledger)) continue;
     const sample = columns.hasInlineSamples
       ? { ...listed, file, ...written?.add(bytes ?? textOf(row, columns)) }
       : remote
@@ -97,6 +99,14 @@ export async function listRows(table: OpenedTable, reading: TableReadOptions & R
   }
   if (read.missing.length > 0) read.searched = files?.searched;
   return { read, lines, locations, unlabeled };
+}
+
+/** Counts a row whose file matches `data.ignore`. The paths of a remote table are already relative. */
+function isIgnored(file: string, root: string, ledger: InputLedger): boolean {
+  if (ledger.ignore.isEmpty) return false;
+  const name = ledger.ignore.patternOf(path.isAbsolute(file) ? path.relative(root, file) : file);
+  if (name !== undefined) ledger.skip({ kind: 'row', name, location: file });
+  return name !== undefined;
 }
 
 /** Throws DataInvalid for a spreadsheet error as a class, and for a regression target that is not a number. */

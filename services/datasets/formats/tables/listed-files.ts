@@ -34,11 +34,15 @@ export function listedFiles(
   };
   const find = (name: string) => at(name) ?? (name.includes('\\') ? at(name.replaceAll('\\', '/')) : null);
   if (isReadBy(4, dataRules) || firstRows(listed(), probedRows).some(find)) return { find, searched: root };
-  // train.csv refers to train_images/1.jpg rather than test_images/1.jpg.
+  // train.csv refers to train_images/1.jpg, and never to test_images/1.jpg or masks/1.jpg.
   const split = splitInName(path.basename(file));
-  const own = readdirSync(root)
-    .filter((name) => split && splitInName(name) === split)
-    .sort();
-  const folders = [root, ...own.map((name) => path.join(root, name))];
-  return new FileFinder({ folders, below: root, extensions: of.extensions, listed });
+  const names = readdirSync(root).sort();
+  const likely = [
+    ...names.filter((name) => split && splitInName(name) === split),
+    ...names.filter((name) => /^(images?|imgs?|videos?)$/i.test(name)),
+  ];
+  const probed = firstRows(listed(), probedRows);
+  const own = likely.find((name) => probed.some((one) => find(path.join(name, one))));
+  const below = path.join(root, own ?? '');
+  return new FileFinder({ folders: [below], below, extensions: of.extensions, listed });
 }

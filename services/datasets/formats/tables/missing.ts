@@ -105,6 +105,7 @@ export function maxBadSamplesSetting(fraction: number): string {
 
 function limitText(fraction: number, found: number): string {
   const limit = `data.maxBadSamples allows at most ${allowedText(fraction)}`;
+  if (found >= 1) return limit;
   return `${limit}; skip them with \`--set ${maxBadSamplesSetting(found)}\`, or list them with \`thaw data check\``;
 }
 
@@ -135,7 +136,7 @@ export function misplacedWarnings(
     moments: segmentCount,
     answers: Math.max(length, misplaced.length),
   };
-  const named = previewList(misplaced.map(({ id, reason }) => (kind === 'replies' ? id : `${id} ${reason}`)));
+  const named = previewList(misplaced.map(({ id, reason }) => (reason === what ? id : `${id} ${reason}`)));
   const wrong = misplaced.length === 1 ? what : what.replace(/^has/, 'have');
   const found = `${misplaced.length} of ${plural(all[kind], noun)} ${wrong}`;
   if (misplaced.length <= badSamplesAllowed(missingMax, all[kind]))

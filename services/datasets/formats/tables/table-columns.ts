@@ -68,6 +68,11 @@ export function findColumns({ header, rows, binary }: CsvRows, options: ColumnOp
     textPair: pair?.[1],
     label: options.hasLabels === false ? undefined : required('label'),
   };
+  const labelName = header[indices.label ?? -1] ?? '';
+  if (binary?.embedded.includes(labelName)) {
+    const expected = 'expected classes or numbers; for segmentation, save the images and masks as files';
+    throw new ThawError('DataInvalid', `${file}: found embedded files in the column "${labelName}"; ${expected}`);
+  }
   const completeTable = { header, rows: completeRows(rows, indices) };
   // If the header has exactly "path" and "label", case matters: a column "ID" is the user's own data.
   const isLoose = !header.includes('path') || !header.includes('label');

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
+import type { DatasetFiles } from '../../testing/index-files.ts';
 import { indexFiles } from '../../testing/index-files.ts';
 import { recordFiles } from '../../testing/record-files.ts';
 import type { Fields } from '../shared/cell-values.ts';
@@ -192,4 +193,32 @@ test('a text that is saved again with other line endings is a copy', async (cont
   const files = Object.fromEntries(rows(12, (i) => [`${splitNames[i % 3]}/${i % 2}/${i}.txt`, `Text\n${i}\n`]));
   const { warnings } = await indexFiles(context, task, { ...files, 'test/0/copy.txt': 'Text\r\n0\r\n' });
   assertMessages(warnings, [/copy\.txt = train train\/0\/0\.txt.*line endings/]);
+});
+
+test('the files of a folder are chosen by their names, and doubtful joins are reported', async (context) => {
+  const [large, small] = [csv(texts(40)), csv(texts(20))];
+  const marked = csv(texts(40, (i) => ({ split: i < 10 ? 'val' : 'train' })));
+  const cases: readonly (readonly [DatasetFiles, readonly number[], RegExp?])[] = [
+    [{ 'train.csv': large, 'sample_submission.csv': small }, [32, 4, 4]],
+    [{ 'citation_train.csv': large, 'citation_test.csv': small }, [36, 4, 20]],
+    [{ 'train.csv': large, 'test.jsonl': jsonl(texts(20, (i) => ({ label: `${i % 2}.0` }))) }, [36, 4, 20]],
+    [{ 'train.csv': marked, 'test.csv': small }, [36, 4, 20], /"split" \(10 values/],
+    [{ 'mine.csv': large, 'old/train.csv': small, 'old/test.csv': small }, [32, 4, 4], /"old\/\*\*"/],
+    [{ 'train_a.csv': large, 'train_b.csv': small, 'test.csv': csv(texts(8)) }, [54, 6, 8], /joined into the train/],
+  ];
+  for (const [files, expected, warning] of cases) {
+    const { counts, warnings } = await indexFiles(context, task, files);
+    assert.deepEqual(counts, expected, Object.keys(files).join());
+    assertMessages(warnings, warning ? [warning] : []);
+  }
+});
+
+test("a missing file is not replaced by another split's, and a listed file can be ignored", async (context) => {
+  const images = Object.fromEntries(rows(30, (i) => [`${i < 29 ? 'train' : 'test'}/${i}.png`, `${i}`]));
+  const files = { ...images, 'train.csv': csv(rows(30, (i) => ({ path: `${i}.png`, label: i % 2 }))) };
+  const { missing, counts } = await indexFiles(context, 'imageClassification', files, {
+    maxBadSamples: 0.1,
+    ignore: ['train/1?.png'],
+  });
+  assert.deepEqual([missing, counts.reduce((sum, count) => sum + count)], [['train.csv:29.png'], 19]);
 });

@@ -13,9 +13,9 @@ import type { ListingPart } from '../merge-listings.ts';
 import { mergeListings } from '../merge-listings.ts';
 import { recordFileNames } from '../records/read-records.ts';
 import type { SplitFile } from '../records/split-files.ts';
-import { splitFilesAt, useSplitFiles } from '../records/split-files.ts';
+import { joinedFileWarnings, splitFilesAt, useSplitFiles } from '../records/split-files.ts';
 import type { ReaderOptions, SampleFormat, SampleReadOptions } from '../sample-format.ts';
-import { splitInName } from '../shared/split-names.ts';
+import { splitInName, splitNamed, wordsOf } from '../shared/split-names.ts';
 import { openTable, readSampleTable } from './sample-table.ts';
 import { csvWriter, doccanoClassWriter } from './write-table.ts';
 
@@ -64,10 +64,19 @@ function hasClassFolders(files: Iterable<string>, of: SampleFiles): boolean {
     const folder = file.slice(0, file.lastIndexOf('/') + 1);
     if (folder === last || !isSampleFile(of, file)) continue;
     last = folder;
-    const name = folder.split('/').find((part) => !splitInName(part));
+    const name = folder.split('/').find((part) => !isSplitFolder(part));
     if (name && classes.add(name).size > 1) return true;
   }
   return false;
+}
+
+/** Whether a folder is named like train or test_images, unlike the class freight_train. */
+function isSplitFolder(name: string): boolean {
+  const others = wordsOf(name).filter((word) => !splitNamed(word));
+  return (
+    splitInName(name) !== undefined &&
+    others.every((word) => /^(set|data|jpe?g|png|(image|img|photo|video|clip|file)s?)$/.test(word))
+  );
 }
 
 async function readTables(
@@ -80,7 +89,12 @@ async function readTables(
   for (const table of all) {
     if (table.set === 'test' && (await lacksLabels(table.file, field, options))) {
       ledger.useFile(table.file);
-      ledger.skip({ kind: 'file', name: table.name, location: table.name, remedy: 'a test set needs labels' });
+      ledger.skip({
+        kind: 'file',
+        name: table.name,
+        location: table.name,
+        remedy: 'a test set needs labels, in the same column as the training set',
+      });
     } else labeled.push(table);
   }
   const hasSplits = new Set(labeled.map(({ set }) => set)).size > 1;
@@ -90,11 +104,18 @@ async function readTables(
   for (const { file, name, set } of tables) {
     const prefix = `${path.basename(name)}:`;
     const idOf = (id: string): string => `${name}:${id.startsWith(prefix) ? id.slice(prefix.length) : id}`;
-    parts.push({ name, set, idOf, listing: await readSampleTable(file, field, options) });
+    const listing = await readSampleTable(file, field, options);
+for (const sample of listing.samples) accountForOwnSplit({ file, set }, sample.set, ledger);
+    parts.push({ name, set, idOf, listing });
   }
   const merged = mergeListings(location, parts, field);
+  // pandas writes integers with .0 in a table that has a missing value.
+  const labels = new Set(tables.length > 1 ? merged.samples.labels : []);
+  merged.samples.rename((label) =>
+    /^\d+\.0$/.test(label) && labels.has(label.slice(0, -2)) ? label.slice(0, -2) : label,
+  );
   merged.samples.labelForm ??= csvWriter.name;
-  return merged;
+  return { ...merged, warnings: [...joinedFileWarnings(tables), ...merged.warnings] };
 }
 
 /** Whether a table has samples but withholds their labels, like the test set of a competition. */

@@ -20,7 +20,10 @@ export function multiHotNames(rows: Iterable<Row>, column: number): readonly str
 /** Returns the labels that a row's vector sets; null unless it has a flag for each name. */
 export function multiHotTags(row: Row, column: number, names: readonly string[]): readonly string[] | null {
   const vector = vectorIn(row, column);
-  return vector?.length === names.length ? names.filter((_, i) => booleanIn(numberIn(vector[i]) ?? vector[i])) : null;
+  // -1 marks an unknown label, which the loss cannot leave out.
+  return vector?.length === names.length && !vector.some((one) => numberIn(one) === -1)
+    ? names.filter((_, i) => booleanIn(numberIn(vector[i]) ?? vector[i]))
+    : null;
 }
 
 function cellOf({ values, structures }: Row, column: number): unknown {
@@ -30,5 +33,5 @@ function cellOf({ values, structures }: Row, column: number): unknown {
 function vectorIn(row: Row, column: number): readonly unknown[] | null {
   const cell = structureIn(cellOf(row, column));
   const items: unknown = typeof cell === 'string' ? cell.trim().split(/[\s,;|]+/) : cell;
-  return Array.isArray(items) && items.every((one) => /^([01](\.0*)?|true|false)$/i.test(String(one))) ? items : null;
+  return Array.isArray(items) && items.every((one) => /^(-?[01](\.0*)?|true|false)$/i.test(String(one))) ? items : null;
 }

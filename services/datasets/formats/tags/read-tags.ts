@@ -61,9 +61,10 @@ function distinct(parts: readonly string[]): readonly string[] {
  * Parses a list in JSON or Python notation, which may lack quotation marks: [run, jump]. Returns null for other text.
  */
 function listIn(cell: string, dataRules: EarlierRules | undefined): readonly string[] | null {
+  if (cell === 'set()' && !isReadBy(4, dataRules)) return [];
   // Numbers in a plain list keep their spelling, such as 01 or 1.0.
   const parsed =
-    isReadBy(4, dataRules) || (/^\[([^\s,]+, *)*[^\s,]*\]$/.test(cell) && !/['"]/.test(cell))
+    isReadBy(4, dataRules) || (/^\[([^\s,]+, *)*[^\s,]*\]$/.test(cell) && !/['"(]/.test(cell))
       ? cell
       : structureIn(cell);
   const tags = parsed instanceof Object && tagsInList(parsed);

@@ -78,8 +78,7 @@ function withTags(
   const refuse = (found: string, expected: string): never => {
     throw new ThawError('DataInvalid', `${file}:${line}: found ${found}; expected ${expected}`);
   };
-  if (positions && !tags)
-    refuse(JSON.stringify(structure ?? cell), `${positions.length} values of 0 or 1, as in other rows`);
+  if (positions && !tags) refuse(JSON.stringify(structure ?? cell), `${positions.length} values of 0 or 1`);
   if (!tags) return refuse(structureText(structure as object), 'a list of labels, such as ["run", "jump"]');
   const wrong = tags.find((tag) => whyNoValue(tag) !== null);
   if (wrong !== undefined) refuse(`the label "${wrong}", ${whyNoValue(wrong)}`, 'labels, or an empty cell for none');
