@@ -22,6 +22,7 @@ const namedEntities: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt:
  */
 export function unescaped(text: string): string {
   if (text.includes('<')) return text.replace(/^<!\[CDATA\[([\s\S]*)\]\]>$/, '$1');
+  if (!text.includes('&')) return text;
   return text.replace(/&(?:#(\d+)|#x([\da-f]+)|(\w+));/gi, (whole, decimal, hexadecimal, name) => {
     if (name !== undefined) return namedEntities[name] ?? whole;
     return String.fromCodePoint(decimal ? Number(decimal) : Number.parseInt(hexadecimal, 16));

@@ -154,11 +154,13 @@ function rotationIn(text: string): number {
 
 /** Returns an object's polygons. A partly occluded object has several. */
 function polygonsIn(text: string): number[][] {
-  const byTag = ['polygon', 'segm'].map((tag) =>
-    [...text.matchAll(new RegExp(`<${tag}>([\\s\\S]*?)</${tag}>`, 'g'))]
-      .map(([, points = '']) => pointsIn(points))
-      .filter((points) => points.length >= 6),
-  );
+  const byTag = ['polygon', 'segm']
+    .filter((tag) => text.includes(tag))
+    .map((tag) =>
+      [...text.matchAll(new RegExp(`<${tag}>([\\s\\S]*?)</${tag}>`, 'g'))]
+        .map(([, points = '']) => pointsIn(points))
+        .filter((points) => points.length >= 6),
+    );
   return byTag.find((found) => found.length > 0) ?? [];
 }
 
@@ -171,6 +173,7 @@ function pointsIn(text: string): number[] {
 }
 
 function contentOf(text: string, tag: string): string | undefined {
-  const found = new RegExp(`<${tag}>([\\s\\S]*?)</${tag}>`).exec(text)?.[1]?.trim();
-  return found === undefined ? undefined : unescaped(found);
+  const start = text.indexOf(`<${tag}>`);
+  const end = start < 0 ? -1 : text.indexOf(`</${tag}>`, start);
+  return end < 0 ? undefined : unescaped(text.slice(start + tag.length + 2, end).trim());
 }
