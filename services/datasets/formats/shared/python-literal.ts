@@ -2,7 +2,8 @@
 
 const depthMax = 32;
 /** Commas count as whitespace, because NumPy omits them. */
-const token = /[\s,]*(?:[ub]?('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")|dtype=[\w'<|]+|([\w.]*\(|[[\]{}):]|[\w.+-]+))/sy;
+const token =
+  /[\s,]*(?:[ub]?('[^'\\]*(?:\\.[^'\\]*)*'|"[^"\\]*(?:\\.[^"\\]*)*")|dtype=[\w'<|]+|([\w.]*\(|[[\]{}):]|[\w.+-]+))/sy;
 const constants = new Map(Object.entries({ True: true, False: false, None: null, nan: null }));
 const closers: Readonly<Record<string, string>> = { '[': ']', '{': '}', '(': ')' };
 

@@ -28,21 +28,21 @@ export function* separatedRows(text: string, separator: string): Generator<Row> 
 
 function rowAt(text: string, start: number, separator: string): Piece<string[]> {
   const values: string[] = [];
-  for (let at = start; ; ) {
-    const { content, end } = valueAt(text, at, separator);
+  for (let at = start, lineEnd = -1; ; ) {
+    if (lineEnd < at) lineEnd = lineEndOf(text, at);
+    const { content, end } = valueAt(text, at, separator, lineEnd);
     values.push(content);
     if (text[end] !== separator) return { content: values, end };
     at = end + 1;
   }
 }
 
-function valueAt(text: string, start: number, separator: string): Piece<string> {
+function valueAt(text: string, start: number, separator: string, lineEnd: number): Piece<string> {
   const open = afterBlanks(text, start, separator);
   const close = text[open] === '"' ? closingMark(text, open) : -1;
   const afterQuote = close < 0 ? -1 : afterBlanks(text, close + 1, separator);
   if (close >= 0 && (afterQuote === text.length || text[afterQuote] === separator || text[afterQuote] === '\n'))
     return { content: text.slice(open + 1, close).replaceAll('""', '"'), end: afterQuote };
-  const lineEnd = lineEndOf(text, start);
   // A quotation at the start of a longer text may hold separators: "Well, no" was the answer
   const from = close >= 0 && close < lineEnd ? close : start;
   const length = text.slice(from, lineEnd).indexOf(separator);

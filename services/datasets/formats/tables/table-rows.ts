@@ -90,7 +90,7 @@ function refuseOther(first: string, { file, of }: ListSource): void {
 
 /** Splits a line into path and label at the last separator. Paths may contain spaces and commas, but labels may not. */
 function splitPathAndLabel(line: string): readonly [location: string, label: string] | null {
-  const [, location, label] = /^\s*(.*\S)(?:\s+|\s*[,;]\s*)([^\s,;]+)\s*$/.exec(line) ?? [];
+  const [, location, label] = /^(.*\S)(?:\s+|\s*[,;]\s*)([^\s,;]+)$/.exec(line.trim()) ?? [];
   return location === undefined || label === undefined ? null : [location.replace(/[,;]$/, ''), label];
 }
 

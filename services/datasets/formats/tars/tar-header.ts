@@ -48,8 +48,9 @@ export function readPaxRecords(bytes: Buffer): ReadonlyMap<string, string> {
   const records = new Map<string, string>();
   for (let at = 0; at < bytes.length; ) {
     const length = Number.parseInt(bytes.toString('latin1', at, at + 20), 10);
-    if (!(length > 0)) break;
-    const record = bytes.toString('utf8', bytes.indexOf(' ', at) + 1, at + length - 1);
+    const space = bytes.subarray(at, at + 20).indexOf(' ');
+    if (!(length > 0) || space < 0) break;
+    const record = bytes.toString('utf8', at + space + 1, at + length - 1);
     const middle = record.indexOf('=');
     records.set(record.slice(0, middle), record.slice(middle + 1));
     at += length;

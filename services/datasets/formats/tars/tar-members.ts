@@ -30,6 +30,8 @@ export interface TarMember {
 
 /** Maximum run of zero bytes to scan for another archive, because tars can be concatenated. */
 const zerosMax = 2 ** 20;
+/** Maximum size of a long name or pax entry, which is read into memory. */
+const extensionBytesMax = 2 ** 24;
 
 /** Yields the members in order. Throws DataInvalid for a corrupt, truncated or compressed tar. */
 export async function* tarMembers(tar: OpenTar): AsyncGenerator<TarMember> {
@@ -54,7 +56,12 @@ export async function* tarMembers(tar: OpenTar): AsyncGenerator<TarMember> {
       throw new ThawError('DataInvalid', `${found}; the file is corrupt or not a tar`);
     }
     zeros = 0;
-    const { name, type, bytes } = { ...header, ...overrides };
+    const isExtension = header.type === entryTypes.longName || header.type === entryTypes.pax;
+    const { name, type, bytes } = isExtension ? header : { ...header, ...overrides };
+    if (!Number.isSafeInteger(bytes) || bytes < 0 || (isExtension && bytes > extensionBytesMax)) {
+      const found = `${tar.shown}: the entry at byte ${position - blockBytes} has the invalid size ${bytes}`;
+      throw new ThawError('DataInvalid', `${found}; the file is corrupt`);
+    }
     const offset = position;
     position += Math.ceil(bytes / blockBytes) * blockBytes;
     if (offset + bytes > tar.bytes) throw truncatedError(tar, `${name}, which ends at byte ${offset + bytes}`);

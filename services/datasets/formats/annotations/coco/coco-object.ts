@@ -15,10 +15,14 @@ const rleSchema = z.object({
   size: z.tuple([numberSchema, numberSchema]),
   counts: z.union([z.string(), numbersSchema]),
 });
+/** Accepts ordinary polygons without validating and copying each number separately. */
+const plainPolygons = z.custom<number[][]>(
+  (all) => Array.isArray(all) && all.every((one) => Array.isArray(one) && one.every(Number.isFinite)),
+);
 const annotationSchema = z.object({
   category_id: z.union([z.number(), z.string()]),
   bbox: numbersSchema.nullish(),
-  segmentation: z.union([z.array(numbersSchema), numbersSchema, rleSchema]).nullish(),
+  segmentation: z.union([plainPolygons, z.array(numbersSchema), numbersSchema, rleSchema]).nullish(),
   iscrowd: z.union([z.number(), z.boolean(), numberSchema]).nullish(),
   ignore: z.unknown().optional(),
   bbox_mode: z.unknown().optional(),
@@ -85,10 +89,17 @@ function areCorners(mode: unknown, location: string): boolean {
   throw new ThawError('DataInvalid', `${location}: found bbox_mode ${mode}; expected 0 (XYXY_ABS) or 1 (XYWH_ABS)`);
 }
 
+const maskSideMax = 2 ** 20;
+
 /** Throws DataInvalid unless the runs add up to the mask's size. The last background run may be omitted. */
 function requireCompleteRuns({ width, height, counts }: Rle, location: string): void {
   const pixels = counts.reduce((sum, count) => sum + count, 0);
   const areCounts = [width, height, ...counts].every((count) => Number.isSafeInteger(count) && count >= 0);
+  if (Math.max(width, height) > maskSideMax)
+    throw new ThawError(
+      'DataInvalid',
+      `${location}: found the RLE size [${height}, ${width}]; expected the image's size`,
+    );
   const isShortened = counts.length > 0 && counts.length % 2 === 0 && pixels < width * height;
   if (areCounts && (pixels === width * height || isShortened)) return;
   const found = areCounts ? `RLE counts that add up to ${pixels} pixels` : 'invalid RLE counts';

@@ -96,7 +96,7 @@ test('an operation leaves its input as it was, for the other nodes that read it'
 
 testRefusals('forms that would be computed wrongly are refused', 'NotSupported', [
   ['Constant', [], /found the attribute value_string/, { value_string: 'a' }],
-  ['ConstantOfShape', [intTensor([2 ** 14, 2 ** 14 + 1])], /at most 268435456 /],
+  ['ConstantOfShape', [intTensor([2 ** 14, 2 ** 14 + 1])], /at most 33554432 /],
   ['ConstantOfShape', [intTensor([-1])], /constant .*\[-1\]/],
   ['ConstantOfShape', [[2, 1.5]], /constant .*\[2,1\.5\]/],
   ['CumSum', [square, intTensor(0)], /exclusive or reversed/, { exclusive: 1 }],

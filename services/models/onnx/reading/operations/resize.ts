@@ -47,6 +47,8 @@ const filters: Readonly<Record<string, Filter | null>> = {
 
 /** First opset with the current Resize signature. */
 const opsetMin = 11;
+/** Maximum length of a resized axis, whose positions are all listed. */
+const lengthMax = 2 ** 18;
 
 export function resize(call: Call): Value {
   if (call.version < opsetMin) throw unsupported(`opset ${call.version}`, `at least ${opsetMin} for Resize`);
@@ -61,6 +63,7 @@ export function resize(call: Call): Value {
     const from = sizeOf(x, axis);
     const to = sizes?.[i] ?? Math.floor(Math.fround(from * (scales?.[i] ?? 0)));
     if (to < 1) throw malformed(`a length of ${to} for axis ${axis}`, 'scales or sizes for each axis');
+    if (to !== from && to > lengthMax) throw unsupported(`a length of ${to} for axis ${axis}`, `at most ${lengthMax}`);
     return to === from ? x : resizedAlong(call, x, axis, { from, to, scale: scales?.[i] ?? to / from });
   }, inputOf(call));
 }

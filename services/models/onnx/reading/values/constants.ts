@@ -6,6 +6,8 @@ import { broadcastShape, type Constant, type Numbers, range, sizeOf, unsupported
 
 /** Maximum element count of a folded constant: 1 GB in float32. */
 const elementsMax = 2 ** 28;
+/** The lower limit for a constant that is larger than its inputs, because a few bytes of a file can ask for any size. */
+const generatedBytesMax = 2 ** 27;
 
 export function scalar(value: number): Constant {
   return { shape: [], data: Float32Array.of(value) };
@@ -23,13 +25,15 @@ export function isInteger({ data }: Constant): boolean {
   return data instanceof Float64Array;
 }
 
-/** Allocates integer or float zeros for a shape. */
-export function zeros(shape: Shape, asIntegers: boolean): Numbers {
+/** Allocates integer or float zeros for a result that is computed from `inputs`. */
+export function zeros(shape: Shape, asIntegers: boolean, inputs: readonly Constant[] = []): Numbers {
+  const given = inputs.reduce((sum, { data }) => sum + data.length, 0);
+  const limit = Math.min(elementsMax, given + generatedBytesMax / (asIntegers ? 8 : 4));
   const length = elementsOf(shape);
-  if (length <= elementsMax && shape.every((size) => Number.isInteger(size) && size >= 0)) {
+  if (length <= limit && shape.every((size) => Number.isInteger(size) && size >= 0)) {
     return asIntegers ? new Float64Array(length) : new Float32Array(length);
   }
-  throw unsupported(`a constant of shape [${shape}]`, `at most ${elementsMax} elements`);
+  throw unsupported(`a constant of shape [${shape}]`, `at most ${limit} elements`);
 }
 
 export function stridesOf(shape: Shape): number[] {
@@ -39,7 +43,8 @@ export function stridesOf(shape: Shape): number[] {
 /** Gathers a constant into a new shape. `offsets` lists, per axis, the element offset of each index. */
 function read(x: Constant, offsets: readonly (readonly number[])[]): Constant {
   const shape = offsets.map(({ length }) => length);
-  const data = zeros(shape, isInteger(x));
+  const data = zeros(shape, isInteger(x), [x]);
+  if (data.length === 0) return { shape, data };
   // Size-1 axes only shift the start, and the innermost remaining axis is a plain loop.
   const start = offsets.reduce((sum, along) => (along.length === 1 ? sum + (along[0] as number) : sum), 0);
   const [innermost = [0], ...outer] = offsets.filter(({ length }) => length !== 1).reverse();
@@ -81,8 +86,8 @@ export function broadcastConstant(x: Constant, shape: Shape): Constant {
 }
 
 export function joinedConstants(parts: readonly Constant[], axis: number, shape: Shape): Constant {
-  const data = zeros(shape, parts.every(isInteger));
-  const rows = elementsOf(shape.slice(0, axis));
+  const data = zeros(shape, parts.every(isInteger), parts);
+  const rows = data.length === 0 ? 0 : elementsOf(shape.slice(0, axis));
   let at = 0;
   for (let row = 0; row < rows; row++) {
     for (const part of parts) {
@@ -101,7 +106,7 @@ export function computed(
   asIntegers = inputs.every(isInteger),
 ): Constant {
   const shape = broadcastShape(inputs.map((input) => input.shape));
-  const data = zeros(shape, asIntegers);
+  const data = zeros(shape, asIntegers, inputs);
   const [a = data, b = a, c = a] = inputs.map((input) => broadcastConstant(input, shape).data);
   for (let i = 0; i < data.length; i++) {
     const value = compute(a[i] as number, b[i] as number, c[i] as number);
@@ -118,7 +123,7 @@ export function reducedConstant(x: Constant, axes: readonly number[], fold: (num
   const length = rows.length / elementsOf(shape);
   return {
     shape,
-    data: zeros(shape, isInteger(x)).map((_, row) => fold(rows.subarray(row * length, (row + 1) * length))),
+    data: zeros(shape, isInteger(x), [x]).map((_, row) => fold(rows.subarray(row * length, (row + 1) * length))),
   };
 }
 
@@ -126,7 +131,7 @@ export function reducedConstant(x: Constant, axes: readonly number[], fold: (num
 export function multipliedConstants(left: Constant, right: Constant): Constant {
   const [count = 0, rows = 0, inner = 0] = left.shape;
   const columns = sizeOf(right, 2);
-  const data = zeros([count, rows, columns], false);
+  const data = zeros([count, rows, columns], false, [left, right]);
   for (let row = 0; row < count * rows; row++) {
     const matrix = Math.floor(row / rows) * inner * columns;
     for (let column = 0; column < columns; column++) {

@@ -52,7 +52,11 @@ export function sizeOf({ shape }: Pick<Value, 'shape'>, axis: number): number {
   return shape[axis] as number;
 }
 
+/** Maximum length of an axis whose indices are listed. Sizes come from the file, and the list is on the heap. */
+const rangeLengthMax = 2 ** 22;
+
 export function range(length: number, start = 0, step = 1): number[] {
+  if (length > rangeLengthMax) throw unsupported(`an axis of ${length} entries`, `at most ${rangeLengthMax}`);
   return Array.from({ length }, (_, i) => start + i * step);
 }
 
