@@ -16,7 +16,7 @@ import type { DataPath } from '../data-path.ts';
 import { parquetFileNames } from '../records/parquet-file.ts';
 import { csvFileNames, readRecords, recordFileNames } from '../records/read-records.ts';
 import type { SplitFile } from '../records/split-files.ts';
-import { splitFileFormat } from '../records/split-files.ts';
+import { accountForOwnSplit, splitFileFormat } from '../records/split-files.ts';
 import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
 import { type Fields, isEmptyValue } from '../shared/cell-values.ts';
 import { splitNamed } from '../shared/split-names.ts';
@@ -110,7 +110,7 @@ async function readFiles(
       const group = groupIn(object[named ?? 'group']);
       const paragraphs = longParagraphs(turns);
       const value = object[columns?.split ?? 'split'];
-accountForOwnSplit({ file, set }, value, ledger);
+      accountForOwnSplit({ file, set }, value, ledger);
       const split = set || isEmptyValue(value) ? undefined : value;
       found.push({
         id,

@@ -16,7 +16,7 @@ import { readRecords } from '../records/read-records.ts';
 import { textOf } from '../records/read-text.ts';
 import { recordSplits } from '../records/record-roles.ts';
 import type { SplitFile } from '../records/split-files.ts';
-import { splitFileFormat } from '../records/split-files.ts';
+import { accountForOwnSplit, splitFileFormat } from '../records/split-files.ts';
 import type { ReaderOptions, SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import { type AlignedText, EntityAligner } from './align-entities.ts';
@@ -79,13 +79,9 @@ async function listEntities(lists: readonly SplitFile[], dataPath: DataPath, opt
   const samples = new EntitySamples(dataPath.location, options);
   for (const { list, texts } of all) {
     for (const one of texts) {
-accountForOwnSplit(list, one.split, ledger);
+      accountForOwnSplit(list, one.split, ledger);
       const aligned = aligner.align(one, `${list.name}:${one.line}`);
-      samples.add(
-        { ...list, set: list.set ?? splitOf(one) },
-        { ...one, text: normalizeNewlines(one.text) },
-        aligned,
-      );
+      samples.add({ ...list, set: list.set ?? splitOf(one) }, { ...one, text: normalizeNewlines(one.text) }, aligned);
     }
   }
   const listed = samples.done();

@@ -18,7 +18,7 @@ import { textOf } from '../records/read-text.ts';
 import type { RecordRoles } from '../records/record-roles.ts';
 import { recordSplits, roleFields, rolesOf } from '../records/record-roles.ts';
 import type { SplitFile } from '../records/split-files.ts';
-import { splitFileFormat } from '../records/split-files.ts';
+import { accountForOwnSplit, splitFileFormat } from '../records/split-files.ts';
 import type { ReaderOptions, SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import type { Fields } from '../shared/cell-values.ts';
 import { isFields, structureIn } from '../shared/cell-values.ts';
@@ -50,7 +50,7 @@ async function listAnswers(
       ledger.useFields(fields, { used, metadata: ['title', 'plausible_answers'] }, `${file}:${place}`);
       for (const one of [structureIn(fields.answers)].flat().filter(isFields))
         ledger.useFields(one, answerFields, `${file}:${place}`);
-accountForOwnSplit(list, fields[splitField], ledger);
+      accountForOwnSplit(list, fields[splitField], ledger);
       found.push({ list, question, ...rolesOf(fields, options) });
     }
   }

@@ -13,7 +13,7 @@ import type { ListingPart } from '../merge-listings.ts';
 import { mergeListings } from '../merge-listings.ts';
 import { recordFileNames } from '../records/read-records.ts';
 import type { SplitFile } from '../records/split-files.ts';
-import { joinedFileWarnings, splitFilesAt, useSplitFiles } from '../records/split-files.ts';
+import { accountForOwnSplit, joinedFileWarnings, splitFilesAt, useSplitFiles } from '../records/split-files.ts';
 import type { ReaderOptions, SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { splitInName, splitNamed, wordsOf } from '../shared/split-names.ts';
 import { openTable, readSampleTable } from './sample-table.ts';
@@ -105,7 +105,7 @@ async function readTables(
     const prefix = `${path.basename(name)}:`;
     const idOf = (id: string): string => `${name}:${id.startsWith(prefix) ? id.slice(prefix.length) : id}`;
     const listing = await readSampleTable(file, field, options);
-for (const sample of listing.samples) accountForOwnSplit({ file, set }, sample.set, ledger);
+    for (const sample of listing.samples) accountForOwnSplit({ file, set }, sample.set, ledger);
     parts.push({ name, set, idOf, listing });
   }
   const merged = mergeListings(location, parts, field);

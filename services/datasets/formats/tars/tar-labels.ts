@@ -1,11 +1,22 @@
 // Reads the members of a tar that accompany its samples, and ranks the labels in them.
 
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { type Fields, isEmptyValue, isFields } from '../shared/cell-values.ts';
 import { columnKey, commonColumnNames } from '../tables/column-names.ts';
 import type { TarMember } from './tar-members.ts';
-import type { TarOptions } from './tar-samples.ts';
+
+export interface TarLabelOptions {
+  /** The file extensions or JSON fields that the job specifies for samples and labels. */
+  readonly columns?: ColumnNames | undefined;
+  /** Whether the task uses labels. */
+  readonly hasLabels: boolean;
+  /** Extensions (".txt") and fields ("json.label") that must not supply labels. */
+  readonly without?: readonly string[];
+  readonly dataRules?: EarlierRules | undefined;
+}
 
 /** A member that is not a sample. */
 export interface Sidecar {
@@ -28,12 +39,12 @@ const captionsMin = 6;
 export class LabelSources {
   readonly #endings: readonly string[];
   readonly #fields: readonly string[];
-  readonly #options: TarOptions;
+  readonly #options: TarLabelOptions;
   /** The rank of each field name; -1 if it is no label source. */
   readonly #ranks = new Map<string, number>();
   #hasLabelFiles = false;
 
-  constructor(options: TarOptions) {
+  constructor(options: TarLabelOptions) {
     const { columns, hasLabels, without = [] } = options;
     const named = columns?.label;
     const labelNames = commonColumnNames('label').flat();

@@ -3,26 +3,17 @@
 // The index is cached, so it must be serializable as JSON.
 
 import path from 'node:path';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import type { SkippedInput } from '../accounting/input-ledger.ts';
-import type { Sidecar } from './tar-labels.ts';
+import type { Sidecar, TarLabelOptions } from './tar-labels.ts';
 import { areCaptions, LabelSources } from './tar-labels.ts';
 import { type OpenTar, type TarMember, tarMembers } from './tar-members.ts';
 import { UnusedMembers } from './unused-members.ts';
 
-export interface TarOptions {
+export interface TarOptions extends TarLabelOptions {
   readonly of: Pick<SampleFiles, 'noun' | 'extensions'>;
-  /** The file extensions or JSON fields that the job specifies for samples and labels. */
-  readonly columns?: ColumnNames | undefined;
-  /** Whether the task uses labels. */
-  readonly hasLabels: boolean;
-  /** Extensions (".txt") and fields ("json.label") that must not supply labels. */
-  readonly without?: readonly string[];
-  readonly dataRules?: EarlierRules | undefined;
 }
 
 export interface TarSamples {
