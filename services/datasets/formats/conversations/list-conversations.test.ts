@@ -22,7 +22,7 @@ async function divided(context: TestContext, files: Readonly<Record<string, stri
   await writeFiles(folder, files);
   const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
   const source = 'file:chat.jsonl';
-  const { manifest, warnings } = await indexDataset(
+  const { manifest, warnings, reading } = await indexDataset(
     { source, split, of: textModality, labels: 'replies', ...spec },
     directories,
   );
@@ -33,19 +33,19 @@ async function divided(context: TestContext, files: Readonly<Record<string, stri
       sets.set(group, (sets.get(group) ?? new Set()).add(set));
     }
   }
-  return { torn: [...sets.values()].filter(({ size }) => size > 1).length, warnings: warnings.join() };
+  return { torn: [...sets.values()].filter(({ size }) => size > 1).length, splits: reading.splits ?? '', warnings: warnings.join() };
 }
 
 test('conversations of one group are in one split, however the group is defined', async (context) => {
   for (const group of [(i: number) => i >> 2, (i: number) => `text ${i >> 2}`]) {
-    const { torn, warnings } = await divided(context, { 'chat.jsonl': lines(80, (i) => ({ group: group(i) })) });
+    const { torn, splits } = await divided(context, { 'chat.jsonl': lines(80, (i) => ({ group: group(i) })) });
     assert.equal(torn, 0);
-    assert.match(warnings, /^keeping 20 groups of conversations /);
+    assert.match(splits, /keeping 20 groups of conversations /);
   }
   const files = { 'chat.jsonl': lines(80, (i) => ({ source: i >> 2 })) };
   assert.ok((await divided(context, files)).torn > 0);
   const named = await divided(context, files, { split: { ...split, group: 'source' } });
-  assert.deepEqual(named, { torn: 0, warnings: '' });
+  assert.deepEqual([named.torn, named.warnings], [0, '']);
   await assert.rejects(divided(context, files, { split: { ...split, group: 'text' } }), {
     message: /^spec\.data\.split\.group: .*chat\.jsonl .*"text"/,
   });

@@ -57,7 +57,7 @@ test('misaligned labels count against all of their kind, whether or not the samp
   for (const [labels, found, limit] of [
     ['entities', '2 of 10 texts have an entity .*: a is off, b is off', 0.2],
     ['answers', '2 of 8 questions have an answer .*: a is off, b is off', 0.25],
-    ['replies', '2 of 10 conversations have no answer: a, b', 0.2],
+    ['replies', '2 of 10 conversations have no answer: a is off, b is off', 0.2],
     ['moments', '2 of 40 segments cannot be used: a is off, b is off', 0.05],
   ] as const) {
     const message = new RegExp(`^spec.data.source: ${found}; .*at most 1 ?%.*maxBadSamples=${limit}\``);
