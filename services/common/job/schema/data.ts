@@ -75,7 +75,7 @@ export const dataSchema = z
           .min(1)
           .optional()
           .describe('For multi-label classification: one 0/1 indicator column per label.'),
-        separator: column('For multi-label classification: the separator between labels in one cell.'),
+        separator: column('For multi-label classification and action detection: the separator between labels in one cell.'),
         split: column('Column with the split: train, validation or test.'),
         start: column("For videos: column with the clip's start time in seconds."),
         end: column("For videos: column with the clip's end time in seconds."),
