@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { repositoryRoot } from '../services/setup/locations.mjs';
 import { fragmentComments } from './tidy/comment-rules.ts';
 import { brokenLinks, misnumbered, variablesInCode, variablesInDocs } from './tidy/documented.ts';
-import { circularImports } from './tidy/import-cycles.ts';
+import { circularFolders, circularImports } from './tidy/import-cycles.ts';
 import { filesWithoutPurpose, forbiddenSyntax, importsWithoutExtension } from './tidy/language-rules.ts';
 import { parseRepository, parseTexts, type Source } from './tidy/parse-sources.ts';
 import {
@@ -119,6 +119,15 @@ const rules: readonly Rule[] = [
       'proto/d.ts': 'x;',
     },
     expected: /^proto\/a\.ts → proto\/b\.ts → proto\/c\.ts → proto\/a\.ts$/,
+  },
+  {
+    name: 'the folders of common form no cycle',
+    check: circularFolders,
+    broken: {
+      'services/common/a/one.ts': "import '../b/one.ts';",
+      'services/common/b/two.ts': "import type { A } from '../a/two.ts';",
+    },
+    expected: /^a → b → a$/,
   },
   {
     name: 'cores import cores, common and types',

@@ -1,10 +1,9 @@
 // Dashboard of one job, on a cluster or a laptop.
 
 import { BigValueTextMode, ReduceDataOptionsBuilder } from '@grafana/grafana-foundation-sdk/common';
-import { metricRules } from '@thaw/common/results/metric-text.ts';
 import { phases } from '@thaw/common/results/phase.ts';
 import { taskNames } from '@thaw/common/task-names.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
+import { metricRules, objectiveOf } from '@thaw/common/tasks.ts';
 import { dashboardOfJob, inState, jobMetric, rate } from './job-queries.ts';
 import { annotation, quotient, row, stackedSeries, stat, table, timeSeries, valueMapping } from './panels.ts';
 

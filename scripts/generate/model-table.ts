@@ -2,14 +2,13 @@
 // a small instance of each and applies the same checks as a real run.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { builtinNames } from '@thaw/common/job/builtin-models.ts';
-import type { HeadLayer } from '@thaw/common/job/resolved-job.ts';
 import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
+import { builtinNames } from '@thaw/common/model/builtin-models.ts';
+import { type Format, formatNames } from '@thaw/common/model/export-formats.ts';
 import { findFeatureMap } from '@thaw/common/model/feature-map.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf, outputShapeOf } from '@thaw/common/model/grid.ts';
-import { replaceHead } from '@thaw/common/model/head.ts';
-import { type Format, formatNames } from '@thaw/common/results/formats.ts';
+import { type HeadLayer, replaceHead } from '@thaw/common/model/head.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { architectureOf } from '@thaw/models/builtin/architectures.ts';

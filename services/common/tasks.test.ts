@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { isLowerBetter, metricRules } from './results/metric-text.ts';
 import { taskNames } from './task-names.ts';
-import { inferenceCommand, modelDescription, nounOf, tasks } from './tasks.ts';
+import { inferenceCommand, isLowerBetter, metricRules, modelDescription, nounOf, tasks } from './tasks.ts';
 
 for (const kind of ['losses', 'metrics'] as const) {
   it(`${kind} of one name are the same in all tasks`, () => {

@@ -5,7 +5,6 @@ import { type ClassCounts, classCounts } from '@thaw/common/data/class-counts.ts
 import type { PerSplit } from '@thaw/common/data/manifest.ts';
 import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
 import { epochsOf, type WindowCounts } from '@thaw/common/job/job-plan.ts';
-import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { ThroughputUnit } from '@thaw/common/modalities/modality.ts';
 import type { TestViews } from '@thaw/common/modalities/test-views.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
@@ -13,8 +12,10 @@ import { isCachedEarlier, prefixComputes, stageCuts } from '@thaw/common/model/s
 import { rankedCount, withBlocksBySize, withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
-import { elementsOf, parametersOf } from '@thaw/common/model/weights/parameters.ts';
+import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
+import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { defaultTopology, networkBytes, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { type ClipCost, clipCosts } from '@thaw/plan/clip-costs.ts';
 import { type GpuBatches, gpuBatches, type TargetGpu } from '@thaw/plan/gpu-batches.ts';
 import { type GpuFeeding, gpuFeeding } from '@thaw/plan/gpu-feeding.ts';

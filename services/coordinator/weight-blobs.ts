@@ -2,9 +2,9 @@
 // job.
 
 import { adapterKernels } from '@thaw/common/model/adapters/adapters.ts';
-import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
 
 /** A blob is closed once it has this many values. */
 const blobFloats = 2 ** 27;

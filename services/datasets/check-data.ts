@@ -10,12 +10,12 @@ import {
   splitNames,
   timeRangeOf,
 } from '@thaw/common/data/manifest.ts';
-import { readConcurrency } from '@thaw/common/data/read-concurrency.ts';
 import { fileLocation, readSampleFile, requireOpenable, sampleFile } from '@thaw/common/data/sample-file.ts';
+import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
 import type { Chunker, SampleCheck } from '@thaw/common/modalities/modality.ts';
+import { readConcurrency } from '@thaw/common/modalities/read-concurrency.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { type ChunkingOptions, openChunkerFor, type UnchunkedData } from './chunking/chunk-samples.ts';
 import { dataSpecOf } from './data-spec.ts';

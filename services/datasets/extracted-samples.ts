@@ -6,8 +6,8 @@ import { closeSync, mkdirSync, openSync, renameSync, rmSync, writeSync } from 'n
 import path from 'node:path';
 import { CountList } from '@thaw/common/data/columns.ts';
 import { digestOf } from '@thaw/common/data/digest.ts';
+import type { FileRange } from '@thaw/common/data/sample-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import type { FileRange } from '@thaw/common/modalities/modality.ts';
 import { temporaryName } from '@thaw/common/system/write-file.ts';
 import { FileDigestColumn } from './digests/digest-files.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { classesIn } from '@thaw/common/data/annotations.ts';
+import { classesIn } from '@thaw/common/labels/annotations.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';

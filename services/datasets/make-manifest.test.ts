@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import { classesIn, packAnnotations } from '@thaw/common/data/annotations.ts';
 import { DigestColumn } from '@thaw/common/data/columns.ts';
+import { classesIn, packAnnotations } from '@thaw/common/labels/annotations.ts';
 import { FileDigestColumn } from './digests/digest-files.ts';
 import { type ManifestParts, makeManifest } from './make-manifest.ts';
 import { type ListedSample, SampleList } from './sample-list.ts';

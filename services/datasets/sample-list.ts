@@ -4,7 +4,7 @@
 import path from 'node:path';
 import { type Column, CountList, eachOf, PieceList, TextList } from '@thaw/common/data/columns.ts';
 import { type SplitName, type TimeRange, timeRangeMilliseconds, timeRangeOf } from '@thaw/common/data/manifest.ts';
-import type { Skeleton } from '@thaw/common/data/skeleton.ts';
+import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
 import { unifySpellings } from '@thaw/common/text/same-name.ts';
 
 export interface SampleListing {

@@ -4,7 +4,8 @@ import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import type { ResolvedModel } from '@thaw/common/job/resolved-job.ts';
 import { adaptersFor } from '@thaw/common/model/adapters/adapted-layers.ts';
 import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
-import type { Graph, Weights } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { type PeftOptions, readPeftAdapters } from './peft/peft-adapters.ts';
 import type { ModelSource } from './sources/model-source.ts';
 

@@ -1,8 +1,9 @@
 // Counts a model's multiply-accumulate operations (MACs), to estimate run time before anything runs. Pure.
 
+import type { Layer } from '@thaw/common/layers/layer.ts';
 import { kindOf } from '@thaw/common/layers/layers.ts';
-import type { Graph, Layer, Partition, Weights } from '@thaw/common/model/graph.ts';
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import type { Graph, Partition } from '@thaw/common/model/graph.ts';
+import { elementsOf, type Weights } from '@thaw/common/tensors/tensor.ts';
 
 /** MACs per second of one thread, measured with distilgpt2 on a 2 GHz CPU. */
 export const typicalMacsPerThreadSecond = 25e9;

@@ -1,12 +1,13 @@
 // Rejects export formats that cannot represent a model or would compute different outputs, before training starts.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { HeadChoice } from '@thaw/common/job/schema/head-layer.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
 import { kindOf } from '@thaw/common/layers/layers.ts';
-import type { Graph, Layer } from '@thaw/common/model/graph.ts';
+import type { Format } from '@thaw/common/model/export-formats.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { withoutPackedAttention } from '@thaw/common/model/packed-attention.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
-import type { Format } from '@thaw/common/results/formats.ts';
+import type { HeadChoice } from '@thaw/common/schema/head-layer.ts';
 import type { ExportableModel } from './exportable-model.ts';
 import { ggufProblem } from './gguf/gguf-files.ts';
 import { protobufBytesMax } from './large-fields.ts';

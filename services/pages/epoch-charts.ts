@@ -1,7 +1,7 @@
 // Charts of losses, accuracies and the learning rate over the epochs, with the stages as a background. The report and
 // the live page share them.
 
-import type { ClassifierMetrics } from '@thaw/common/results/measurements.ts';
+import type { ClassifierMetrics } from '@thaw/common/evaluation/measurements.ts';
 import { mainMetric, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import { shortText } from '@thaw/common/text/number-text.ts';
 import { legend } from './chart/legend.ts';

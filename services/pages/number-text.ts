@@ -1,6 +1,6 @@
 // Number formatting for the pages: few digits, with units, and a dash for missing values.
 
-import { metricRules } from '@thaw/common/results/metric-text.ts';
+import { metricRules } from '@thaw/common/tasks.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 
 /** Formats a ratio as a percentage, such as 96.2 %. A ratio below 1 is never rounded up to 100 %. */

@@ -1,12 +1,12 @@
 // Checks that a stage's micro-batches are large enough for batch normalization statistics. One sample is an error, and
 // a few cause a warning.
 
-import { blockSize } from '@thaw/common/data/block-size.ts';
 import { shardSize } from '@thaw/common/data/shards.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { stepMetrics } from '@thaw/common/evaluation/step-metrics.ts';
-import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import type { StageStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
+import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { fitsAnnouncement } from '@thaw/common/wire/frames/announcement.ts';

@@ -1,7 +1,7 @@
 // Estimates the forward pass time per clip, for the job's settings and for more frames or pixels. Pure.
 
+import type { Layer } from '@thaw/common/layers/layer.ts';
 import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
-import type { Layer } from '@thaw/common/model/graph.ts';
 import { forwardMacs } from '@thaw/models/mac-count.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { hasTypicalSpeed, typicalMacsPerSecond } from './time-estimates.ts';

@@ -2,9 +2,8 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
-import type { FieldPath } from '@thaw/common/job/problem.ts';
-import type { HeadLayer } from '@thaw/common/job/resolved-job.ts';
-import { headNames } from '@thaw/common/model/head.ts';
+import { type HeadLayer, headNames } from '@thaw/common/model/head.ts';
+import type { FieldPath } from '@thaw/common/schema/problem.ts';
 
 /** Finds the path of the job's field that an error is about; null if it is not known. */
 export type FieldLocator = (error: ThawError, parsed: ParsedJob) => FieldPath | null;

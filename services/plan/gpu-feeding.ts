@@ -1,11 +1,11 @@
 // Estimates the CPU cores and memory that a trainer needs to keep its GPU busy in the first stage, which decodes every
 // sample. Decoding costs were measured on an AMD EPYC; GPU times follow from the reference GPU's data sheet. Pure.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
-import { downloadedBytesMax, loaderCoresMax, loaderLayout } from '@thaw/common/data/loader-layout.ts';
 import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
 import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
-import type { Layer } from '@thaw/common/model/graph.ts';
+import { downloadedBytesMax, loaderCoresMax, loaderLayout } from '@thaw/common/modalities/loader-layout.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { prefixComputes } from '@thaw/common/model/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';

@@ -2,11 +2,13 @@
 // Cached features are left out, because a trainer evicts them when it needs the memory.
 // test/gpu/memory.gpu.ts compares the estimate with the allocator.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
-import type { Graph, Layer } from '@thaw/common/model/graph.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
-import { elementsOf, parametersOf } from '@thaw/common/model/weights/parameters.ts';
+import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { largestLive, withLossPositions } from './trainer-needs.ts';
 

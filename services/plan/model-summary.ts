@@ -2,9 +2,10 @@
 // preprocessing. Pure.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
 import type { Modality, ModelFacts } from '@thaw/common/modalities/modality.ts';
 import { sequenceLengthMax } from '@thaw/common/modalities/texts/text-settings.ts';
-import type { Graph, Layer } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';

@@ -1,6 +1,5 @@
 // Builds the JobPlan, the description of a prepared job that the coordinator's core works from.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { classCounts, classSizes } from '@thaw/common/data/class-counts.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
@@ -10,8 +9,9 @@ import { boundedText } from '@thaw/common/errors/thaw-error.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { jobSettingsDigest } from '@thaw/common/job/settings-digests.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
-import { unscaled } from '@thaw/common/objectives/objective.ts';
+import { unscaled } from '@thaw/common/model/output-spec.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { windowCounts } from '@thaw/datasets/chunking/chunk-videos.ts';
 import type { TrainableModel } from './build-model.ts';

@@ -2,9 +2,6 @@
 // stage sizes. It starts no processes and writes no outputs, so `thaw plan` and `thaw validate` use it too. All user
 // errors are detected here and reported with their location in the file.
 
-import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
-import { microBatchMaxOf } from '@thaw/common/data/block-size.ts';
-import { lossMaskStats } from '@thaw/common/data/loss-mask-stats.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
@@ -12,12 +9,15 @@ import { trainersHaveTensorflow } from '@thaw/common/environment/tensorflow-libr
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { latestDefaults } from '@thaw/common/job/defaults-version.ts';
 import { jobDigest } from '@thaw/common/job/job-digest.ts';
+import { lossMaskStats } from '@thaw/common/job/loss-mask-stats.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
 import { type JobFacts, type Overrides, resolveJob } from '@thaw/common/job/resolve.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { defaultAdaptedLayers } from '@thaw/common/model/adapters/adapted-layers.ts';
 import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
+import { microBatchMaxOf } from '@thaw/common/model/block-size.ts';
 import { outputShapeOf } from '@thaw/common/model/grid.ts';
 import { rankableBlocks } from '@thaw/common/model/stages/ranked.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';

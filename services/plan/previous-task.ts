@@ -7,11 +7,12 @@ import { contentDigits, type SampleColumns } from '@thaw/common/data/manifest.ts
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { RetentionPlan } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { previousTaskClasses, previousTaskGraph } from '@thaw/common/model/previous-task.ts';
-import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { indexByName } from '@thaw/common/text/same-name.ts';
 import { digestFiles, type FileDigestColumn } from '@thaw/datasets/digests/digest-files.ts';
 import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';

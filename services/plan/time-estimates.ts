@@ -1,9 +1,9 @@
 // Estimates how long each part of a job takes on one typical trainer. The remaining time is these estimates scaled by
 // the observed speed, because later stages may be much slower than the current one. Pure.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import type { EstimatedTimes, JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { isCachedEarlier, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';

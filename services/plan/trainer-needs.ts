@@ -1,13 +1,14 @@
 // Estimates one trainer's CPU, memory and disk requirements, for `thaw plan` and for pod resource requests. The
 // constants were measured on models with 3 to 82 million weights. Pure.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { setNames } from '@thaw/common/data/manifest.ts';
 import { assumedBytes } from '@thaw/common/data/sample-file.ts';
 import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
 import { scoresMax } from '@thaw/common/layers/attention.ts';
-import type { Graph, Layer, WeightSpec } from '@thaw/common/model/graph.ts';
+import type { Layer, WeightSpec } from '@thaw/common/layers/layer.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { outputLayer } from '@thaw/common/model/model-output.ts';
 import { needsInputAgain, prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
@@ -15,8 +16,9 @@ import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
-import { elementsOf, parametersOf } from '@thaw/common/model/weights/parameters.ts';
+import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { gpuFeeding, loaderBytes } from './gpu-feeding.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';

@@ -3,15 +3,16 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
-import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
+import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { adaptersFor, defaultAdaptedLayers } from '@thaw/common/model/adapters/adapted-layers.ts';
 import { withAdapters, withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import { partitionFor } from '@thaw/common/model/stages/partition.ts';
 import { rankableBlocks } from '@thaw/common/model/stages/ranked.ts';
 import { allAdapters, selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { defaultTopology, networkBytes, stepSeconds, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { estimateForwardSeconds, estimateShardSeconds, hasTypicalSpeed } from './time-estimates.ts';
 import { cachedSamples, stageBytes, viewsUsed } from './trainer-needs.ts';

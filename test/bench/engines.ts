@@ -2,8 +2,8 @@
 // MobileNetV2 at 96 x 96: the frozen prefix on a block of images, and a micro-batch forward and backward through the
 // last two blocks and through the whole model. Decoding and gradient exchange are not measured.
 
-import { blockSize } from '@thaw/common/data/block-size.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';

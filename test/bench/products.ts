@@ -5,9 +5,9 @@
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { contextOfJob } from '@thaw/trainer/inference/measure-times.ts';

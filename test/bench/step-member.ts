@@ -4,9 +4,9 @@
 import { randomFillSync, randomInt } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { blockSize } from '@thaw/common/data/block-size.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import type { WeightRole } from '@thaw/common/model/graph.ts';
+import type { WeightRole } from '@thaw/common/layers/layer.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { decodeCocoRle } from '@thaw/common/data/coco-rle.ts';
+import { decodeCocoRle } from '@thaw/common/labels/coco-rle.ts';
 import sharp from 'sharp';
 import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';

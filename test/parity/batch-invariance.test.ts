@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { blockSize } from '@thaw/common/data/block-size.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { bert } from '@thaw/models/transformers/families/bert.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';

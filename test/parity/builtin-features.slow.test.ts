@@ -3,11 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { blockSize } from '@thaw/common/data/block-size.ts';
-import { builtinNames, smallestImage } from '@thaw/common/job/builtin-models.ts';
-import type { HeadLayer } from '@thaw/common/job/resolved-job.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import { replaceHead } from '@thaw/common/model/head.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
+import { builtinNames, smallestImage } from '@thaw/common/model/builtin-models.ts';
+import { type HeadLayer, replaceHead } from '@thaw/common/model/head.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { transformerFacts } from '@thaw/models/transformers/families.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';
 import { configWithPooling } from '@thaw/models/transformers/pooling-block.ts';

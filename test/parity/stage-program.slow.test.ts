@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { blockSize } from '@thaw/common/data/block-size.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';

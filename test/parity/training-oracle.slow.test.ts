@@ -4,15 +4,17 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { blockSize } from '@thaw/common/data/block-size.ts';
 import { epochOrder, microBatchRows } from '@thaw/common/data/epoch-order.ts';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
-import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
+import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
+import type { WeightRole } from '@thaw/common/layers/layer.ts';
 import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import type { Graph, WeightRole, Weights } from '@thaw/common/model/graph.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { EngineModel, StageProgram } from '@thaw/trainer/engine/engine.ts';
 import {

@@ -4,11 +4,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { unpackMetrics } from '@thaw/common/evaluation/step-metrics.ts';
-import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { stageStatistics, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { singleMemberCollective, singleMemberGeneration } from '@thaw/trainer/collective/single-member.ts';
 import { liveDeviceTensors } from '@thaw/trainer/engine/device/device.ts';
 import {

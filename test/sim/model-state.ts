@@ -2,7 +2,7 @@
 // the weights, so a skipped, repeated or wrongly sharded step changes all later states.
 
 import { createHash } from 'node:crypto';
-import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
+import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { copyPart, outlinedState, outlineOf } from '@thaw/trainer/train/state/state-parts.ts';
 import {
   decodeState,

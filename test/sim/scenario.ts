@@ -2,7 +2,7 @@
 // run; the timing of individual events is sampled during the run.
 
 import type { JobPlan, StagePlan } from '@thaw/common/job/job-plan.ts';
-import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
+import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { aPlan, aStage } from '@thaw/coordinator/testing/builders.ts';
 import { type SeededRandom, seededRandom } from './random.ts';
 

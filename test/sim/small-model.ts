@@ -3,8 +3,9 @@
 // rounding path.
 
 import { packMetrics } from '@thaw/common/evaluation/step-metrics.ts';
-import type { WeightRole, Weights } from '@thaw/common/model/graph.ts';
+import type { WeightRole } from '@thaw/common/layers/layer.ts';
 import { type LayoutEntry, type TensorLayout, tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { tensorSetOf } from '@thaw/trainer/train/stage/stage-runtime.ts';
 
 const specs: readonly { readonly name: string; readonly shape: readonly number[]; readonly role: WeightRole }[] = [

@@ -2,9 +2,9 @@
 // tests train this real model.
 
 import os from 'node:os';
-import { blockSize } from '@thaw/common/data/block-size.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { openImageReader } from '@thaw/common/modalities/images/open-reader.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { createRowSource, type RowSource } from '@thaw/trainer/data/row-source.ts';

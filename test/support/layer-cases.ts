@@ -1,9 +1,10 @@
 // One small model for every supported layer type and option. The parity suite runs them on every engine, and the kernel
 // lists are checked against them. Case names seed the test data.
 
+import type { Layer } from '@thaw/common/layers/layer.ts';
 import { activations } from '@thaw/common/layers/layer-config.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { graphVersion, type Layer } from '@thaw/common/model/graph.ts';
+import { graphVersion } from '@thaw/common/model/graph.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
 
 export interface LayerCase {

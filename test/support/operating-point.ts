@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
-import type { Boxes } from '@thaw/common/objectives/label.ts';
+import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
+import type { Boxes } from '@thaw/common/labels/label.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
 import { indexDataset } from '@thaw/datasets/index-dataset.ts';

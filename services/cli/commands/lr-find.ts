@@ -2,7 +2,6 @@
 // weights while increasing the learning rate every step, reports the loss curve, and saves nothing.
 
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
-import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import {
   defaultRateRange,
   type RateRange,
@@ -10,6 +9,7 @@ import {
   rangeStepsMin,
   suggestedRate,
 } from '@thaw/common/schedule/range-test.ts';
+import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';

@@ -3,9 +3,9 @@
 
 import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { questionsMax } from '@thaw/common/modalities/texts/held-out-questions.ts';
+import type { Format } from '@thaw/common/model/export-formats.ts';
 import type { ExportCheck } from '@thaw/common/results/export-check.ts';
-import type { Format } from '@thaw/common/results/formats.ts';
-import { questionsMax } from '@thaw/common/results/held-out-questions.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { Command, Option } from 'commander';
 import { positiveInteger } from '../arguments/options.ts';

@@ -3,7 +3,7 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { type Format, formatNames } from '@thaw/common/results/formats.ts';
+import { type Format, formatNames } from '@thaw/common/model/export-formats.ts';
 import { type ResultFiles, resultFiles } from '@thaw/common/results/result-files.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import type { ExportableModel } from '@thaw/models/exportable-model.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { describe, it } from 'node:test';
-import type { LabeledBox } from '@thaw/common/objectives/label.ts';
+import type { LabeledBox } from '@thaw/common/labels/label.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
 import { capturedWorld } from '../testing/captured-world.ts';

@@ -1,14 +1,14 @@
 // Chooses the model for a new object detection job. A pretrained detector is far better on objects that it can already
 // locate, and far worse than a new head on others, so it is tried on a few training images.
 
-import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
 import { sampleFile } from '@thaw/common/data/sample-file.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
+import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
+import type { Boxes } from '@thaw/common/labels/label.ts';
 import { gridInput } from '@thaw/common/modalities/images/grid-input.ts';
 import { outputShapeOf } from '@thaw/common/model/grid.ts';
-import type { Boxes } from '@thaw/common/objectives/label.ts';
 import { boxIou } from '@thaw/common/objectives/object-detection/fcos.ts';
 import { type Box, iouThresholds } from '@thaw/common/objectives/object-detection/match-boxes.ts';
 import { hungarianMatching } from '@thaw/common/objectives/object-detection/set-prediction/hungarian.ts';

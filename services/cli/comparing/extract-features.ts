@@ -1,9 +1,9 @@
 // Extracts one model's features for a comparison. Samples are split across as many processes as fit on the machine,
 // each computing like a trainer of the job.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';

@@ -1,8 +1,8 @@
 // Ranks models by their metric, marks those that do not differ significantly from the best, and recommends one. Pure.
 
-import { studentT } from '@thaw/common/evaluation/confidence-intervals.ts';
-import { isLowerBetter } from '@thaw/common/results/metric-text.ts';
+import { studentT } from '@thaw/common/objectives/confidence-intervals.ts';
 import { spreadOf } from '@thaw/common/sweep/tested-metrics.ts';
+import { isLowerBetter } from '@thaw/common/tasks.ts';
 
 export interface MeasuredModel {
   readonly source: string;

@@ -1,9 +1,9 @@
 // Computes embeddings in several processes. Each process takes the next chunk of samples when it is free, and chunks
 // are delivered in order, so memory use does not grow with the number of samples.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
-import { prefetchCapacity } from '@thaw/common/data/loader-layout.ts';
-import type { Layer } from '@thaw/common/model/graph.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
+import { prefetchCapacity } from '@thaw/common/modalities/loader-layout.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';

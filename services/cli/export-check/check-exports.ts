@@ -7,15 +7,15 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { stopTokensOf, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
-import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
-import type { Difference, ExportCheck } from '@thaw/common/results/export-check.ts';
-import type { Format } from '@thaw/common/results/formats.ts';
 import {
   type HeldOutQuestion,
   storedQuestionsSchema,
   storedQuestionsVersion,
-} from '@thaw/common/results/held-out-questions.ts';
+} from '@thaw/common/modalities/texts/held-out-questions.ts';
+import { stopTokensOf, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import type { Format } from '@thaw/common/model/export-formats.ts';
+import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
+import type { Difference, ExportCheck } from '@thaw/common/results/export-check.ts';
 import { readGraph } from '@thaw/common/results/read-graph.ts';
 import { readVersionedFile } from '@thaw/common/results/read-json-file.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';

@@ -1,6 +1,6 @@
 // Formats a confusion matrix, or its largest off-diagonal cells if there are too many classes.
 
-import type { Confusion } from '@thaw/common/objectives/classification/confused-pairs.ts';
+import type { Confusion } from '@thaw/common/evaluation/test-details.ts';
 import { displayWidth, padToWidth, plainText } from '../view/display-width.ts';
 import { percentText } from '../view/number-text.ts';
 import { defaultColumns, elideEnd, widest } from './text-columns.ts';

@@ -1,11 +1,10 @@
 // Resolves `--engine` and `--gpus` for commands that run a model, and installs the engine. By default a usable GPU is
 // used, unless that would download TensorFlow's CUDA build next to a CPU build that is already installed.
 
-import { loaderEnvironment } from '@thaw/common/data/loader-layout.ts';
-import { installedImage } from '@thaw/common/environment/installed-image.ts';
+import { type EngineKind, installedImage } from '@thaw/common/environment/installed-image.ts';
 import { isTensorflowAvailable, tensorflowLibrary } from '@thaw/common/environment/tensorflow-library.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
+import { loaderEnvironment } from '@thaw/common/modalities/loader-layout.ts';
 import { isCudaBuild } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
 import { InvalidArgumentError, Option } from 'commander';
 import { chosenTensorflow } from '../../setup/locations.mjs';

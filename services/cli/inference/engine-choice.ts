@@ -1,7 +1,7 @@
 // Resolves `--engine` for commands that run a trained model, and warns about a fallback.
 
+import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { isTensorflowAvailable } from '@thaw/common/environment/tensorflow-library.ts';
-import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import { Option } from 'commander';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
-import type { Layer } from '@thaw/common/model/graph.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
 import { confusionOf } from '@thaw/common/objectives/classification/confused-pairs.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
 import fc from 'fast-check';

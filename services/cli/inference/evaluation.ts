@@ -2,11 +2,12 @@
 // coordinator's metric code and the same integer sums.
 
 import { sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
+import type { ClassDetails, MetricTable } from '@thaw/common/evaluation/test-details.ts';
 import { type TestViews, testViewsText } from '@thaw/common/modalities/test-views.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
 import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undefined-metrics.ts';
 import { metricText, namedMetricsIn, operatingPointText } from '@thaw/common/results/metric-text.ts';
-import { type ClassDetails, classifierTest, type MetricTable, type TestReport } from '@thaw/common/results/report.ts';
+import { classifierTest, type TestReport } from '@thaw/common/results/report.ts';
 import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { none } from '@thaw/common/text/number-text.ts';

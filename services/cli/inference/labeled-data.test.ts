@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
+import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
 import { readLabeledData } from './labeled-data.ts';
 

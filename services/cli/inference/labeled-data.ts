@@ -1,14 +1,14 @@
 // Reads the DATA argument of `thaw evaluate`: a folder, CSV/JSONL file or example dataset that contains only the
 // model's classes. Every sample is used; a split column is ignored.
 
-import type { Skeleton } from '@thaw/common/data/skeleton.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
-import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
+import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { typesIn } from '@thaw/common/objectives/token-classification/bio-tags.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import { indexByName } from '@thaw/common/text/same-name.ts';
 import { InputLedger } from '@thaw/datasets/formats/accounting/input-ledger.ts';

@@ -1,7 +1,7 @@
 // Renders tokenized conversations, including special tokens, and highlights the tokens that count toward the loss.
 
+import type { Mask } from '@thaw/common/labels/label.ts';
 import { type ChatSettings, stopTokensOf } from '@thaw/common/modalities/texts/text-settings.ts';
-import type { Mask } from '@thaw/common/objectives/label.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
 

@@ -1,11 +1,11 @@
 // Prepares the model inputs of each sample for `thaw predict`: the file itself, or sliding windows for a question whose
 // context may exceed the sequence length.
 
-import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
-import { blockSize } from '@thaw/common/data/block-size.ts';
+import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
+import type { ContextWindow } from '@thaw/common/labels/label.ts';
 import type { CutText } from '@thaw/common/modalities/modality.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
-import type { ContextWindow } from '@thaw/common/objectives/label.ts';
 import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';

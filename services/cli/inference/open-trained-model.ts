@@ -3,11 +3,12 @@
 
 import { access, readdir } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ColumnNames, Loss } from '@thaw/common/job/resolved-job.ts';
+import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { withoutResampling } from '@thaw/common/modalities/resampling.ts';
 import { type TestViews, testViewsSchema } from '@thaw/common/modalities/test-views.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
-import type { Graph, Weights } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Loss } from '@thaw/common/model/output-spec.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import {
   storedCalibrationSchema,
@@ -23,6 +24,7 @@ import { readJsonFile, readVersionedFile } from '@thaw/common/results/read-json-
 import { type ResultFiles, resultFiles } from '@thaw/common/results/result-files.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf, withTargets } from '@thaw/common/tasks.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { weightsDigest } from '@thaw/coordinator/output/final-weights.ts';
 import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { type Annotations, packAnnotations } from '@thaw/common/data/annotations.ts';
-import { tagSet } from '@thaw/common/objectives/label.ts';
+import { type Annotations, packAnnotations } from '@thaw/common/labels/annotations.ts';
+import { tagSet } from '@thaw/common/labels/label.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import sharp from 'sharp';

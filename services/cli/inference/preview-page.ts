@@ -3,11 +3,11 @@
 
 import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
 import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
+import type { Label, Mask } from '@thaw/common/labels/label.ts';
 import type { Modality, Overlay } from '@thaw/common/modalities/modality.ts';
 import { noAnswer } from '@thaw/common/modalities/texts/question-text.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
-import type { Label, Mask } from '@thaw/common/objectives/label.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { background } from '@thaw/datasets/formats/annotations/classes/reserved-classes.ts';

@@ -4,11 +4,12 @@
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { kerasName } from '@thaw/common/model/keras-name.ts';
 import { readJsonFile, readResultFile } from '@thaw/common/results/read-json-file.ts';
 import type { ResultFiles } from '@thaw/common/results/result-files.ts';
 import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { detrConfig } from '@thaw/models/detr/detr-config.ts';
 import { readDetrWeights } from '@thaw/models/detr/detr-files.ts';
 import { readKerasWeights } from '@thaw/models/keras/keras-file.ts';

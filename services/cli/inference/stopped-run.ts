@@ -2,8 +2,8 @@
 // event.
 
 import { readFile } from 'node:fs/promises';
+import type { Metrics } from '@thaw/common/evaluation/measurements.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import type { Metrics } from '@thaw/common/results/measurements.ts';
 import { metricsIn } from '@thaw/common/results/metric-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';

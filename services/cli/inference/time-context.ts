@@ -1,6 +1,6 @@
 // Builds the context that maps a long video's outputs to times: the number of time steps and their duration.
 
-import { identityAffine } from '@thaw/common/modalities/affine.ts';
+import { identityAffine } from '@thaw/common/labels/affine.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
 import type { PredictionContext } from '@thaw/common/objectives/objective.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { packAnnotations, unpackAnnotations } from '@thaw/common/data/annotations.ts';
+import { packAnnotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { videoParts } from './video-parts.ts';
 
 test('a long video is evaluated in disjoint parts, with action segments measured in windows', () => {

@@ -1,13 +1,13 @@
 // Controls a local sweep. Its status and logs are read from its folder, and its process responds only to signals.
 
 import { setTimeout as delay } from 'node:timers/promises';
+import { sweepProgress } from '@thaw/common/cluster/sweep-progress.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { type SweepPlan, sweepPlan } from '@thaw/common/sweep/advance.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { settingsText } from '@thaw/common/sweep/settings-text.ts';
-import { sweepProgress } from '@thaw/common/sweep/sweep-progress.ts';
 import { resumeHint, typedPath } from '../arguments/paths.ts';
 import { readStoppedRun } from '../inference/stopped-run.ts';
 import { type LogFiles, matchesProcess, openLogFiles, processesIn, requireLog } from '../logs/log-files.ts';

@@ -6,7 +6,7 @@ import { copyFile, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { splitPair } from '@thaw/common/modalities/texts/question-text.ts';
 import { readOriginalText } from '@thaw/common/modalities/texts/read-text.ts';
 import type { Suggestion } from '@thaw/common/objectives/suggestion.ts';

@@ -1,8 +1,8 @@
 // Downloads TensorFlow and nats-server when a command first needs them. Container images already include them.
 
-import { installedImage } from '@thaw/common/environment/installed-image.ts';
+import { type EngineKind, installedImage } from '@thaw/common/environment/installed-image.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { EngineKind, ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { fetchMissing, type PartName } from '../../setup/parts.mjs';
 import { SetupError, timed } from '../../setup/run.mjs';
 import { assignGpus } from './trainer-gpus.ts';

@@ -4,11 +4,11 @@
 
 import path from 'node:path';
 import { addressOf, hostOf, localDialAddress, portOf } from '@thaw/common/environment/address.ts';
+import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
-import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import type { JobEnd } from '@thaw/common/results/phase.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';

@@ -1,7 +1,7 @@
 // Chooses the number of serving processes and their thread counts. Single-threaded processes give the best throughput,
 // because threads synchronize in every layer. A lone request has the lowest latency on all CPU cores.
 
-import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
+import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';

@@ -3,9 +3,9 @@
 
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { loaderEnvironment } from '@thaw/common/data/loader-layout.ts';
-import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
+import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { metricsListen, metricsListenOf } from '@thaw/common/metrics/metrics-listen.ts';
+import { loaderEnvironment } from '@thaw/common/modalities/loader-layout.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import type { Child, ChildOptions } from './child.ts';

@@ -1,8 +1,9 @@
 // Renders the comparison page for runs or sweep trials: the best run, hyperparameter importance and learning curves.
 // Pure.
 
-import { isLowerBetter, lossSummary, metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
+import { lossSummary, metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
 import { settingText, shortNames } from '@thaw/common/sweep/settings-text.ts';
+import { isLowerBetter } from '@thaw/common/tasks.ts';
 import { plural, secondsText, shareText } from '@thaw/common/text/number-text.ts';
 import { type DotChart, dotChart } from '@thaw/pages/chart/dot-chart.ts';
 import { legend } from '@thaw/pages/chart/legend.ts';

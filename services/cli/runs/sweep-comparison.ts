@@ -1,10 +1,11 @@
 // Builds the data for a sweep's comparison page.
 
 import path from 'node:path';
-import { isLowerBetter, metricTitle } from '@thaw/common/results/metric-text.ts';
+import { metricTitle } from '@thaw/common/results/metric-text.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { testedMetrics } from '@thaw/common/sweep/tested-metrics.ts';
+import { isLowerBetter } from '@thaw/common/tasks.ts';
 import { plural, secondsText } from '@thaw/common/text/number-text.ts';
 import type { SweepRecord } from '../sweep/sweep-folder.ts';
 import type { Comparison } from './compare-page.ts';

@@ -2,8 +2,8 @@
 // exhausts its memory, its requests fail and it is replaced.
 
 import { setTimeout as delay, setImmediate as turn } from 'node:timers/promises';
+import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import { type Inference, withInference } from '@thaw/trainer/inference/inference-process.ts';
 import { inputPreprocessing } from '../inference/model-inputs.ts';
 import type { TrainedModel } from '../inference/open-trained-model.ts';

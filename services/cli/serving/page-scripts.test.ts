@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { createContext, runInContext } from 'node:vm';
-import { encodeCocoRle } from '@thaw/common/data/coco-rle.ts';
+import { encodeCocoRle } from '@thaw/common/labels/coco-rle.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { servingPage } from './serving-page.ts';
 

@@ -2,7 +2,6 @@
 // on a terminal, and the best trials at the end.
 
 import {
-  isLowerBetter,
   lossSummary,
   mainMetric,
   metricsIn,
@@ -15,6 +14,7 @@ import { ranked, type SweepRules, type Trial } from '@thaw/common/sweep/compare-
 import type { SweepShape } from '@thaw/common/sweep/cost.ts';
 import { settingsText } from '@thaw/common/sweep/settings-text.ts';
 import { spreadText, testedMetrics } from '@thaw/common/sweep/tested-metrics.ts';
+import { isLowerBetter } from '@thaw/common/tasks.ts';
 import { plural, secondsText } from '@thaw/common/text/number-text.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import { plainText } from '../view/display-width.ts';

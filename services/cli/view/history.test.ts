@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { metricRules } from '@thaw/common/results/metric-text.ts';
 import type { ObservedRun } from '@thaw/common/results/observed-run.ts';
+import { metricRules } from '@thaw/common/tasks.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { foldUpdate } from './fold-update.ts';
 import { type Evaluated, type HistoryEntry, headingOf, historyLines, historyOf } from './history.ts';

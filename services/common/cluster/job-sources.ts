@@ -4,7 +4,7 @@
 import path from 'node:path';
 import { ThawError } from '../errors/thaw-error.ts';
 import type { ParsedJob } from '../job/parse.ts';
-import type { FieldPath } from '../job/problem.ts';
+import type { FieldPath } from '../schema/problem.ts';
 import { escapesFolder } from '../system/leads-out.ts';
 import { workspaceCache } from './names.ts';
 

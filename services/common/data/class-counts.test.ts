@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { packAnnotations } from './annotations.ts';
+import { packAnnotations } from '../labels/annotations.ts';
 import { classCounts, classSizes, classSizesText, classSummary } from './class-counts.ts';
 
 const textOf = (names: readonly string[], train: readonly number[]): string => {

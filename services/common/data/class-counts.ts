@@ -1,8 +1,8 @@
 // Counts the samples per class, so users can see whether their dataset was read as intended. A sample with annotations
 // counts once for each class that it contains, but long videos count their actions.
 
+import { classesIn } from '../labels/annotations.ts';
 import { plural } from '../text/number-text.ts';
-import { classesIn } from './annotations.ts';
 import { type DataManifest, type SampleColumns, type SplitName, splitNames } from './manifest.ts';
 
 export type ClassCounts = { readonly class: string } & Readonly<Record<SplitName, number>>;

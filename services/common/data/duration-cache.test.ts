@@ -3,8 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import type { FileSeconds } from '../modalities/modality.ts';
-import { DurationCache, durationFolder } from './duration-cache.ts';
+import { DurationCache, durationFolder, type FileSeconds } from './duration-cache.ts';
 
 const contents = ['a', 'b', 'c'].map((digit) => digit.repeat(32)) as [string, string, string];
 

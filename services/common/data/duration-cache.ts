@@ -2,7 +2,6 @@
 // Truncated lines are ignored.
 
 import path from 'node:path';
-import type { FileSeconds } from '../modalities/modality.ts';
 import { LineCache } from './line-cache.ts';
 
 /** The folder under the cache directory. */
@@ -50,3 +49,6 @@ async function readDurations(lines: LineCache): Promise<Map<string, FileSeconds 
     }),
   );
 }
+
+/** A file's duration in seconds; `unsaid` if the header has no duration, `unreadable` if there is no valid header. */
+export type FileSeconds = number | 'unsaid' | 'unreadable';

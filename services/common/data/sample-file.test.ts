@@ -4,7 +4,7 @@ import { mkdtemp, readdir, readlink, rm, stat, truncate, utimes, writeFile } fro
 import os from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
-import { readConcurrency } from './read-concurrency.ts';
+import { readConcurrency } from '../modalities/read-concurrency.ts';
 import {
   fileLocation,
   readSampleFile,

@@ -1,7 +1,6 @@
 // Reads a container image's metadata from image.json, which `thaw k8s images build` writes. A checkout has none.
 
 import { readFileSync } from 'node:fs';
-import type { EngineKind } from '../job/resolved-job.ts';
 import type { ProgramName } from '../system/program-list.ts';
 
 export interface InstalledImage {
@@ -22,3 +21,6 @@ export function installedImage(): InstalledImage | null {
     throw thrown;
   }
 }
+
+/** A trainer's compute engine: the TensorFlow library, the WebAssembly fallback, or plain JavaScript for tests. */
+export type EngineKind = 'tensorflow' | 'wasm' | 'cpu';

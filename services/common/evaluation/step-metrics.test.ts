@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { packAnnotations } from '../data/annotations.ts';
-import { lossMaskStats } from '../data/loss-mask-stats.ts';
+import { lossMaskStats } from '../job/loss-mask-stats.ts';
+import { packAnnotations } from '../labels/annotations.ts';
 import { packMetrics, unpackMetrics } from './step-metrics.ts';
 
 test("a shard's metrics precede its statistics, and are zero for an empty shard", () => {

@@ -1,18 +1,17 @@
 // Cross-field validation of a job file that needs neither the model nor the data.
 
 import type { SampleSpec } from '../modalities/modality.ts';
+import { builtinNames } from '../model/builtin-models.ts';
 import { rankedCount } from '../model/stages/ranked.ts';
-import { cronProblems } from '../repeat/cron-schedule.ts';
-import { isLowerBetter } from '../results/metric-text.ts';
 import { includesWarmup } from '../schedule/learning-rate.ts';
-import { modalityOf } from '../tasks.ts';
+import type { Problem } from '../schema/problem.ts';
+import { isLowerBetter, modalityOf } from '../tasks.ts';
 import { isEncoding } from '../text/decode-text.ts';
 import { nearest } from '../text/nearest.ts';
 import { plural } from '../text/number-text.ts';
-import { builtinNames } from './builtin-models.ts';
+import { cronProblems } from './cron-schedule.ts';
 import { foldOf } from './fold.ts';
 import { blockPresets } from './presets.ts';
-import type { Problem } from './problem.ts';
 import type { JobFile } from './schema/job.ts';
 import { taskProblems } from './task-checks.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { smallestImage } from './builtin-models.ts';
+import { smallestImage } from '../model/builtin-models.ts';
 import { epochsOf, type StagePlan, stepsInEpoch, totalSteps } from './job-plan.ts';
 
 const aStage = (steps: number): StagePlan => ({ stepsPerEpoch: 10, steps }) as StagePlan;

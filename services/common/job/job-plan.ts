@@ -5,9 +5,9 @@ import type { ClassSizes } from '../data/class-counts.ts';
 import type { DataReading } from '../data/data-reading.ts';
 import type { PerSplit, SplitName } from '../data/manifest.ts';
 import type { ThroughputUnit } from '../modalities/modality.ts';
-import type { OutputScale } from '../objectives/objective.ts';
+import type { OutputScale } from '../model/output-spec.ts';
+import type { AdvanceRule } from '../schedule/resolved-stage.ts';
 import type { TaskName } from '../task-names.ts';
-import type { AdvanceRule } from './resolved-job.ts';
 
 export interface JobPlan {
   readonly name: string;

@@ -2,12 +2,12 @@
 // and grows by the same amount in every epoch, so the epochs pass from strong to weak regularization, and the validation
 // loss selects among them (ADR 25).
 
+import type { HeadLayer } from '../model/head.ts';
 import { standardizedFeaturesMax } from '../model/standardization.ts';
+import type { HeadChoice } from '../schema/head-layer.ts';
 import { objectiveOf } from '../tasks.ts';
 import { hasFirstDefaults } from './defaults-version.ts';
 import type { Preset } from './presets.ts';
-import type { HeadLayer } from './resolved-job.ts';
-import type { HeadChoice } from './schema/head-layer.ts';
 import type { JobSpec } from './schema/job.ts';
 
 /** The presets that first train the head alone until it stops improving. */

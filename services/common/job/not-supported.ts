@@ -1,6 +1,6 @@
 // Rejects, by name, each value that the schema accepts but Thaw does not implement, so that none is silently ignored.
 
-import type { Problem } from './problem.ts';
+import type { Problem } from '../schema/problem.ts';
 import type { JobFile } from './schema/job.ts';
 
 export function notSupported({ spec }: JobFile): Problem[] {

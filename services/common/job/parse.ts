@@ -2,11 +2,11 @@
 // nothing is guessed and nothing is ignored.
 
 import { ThawError } from '../errors/thaw-error.ts';
+import { standardName } from '../schema/aliases.ts';
+import type { FieldPath, Problem } from '../schema/problem.ts';
 import { crossProblems } from './cross-checks.ts';
 import { notSupported } from './not-supported.ts';
-import type { FieldPath, Problem } from './problem.ts';
 import { problemsOf, valueAt } from './problems.ts';
-import { standardName } from './schema/aliases.ts';
 import { type JobFile, jobSchema } from './schema/job.ts';
 import { setField, withFields } from './set-fields.ts';
 import { completedJob } from './short-form.ts';

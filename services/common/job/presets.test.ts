@@ -3,9 +3,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { resolvedTinyJob } from '../../../test/support/fixtures/resolved-tiny-job.ts';
-import { globPattern } from '../model/stages/glob.ts';
+import type { ResolvedStage } from '../schedule/resolved-stage.ts';
+import { globPattern } from '../text/glob.ts';
 import { type Preset, presetStages } from './presets.ts';
-import type { ResolvedStage } from './resolved-job.ts';
 
 const presets = ['linear-probe', 'last-blocks', 'lp-ft', 'ulmfit', 'fastai', 'full', 'auto'] as const;
 const golden = path.join(import.meta.dirname, 'presets.golden.json');

@@ -1,8 +1,8 @@
 // Converts zod issues to job file problems, each with the field's path, the value found and the value expected.
 
 import type { z } from 'zod';
+import type { FieldPath, Problem } from '../schema/problem.ts';
 import { nearest } from '../text/nearest.ts';
-import type { FieldPath, Problem } from './problem.ts';
 import { hintFor, intendedKey } from './unknown-key.ts';
 
 /** Maximum unknown keys per object that get a suggestion. Searching is slow, and fewer are ever shown. */

@@ -2,7 +2,7 @@
 
 import { parse } from 'yaml';
 import { ThawError } from '../errors/thaw-error.ts';
-import type { FieldPath } from './problem.ts';
+import type { FieldPath } from '../schema/problem.ts';
 import { valueAt } from './problems.ts';
 import { defaultPreset } from './schema/train.ts';
 

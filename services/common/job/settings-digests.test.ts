@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Augmentation } from '../modalities/images/augmentation/augmentation.ts';
-import type { ResolvedJob, ResolvedStage } from './resolved-job.ts';
+import type { ResolvedStage } from '../schedule/resolved-stage.ts';
+import type { ResolvedJob } from './resolved-job.ts';
 import { epochSettingsDigest, jobSettingsDigest, stageSettingsDigest } from './settings-digests.ts';
 
 const augment: readonly Augmentation[] = [

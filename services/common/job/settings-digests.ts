@@ -3,8 +3,9 @@
 // covered separately, by the digests of the graph, source weights and samples.
 
 import { type Digest, digestOfJson } from '../data/digest.ts';
+import type { ResolvedStage } from '../schedule/resolved-stage.ts';
 import { adapterRules } from './job-digest.ts';
-import type { ResolvedJob, ResolvedStage } from './resolved-job.ts';
+import type { ResolvedJob } from './resolved-job.ts';
 
 /**
  * Version of the numerics. Increment it whenever a change to the executor, a decoder or an optimizer makes an existing

@@ -2,7 +2,7 @@
 // prefixes. Nothing else is inferred.
 
 import path from 'node:path';
-import type { FieldPath } from './problem.ts';
+import type { FieldPath } from '../schema/problem.ts';
 import { apiVersion, jobKind, jobSchema } from './schema/job.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -1,9 +1,9 @@
 // Rejects, by name, job file fields that do not apply to the job's task, so that none is silently ignored.
 
 import type { JobFields } from '../modalities/modality.ts';
+import { standardName } from '../schema/aliases.ts';
+import type { Problem } from '../schema/problem.ts';
 import { modalityOf, objectiveOf } from '../tasks.ts';
-import type { Problem } from './problem.ts';
-import { standardName } from './schema/aliases.ts';
 import type { JobFile } from './schema/job.ts';
 
 export function taskProblems({ task, model, data, train, output }: JobFile['spec']): Problem[] {

@@ -2,8 +2,8 @@
 // tool's name for a field.
 
 import type { z } from 'zod';
+import type { FieldPath } from '../schema/problem.ts';
 import { nearest } from '../text/nearest.ts';
-import type { FieldPath } from './problem.ts';
 import { jobSchema } from './schema/job.ts';
 
 /** The hint that follows the unknown-key error. */

@@ -13,8 +13,8 @@ import {
   type YAMLMap,
 } from 'yaml';
 import { ThawError } from '../errors/thaw-error.ts';
+import type { FieldPath } from '../schema/problem.ts';
 import { normalizeWhitespace } from './normalize-whitespace.ts';
-import type { FieldPath } from './problem.ts';
 import { keyText, nodeProblem } from './yaml-nodes.ts';
 import { yamlProblem } from './yaml-problem.ts';
 

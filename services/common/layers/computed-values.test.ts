@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
-import type { Layer } from '../model/graph.ts';
 import { assertNear } from '../testing/assert-near.ts';
 import { convolution } from './convolution.ts';
 import { collapseTimeAxis } from './frames.ts';
+import type { Layer } from './layer.ts';
 import type { AffineOperands, Call, Settings } from './layer-kind.ts';
 import { kindOf } from './layers.ts';
 

@@ -2,7 +2,7 @@
 // along time. Engines therefore need only 2D kernels, and clips inherit their numerics and gradients.
 
 import type * as tf from '@tensorflow/tfjs-core';
-import type { Tensor } from '../model/graph.ts';
+import type { Tensor } from '../tensors/tensor.ts';
 import type { Ops } from './layer-kind.ts';
 
 /** Height, width and channels of an image. */

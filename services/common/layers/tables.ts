@@ -2,7 +2,7 @@
 // is the tensor's shape, and `learns` marks it as trainable.
 
 import type * as tf from '@tensorflow/tfjs-core';
-import { elementsOf } from '../model/weights/parameters.ts';
+import { elementsOf } from '../tensors/tensor.ts';
 import { booleanOf, type ConfiguredLayer, choiceOf, shapeOf } from './layer-config.ts';
 import { first, type LayerKind, onlyInput, twoInputs, type WeightOfKind } from './layer-kind.ts';
 import { broadcastShape } from './merging.ts';

@@ -1,7 +1,7 @@
 // Gathers the entries at `indices` along `axis`, like torch.index_select. Axes are zero-based and exclude the batch
 // axis, so no config can mix samples.
 
-import { elementsOf } from '../model/weights/parameters.ts';
+import { elementsOf } from '../tensors/tensor.ts';
 import { badConfig, type ConfiguredLayer, indicesOf } from './layer-config.ts';
 import { first, type LayerKind, onlyInput, type Shape } from './layer-kind.ts';
 

@@ -2,7 +2,8 @@
 // existing layers rather than layers, so they do not affect feature caching or export. They apply only to layers after
 // the frozen prefix.
 
-import type { Graph, Layer } from './graph.ts';
+import type { Layer } from '../layers/layer.ts';
+import type { Graph } from './graph.ts';
 
 /** Dropout probabilities by site. Sites that the model lacks are absent. */
 export interface DropoutRates {

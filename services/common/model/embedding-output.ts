@@ -1,7 +1,8 @@
 // Selects the layer that a sample's embedding is extracted from, and pools that layer's output.
 
 import { invariant } from '../errors/thaw-error.ts';
-import type { Graph, Layer, Partition } from './graph.ts';
+import type { Layer } from '../layers/layer.ts';
+import type { Graph, Partition } from './graph.ts';
 import { ancestorsOf } from './head.ts';
 import { floatsOf } from './stages/partition.ts';
 

@@ -1,6 +1,7 @@
 // Finds the backbone's last feature map with enough spatial resolution for a dense prediction head.
 
-import type { Graph, Layer } from './graph.ts';
+import type { Layer } from '../layers/layer.ts';
+import type { Graph } from './graph.ts';
 import { inputShapeOf } from './grid.ts';
 import { addLayer } from './infer.ts';
 import { cutPointsOf } from './stages/blocks.ts';

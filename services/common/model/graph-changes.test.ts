@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Layer } from '../layers/layer.ts';
 import { layerChain } from '../testing/layer-chain.ts';
 import { chosenRates, withDropout } from './dropout.ts';
-import type { Graph, Layer } from './graph.ts';
+import type { Graph } from './graph.ts';
 import { replaceHead } from './head.ts';
 import { kerasName } from './keras-name.ts';
 import { modelOutput } from './model-output.ts';

@@ -1,7 +1,8 @@
 // Describes the spatial layout of a flattened sample or of concatenated boundary tensors. CutMix needs it to cut out
 // boxes.
 
-import type { Graph, Layer } from './graph.ts';
+import type { Layer } from '../layers/layer.ts';
+import type { Graph } from './graph.ts';
 
 /** The location of a [height, width, channels] tensor in a flat array. */
 export interface Grid {

@@ -5,10 +5,9 @@ import { convolution, functional, kerasInput, kerasLayer } from '../../../test/s
 import { tinyGraph, tinyOutput } from '../../../test/support/fixtures/tiny-graph.ts';
 import type { ErrorCode } from '../errors/catalogue.ts';
 import { ThawError } from '../errors/thaw-error.ts';
-import type { HeadLayer } from '../job/resolved-job.ts';
 import { layerChain } from '../testing/layer-chain.ts';
 import type { Graph } from './graph.ts';
-import { headInput, headNames, initialHeadWeights, replaceHead } from './head.ts';
+import { type HeadLayer, headInput, headNames, initialHeadWeights, replaceHead } from './head.ts';
 
 const pooling: HeadLayer = { kind: 'globalAveragePooling' };
 const dense: HeadLayer = { kind: 'dense', units: 5, activation: 'relu', useBias: true };

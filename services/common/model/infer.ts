@@ -1,8 +1,8 @@
 // Shape inference: adds a layer to a graph under construction, with its output shape and weight specs.
 
 import { ThawError } from '../errors/thaw-error.ts';
+import type { Layer } from '../layers/layer.ts';
 import { kindOf } from '../layers/layers.ts';
-import type { Layer } from './graph.ts';
 
 export type NewLayer = Pick<Layer, 'path' | 'kind' | 'config' | 'inputs'>;
 

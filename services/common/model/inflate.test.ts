@@ -4,8 +4,9 @@ import { type Architecture, architectures } from '@thaw/models/builtin/architect
 import { readLayersModel } from '@thaw/models/keras/layers-model.ts';
 import { convolution, functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
 import { timmGraph } from '../../../test/support/synthetic-timm.ts';
+import type { Weights } from '../tensors/tensor.ts';
 import { layerChain } from '../testing/layer-chain.ts';
-import type { Graph, Weights } from './graph.ts';
+import type { Graph } from './graph.ts';
 import { inflate } from './inflate.ts';
 import { blocksOf } from './stages/blocks.ts';
 

@@ -7,9 +7,11 @@
 // whole clip.
 
 import { ThawError } from '../errors/thaw-error.ts';
+import type { Layer } from '../layers/layer.ts';
 import { countOf, sidesOf, sizesOf } from '../layers/layer-config.ts';
 import { kindOf } from '../layers/layers.ts';
-import { type Graph, graphVersion, type Layer, type Tensor, type Weights } from './graph.ts';
+import type { Tensor, Weights } from '../tensors/tensor.ts';
+import { type Graph, graphVersion } from './graph.ts';
 import { addLayer, type NewLayer } from './infer.ts';
 
 export interface InflatedModel {

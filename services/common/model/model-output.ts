@@ -1,8 +1,9 @@
 // Describes a model's output: its size, grid, scale and keypoint skeleton.
 
-import { skeletonSchema } from '../data/skeleton.ts';
-import { type GridSize, type OutputSpec, unscaled } from '../objectives/objective.ts';
-import type { Graph, Layer } from './graph.ts';
+import { skeletonSchema } from '../labels/skeleton.ts';
+import type { Layer } from '../layers/layer.ts';
+import type { Graph } from './graph.ts';
+import { type GridSize, type OutputSpec, unscaled } from './output-spec.ts';
 
 export function outputLayer({ layers, output }: Pick<Graph, 'layers' | 'output'>): Layer | undefined {
   return layers.find(({ path }) => path === output);

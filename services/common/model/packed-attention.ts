@@ -1,7 +1,8 @@
 // Enables the attention mask for packed sequences during training. A trained model reads one text at a time and is
 // exported without the mask.
 
-import type { Graph, Layer } from './graph.ts';
+import type { Layer } from '../layers/layer.ts';
+import type { Graph } from './graph.ts';
 
 /** Returns the model for packed sequences, which are separated by one padding position. */
 export function withPackedAttention(graph: Graph): Graph {

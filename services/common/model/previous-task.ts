@@ -2,10 +2,10 @@
 // being trained. It shares backbone tensors with the job's model by name, and its classifier stays frozen.
 
 import { ThawError } from '../errors/thaw-error.ts';
-import type { Loss } from '../job/resolved-job.ts';
 import { activationOf } from '../layers/layer-config.ts';
 import type { Graph } from './graph.ts';
 import { replaceHead } from './head.ts';
+import type { Loss } from './output-spec.ts';
 
 /**
  * Returns the previous task's model at the job's input shape. Throws NotSupported if the source is not a classifier or

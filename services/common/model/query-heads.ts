@@ -1,6 +1,6 @@
 // DETR's prediction heads: a linear classifier and a three-layer box MLP, both applied to every object query.
 
-import type { Layer } from './graph.ts';
+import type { Layer } from '../layers/layer.ts';
 import { addLayer } from './infer.ts';
 
 /**

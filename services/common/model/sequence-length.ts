@@ -1,7 +1,8 @@
 // Reads a model's context length from its position embeddings, and rebuilds the model for a different sequence length.
 
 import { ThawError } from '../errors/thaw-error.ts';
-import type { Graph, Layer } from './graph.ts';
+import type { Layer } from '../layers/layer.ts';
+import type { Graph } from './graph.ts';
 import { addLayer } from './infer.ts';
 
 /** Returns the maximum sequence length, or infinity if the model has no position embeddings. */

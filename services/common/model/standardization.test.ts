@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Graph, graphVersion, type Layer } from './graph.ts';
+import type { Layer } from '../layers/layer.ts';
+import { type Graph, graphVersion } from './graph.ts';
 import { replaceHead } from './head.ts';
 import { addLayer } from './infer.ts';
 import { partitionFor } from './stages/partition.ts';

@@ -1,7 +1,9 @@
 // The layer that standardizes a linear probe's features. It exists only in training: trainers measure its statistics
 // before the first step, and the export folds it into the output layer.
 
-import type { Graph, Layer, Tensor, Weights } from './graph.ts';
+import type { Layer } from '../layers/layer.ts';
+import type { Tensor, Weights } from '../tensors/tensor.ts';
+import type { Graph } from './graph.ts';
 
 export const standardizationPath = 'head/standardization';
 export const standardizationWeights: readonly string[] = ['mean', 'variance'].map(

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { HeadLayer, StoredFeatures } from '../job/resolved-job.ts';
+import type { Layer } from '../layers/layer.ts';
 import { layerChain } from '../testing/layer-chain.ts';
-import { type Graph, graphVersion, type Layer } from './graph.ts';
-import { replaceHead } from './head.ts';
+import { type Graph, graphVersion } from './graph.ts';
+import { type HeadLayer, replaceHead } from './head.ts';
 import { addLayer } from './infer.ts';
 import { beforeStoredFeatures, partitionFor } from './stages/partition.ts';
-import { sampleBytesAt } from './stored-features.ts';
+import { type StoredFeatures, sampleBytesAt } from './stored-features.ts';
 
 /** One convolution over samples of this shape, under a head that begins with stored features. */
 function networkOf(features: StoredFeatures, inputShape: readonly number[] = [4, 7, 7, 3]): Graph {

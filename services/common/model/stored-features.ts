@@ -3,8 +3,8 @@
 // and one pass over the videos.
 
 import { ThawError } from '../errors/thaw-error.ts';
-import type { FeaturePrecision, StoredFeatures } from '../job/resolved-job.ts';
-import type { Graph, Layer, Partition } from './graph.ts';
+import type { Layer } from '../layers/layer.ts';
+import type { Graph, Partition } from './graph.ts';
 import { windowsOfSample } from './windows.ts';
 
 /** Returns the config of the spatial pooling that averages a layer's output to the grid. Time is not pooled. */
@@ -41,4 +41,13 @@ export function rowBytesOf(graph: Graph, partition: Partition): number {
 /** Returns the cached bytes for all windows of one sample at a boundary. */
 export function sampleBytesAt(graph: Graph, partition: Partition): number {
   return windowsOfSample(graph) * rowBytesOf(graph, partition);
+}
+
+export type FeaturePrecision = 'float16' | 'float32';
+
+/** How a clip's features are reduced before they are cached and passed to the head. */
+export interface StoredFeatures {
+  /** Maximum height and width of a frame's patch grid; absent if it is not pooled. */
+  readonly grid?: number | undefined;
+  readonly precision: FeaturePrecision;
 }

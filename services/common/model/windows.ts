@@ -2,7 +2,8 @@
 // and the head sees the concatenated time steps of many windows.
 
 import { windowsJoined } from '../layers/join-windows.ts';
-import type { Graph, Layer } from './graph.ts';
+import type { Layer } from '../layers/layer.ts';
+import type { Graph } from './graph.ts';
 import { addLayer } from './infer.ts';
 
 /** Name of the layer that concatenates the windows. The head attaches to it. */

@@ -1,6 +1,6 @@
 // The default convolutional head for dense prediction tasks.
 
-import type { HeadChoice } from '../job/schema/head-layer.ts';
+import type { HeadChoice } from '../schema/head-layer.ts';
 
 /** Layers that keep height and width. */
 export const spatialHeadLayers = ['convolution', 'dropout', 'batchNormalization', 'activation'];

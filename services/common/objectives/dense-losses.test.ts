@@ -5,10 +5,10 @@ import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
 import '@tensorflow/tfjs-layers';
+import { type Boxes, ignoreIndex, type Mask } from '../labels/label.ts';
+import { unscaled } from '../model/output-spec.ts';
 import { keyedStream } from '../random/stream.ts';
-import { type Boxes, ignoreIndex, type Mask } from './label.ts';
 import { objectDetection } from './object-detection/object-detection.ts';
-import { unscaled } from './objective.ts';
 import { semanticSegmentation } from './semantic-segmentation/semantic-segmentation.ts';
 
 const grid = { height: 3, width: 4 };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { unscaled as scale } from '../model/output-spec.ts';
 import { objectiveOf } from '../tasks.ts';
-import { unscaled as scale } from './objective.ts';
 import { evaluated } from './testing/evaluated.ts';
 
 for (const [task, figures] of [

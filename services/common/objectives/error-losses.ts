@@ -2,9 +2,9 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { z } from 'zod';
-import type { Loss } from '../job/resolved-job.ts';
-import { emptyObject, positive } from '../job/schema/fields.ts';
 import type { Ops } from '../layers/layer-kind.ts';
+import type { Loss } from '../model/output-spec.ts';
+import { emptyObject, positive } from '../schema/fields.ts';
 
 export const errorLosses = {
   mse: emptyObject(

@@ -1,7 +1,7 @@
 // Requires a spatial output grid for dense prediction tasks.
 
 import { ThawError } from '../errors/thaw-error.ts';
-import type { GridSize } from './objective.ts';
+import type { GridSize } from '../model/output-spec.ts';
 
 /** Returns the grid. Throws HeadMismatch if the model has none. */
 export function gridOf(grid: GridSize | undefined): GridSize {

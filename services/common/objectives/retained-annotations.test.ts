@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Annotations } from '../data/annotations.ts';
+import type { Annotations } from '../labels/annotations.ts';
 import { decodeRetainedAnnotations, encodeRetainedAnnotations } from './retained-annotations.ts';
 
 const found = (count: number): Annotations => ({

@@ -1,8 +1,8 @@
 // Encodes the predicted annotations of a sample that evaluation retains for the report. The message holds only named
 // numbers, so each number carries six bytes.
 
-import { type Annotations, packAnnotations, unpackAnnotations } from '../data/annotations.ts';
-import { formOf } from '../data/packed-objects.ts';
+import { type Annotations, packAnnotations, unpackAnnotations } from '../labels/annotations.ts';
+import { formOf } from '../labels/packed-objects.ts';
 
 type SampleDetails = Readonly<Record<string, number>>;
 

@@ -1,7 +1,7 @@
 // Pre-annotations for active learning: a predicted label for annotators to correct, and the model's uncertainty, so
 // that they can start with the most informative samples.
 
-import type { SampleSize } from '../modalities/affine.ts';
+import type { SampleSize } from '../labels/affine.ts';
 import type { PredictedEntity } from './token-classification/decode-entities.ts';
 
 export interface Suggestion {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { goldenFile } from '../../../test/support/golden.ts';
-import type { Metrics } from '../results/measurements.ts';
+import type { Metrics } from '../evaluation/measurements.ts';
 import { decideServing, servingText } from './serving.ts';
 
 const golden = goldenFile(import.meta.url);

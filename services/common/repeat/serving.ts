@@ -1,10 +1,11 @@
 // Decides whether a run's model replaces the served model, and explains the decision. Pure.
 
+import type { Metrics } from '../evaluation/measurements.ts';
 import type { RepeatPlan } from '../job/job-plan.ts';
-import type { Metrics } from '../results/measurements.ts';
-import { isLowerBetter, mainMetric, metricText, metricTitle } from '../results/metric-text.ts';
+import { mainMetric, metricText, metricTitle } from '../results/metric-text.ts';
 import type { Serving } from '../results/report.ts';
 import { compareStandings } from '../sweep/compare-trials.ts';
+import { isLowerBetter } from '../tasks.ts';
 
 /**
  * Decides whether to serve this run's model. `test` and `servedTest` are the metrics of that model and of the currently

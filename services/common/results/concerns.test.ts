@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type Label, tagSet } from '../labels/label.ts';
+import { unscaled } from '../model/output-spec.ts';
 import { classification } from '../objectives/classification/classification.ts';
-import { type Label, tagSet } from '../objectives/label.ts';
 import { multiLabel } from '../objectives/multi-label/multi-label.ts';
 import { objectDetection } from '../objectives/object-detection/object-detection.ts';
-import { type Objective, unscaled } from '../objectives/objective.ts';
+import type { Objective } from '../objectives/objective.ts';
 import { regression } from '../objectives/regression/regression.ts';
 import { semanticSegmentation } from '../objectives/semantic-segmentation/semantic-segmentation.ts';
 import { evaluated } from '../objectives/testing/evaluated.ts';

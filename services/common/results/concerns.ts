@@ -1,8 +1,8 @@
 // Flags a test result that is no better than a trivial baseline or than chance, and describes its uncertainty. Pure.
 
-import { modalityOf, nounOf } from '../tasks.ts';
+import { isLowerBetter, modalityOf, nounOf } from '../tasks.ts';
 import { plural } from '../text/number-text.ts';
-import { isLowerBetter, mainMetric, metricsIn, metricText, metricTitle } from './metric-text.ts';
+import { mainMetric, metricsIn, metricText, metricTitle } from './metric-text.ts';
 import type { Concern, Report } from './report.ts';
 
 type Tested = Pick<Report, 'test' | 'baseline'>;

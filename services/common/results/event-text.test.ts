@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { goldenFile } from '../../../test/support/golden.ts';
+import { isLowerBetter } from '../tasks.ts';
 import { eventText, isMinor, retentionText } from './event-text.ts';
 import { type JobEvent, newEvents } from './job-event.ts';
 import {
-  isLowerBetter,
   lossSummary,
   mainMetric,
   metricChangesText,

@@ -3,9 +3,9 @@
 import { classSizesText } from '../data/class-counts.ts';
 import { readingLines } from '../data/data-reading.ts';
 import { assertNever } from '../errors/thaw-error.ts';
+import type { ClassifierMetrics, Metrics, Retention, RolledBack } from '../evaluation/measurements.ts';
 import { bytesText, metricValueText, plural, secondsText, shareText, shortText } from '../text/number-text.ts';
 import type { JobEvent } from './job-event.ts';
-import type { ClassifierMetrics, Metrics, Retention, RolledBack } from './measurements.ts';
 import { lossSummary, metricsSummary } from './metric-text.ts';
 import { epochInStage, type ObservedRun, stageOf } from './observed-run.ts';
 

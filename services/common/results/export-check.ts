@@ -1,6 +1,6 @@
 // The outcome of an export check, as reported by `thaw model check --json` and the last line of `thaw run --json`.
 
-import type { Format } from './formats.ts';
+import type { Format } from '../model/export-formats.ts';
 
 export type ExportCheck = {
   readonly format: Format;

@@ -12,7 +12,7 @@ import type {
   Retention,
   RolledBack,
   StepParts,
-} from './measurements.ts';
+} from '../evaluation/measurements.ts';
 import type { JobFailure } from './phase.ts';
 
 export type JobEvent = LogEntry & {

@@ -1,23 +1,10 @@
 // Formats metrics by name, for any task.
 
+import type { Metrics } from '../evaluation/measurements.ts';
+import type { OperatingPoint } from '../evaluation/test-details.ts';
 import type { Metric } from '../objectives/objective.ts';
-import { taskNames } from '../task-names.ts';
-import { tasks } from '../tasks.ts';
+import { metricRules } from '../tasks.ts';
 import { metricValueText, none, shareText } from '../text/number-text.ts';
-import type { Metrics } from './measurements.ts';
-import type { OperatingPoint } from './report.ts';
-
-/** The metric definitions of all tasks. Every task has a loss. */
-export const metricRules: ReadonlyMap<string, Metric> = new Map([
-  ['loss', { title: 'loss', better: 'less', shown: 'number' }],
-  ...taskNames.flatMap((task) => Object.entries<Metric>(tasks[task].objective.metrics)),
-]);
-
-/** The names of the metrics that a job file may select. */
-export const metricNames = [...metricRules].flatMap(([name, { isOptional }]) => (isOptional ? [] : [name])) as [
-  string,
-  ...string[],
-];
 
 export interface NamedMetric extends Metric {
   readonly name: string;
@@ -92,10 +79,6 @@ export function namedMetricText({ name, title, value }: NamedMetric): string {
 
 export function metricTitle(name: string): string {
   return metricRules.get(name)?.title ?? name;
-}
-
-export function isLowerBetter(name: string): boolean {
-  return metricRules.get(name)?.better === 'less';
 }
 
 export function metricText(name: string, value: number): string {

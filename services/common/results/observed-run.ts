@@ -1,8 +1,8 @@
 // Accumulates a run's history from its events: the stages with their best epochs, the last trained epoch and the number
 // of unreadable samples. Pure.
 
+import type { Metrics } from '../evaluation/measurements.ts';
 import type { JobEvent } from './job-event.ts';
-import type { Metrics } from './measurements.ts';
 
 export interface ObservedRun {
   readonly stagesTotal: number;

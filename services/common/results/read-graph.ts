@@ -3,7 +3,8 @@
 
 import { z } from 'zod';
 import { ThawError } from '../errors/thaw-error.ts';
-import { type Graph, graphVersion, type Layer } from '../model/graph.ts';
+import type { Layer } from '../layers/layer.ts';
+import { type Graph, graphVersion } from '../model/graph.ts';
 import { addLayer } from '../model/infer.ts';
 import { readVersionedFile } from './read-json-file.ts';
 

@@ -4,21 +4,27 @@
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type { DataReading } from '../data/data-reading.ts';
 import type { SplitName } from '../data/manifest.ts';
-import type { ColumnNames, Loss } from '../job/resolved-job.ts';
-import type { TestViews } from '../modalities/test-views.ts';
-import type { Confusion } from '../objectives/classification/confused-pairs.ts';
-import type { TaskName } from '../task-names.ts';
 import type {
   BadSamples,
   Calibration,
   ClassifierMetrics,
-  ClassMetrics,
   EpochRecord,
   Metrics,
   Ranking,
   Retention,
   RolledBack,
-} from './measurements.ts';
+} from '../evaluation/measurements.ts';
+import type {
+  CalibrationBin,
+  ClassDetails,
+  TestDetails,
+  TrivialBaseline,
+  Uncertainty,
+} from '../evaluation/test-details.ts';
+import type { ColumnNames } from '../job/resolved-job.ts';
+import type { TestViews } from '../modalities/test-views.ts';
+import type { Loss } from '../model/output-spec.ts';
+import type { TaskName } from '../task-names.ts';
 
 export interface Report {
   readonly version: 1;
@@ -155,68 +161,10 @@ export interface TestReport extends TestDetails {
   readonly chanceLoss?: number;
 }
 
-export type Interval = readonly [low: number, high: number];
-
-export interface Uncertainty {
-  readonly level: 0.95;
-  readonly method: 'wilson' | 'jackknife';
-  /** The number of independent test units: samples, questions, or whole videos in action detection. */
-  readonly units: number;
-  /** Confidence intervals by metric name; empty if there are too few units to estimate them. */
-  readonly intervals: Readonly<Record<string, Interval>>;
-}
-
-/** The test metric of a predictor that ignores its input. */
-export interface TrivialBaseline {
-  /** A phrase that follows "no better than", such as `always predicting "cat"`. */
-  readonly predictor: string;
-  readonly metric: string;
-  readonly value: number;
-}
-
 export interface Concern {
   /** `withinNoise`: the metric is better than the baseline, but its confidence interval includes the baseline. */
   readonly kind: 'noBetterThanBaseline' | 'withinNoise' | 'lossWorseThanChance';
   readonly reason: string;
-}
-
-/** Test results other than scalar metrics. The fields depend on the task. */
-export interface TestDetails extends Partial<ClassDetails> {
-  /** The worst mistakes, the worst first, at most 24. */
-  readonly worstMistakes: readonly WorstMistake[];
-  readonly tables?: readonly MetricTable[];
-  /** Detectors only: the quality of the output of `thaw predict`. */
-  readonly operatingPoint?: OperatingPoint;
-  /** Detectors only: at most 101 points of the precision-recall curve, in descending threshold. */
-  readonly precisionRecall?: readonly CurvePoint[];
-}
-
-/** Precision and recall at a confidence threshold, pooled over the classes. A match needs an IoU or OKS of 0.5. */
-export interface CurvePoint {
-  readonly threshold: number;
-  readonly precision: number;
-  readonly recall: number;
-}
-
-export interface OperatingPoint {
-  readonly threshold: number;
-  /** Whether the threshold was chosen on the validation set. Otherwise it is the task's fallback. */
-  readonly isTuned: boolean;
-  /** Null without detections. */
-  readonly precision: number | null;
-  /** Null without labeled objects. */
-  readonly recall: number | null;
-  /** The numbers of labeled objects, detections and true positives. */
-  readonly labeled: number;
-  readonly predicted: number;
-  readonly correct: number;
-}
-
-export interface ClassDetails extends Confusion {
-  readonly perClass: readonly ReportedClass[];
-  readonly classes: readonly string[];
-  /** Ten confidence bins from 0 to 1, for the reliability diagram; empty if the trainers did not report them. */
-  readonly calibration: readonly CalibrationBin[];
 }
 
 export type ClassifierTest = TestReport & ClassDetails;
@@ -224,32 +172,6 @@ export type ClassifierTest = TestReport & ClassDetails;
 /** The test with its per-class details; null if the task has none. */
 export function classifierTest<T extends TestDetails>(test: T): (T & ClassDetails) | null {
   return test.perClass === undefined ? null : (test as T & ClassDetails);
-}
-
-/** A table for the report's page and the terminal. */
-export interface MetricTable {
-  readonly title: string;
-  readonly columns: readonly string[];
-  /** The table's rows. Numbers are right-aligned. */
-  readonly rows: readonly (readonly (string | number)[])[];
-}
-
-export interface ReportedClass extends ClassMetrics {
-  readonly class: string;
-  /** Number of samples of the class in each split; absent in older reports. */
-  readonly samples?: Readonly<Record<SplitName, number>>;
-}
-
-export interface WorstMistake {
-  /** The sample's ID in the dataset. */
-  readonly id: string;
-  /** The ground truth, a class name or a number; absent if the sample has no label. */
-  readonly truth?: string;
-  readonly prediction?: string;
-  /** Probability of the predicted class; absent where there are no classes. */
-  readonly probability?: number;
-  /** Metrics of this sample alone, where it has no label. */
-  readonly figures?: Readonly<Record<string, number>>;
 }
 
 export interface CalibratedReport extends Calibration {
@@ -260,13 +182,6 @@ export interface CalibratedReport extends Calibration {
   /** Expected calibration error on the test set, without the temperature. */
   readonly errorBefore: number;
   readonly errorAfter: number;
-}
-
-export interface CalibrationBin {
-  readonly count: number;
-  readonly correct: number;
-  /** Mean probability of the predicted class; 0 without samples. */
-  readonly confidence: number;
 }
 
 export interface PreviousTaskReport {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sumEvaluated } from '../evaluation/evaluation-sums.ts';
 import { newTally } from '../evaluation/totals.ts';
-import { unscaled } from '../objectives/objective.ts';
+import { unscaled } from '../model/output-spec.ts';
 import { regression } from '../objectives/regression/regression.ts';
 import { evaluated } from '../objectives/testing/evaluated.ts';
 import { objectiveOf } from '../tasks.ts';

@@ -2,7 +2,7 @@
 // predictions.
 
 import { type EvaluationSums, sumsOfAll } from '../evaluation/evaluation-sums.ts';
-import type { OutputSpec } from '../objectives/objective.ts';
+import type { OutputSpec } from '../model/output-spec.ts';
 import type { TaskName } from '../task-names.ts';
 import { objectiveOf } from '../tasks.ts';
 import type { TestReport } from './report.ts';

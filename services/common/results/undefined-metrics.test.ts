@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { ReportedClass } from './report.ts';
+import type { ReportedClass } from '../evaluation/test-details.ts';
 import { definedTest } from './undefined-metrics.ts';
 
 const none = Number.NaN;

@@ -1,8 +1,8 @@
 // Marks undefined test metrics as NaN for display. Reports and events store 0 or the chance level instead, so that
 // programs can compare them.
 
+import type { TestDetails } from '../evaluation/test-details.ts';
 import { namedMetricsIn } from './metric-text.ts';
-import type { TestDetails } from './report.ts';
 
 /** Sets all metrics to NaN if the test set was empty, and the AUC if it had fewer than two classes. */
 export function definedTest<T extends { readonly count: number } & Pick<TestDetails, 'perClass'>>(test: T): T {

@@ -1,7 +1,7 @@
 // Extracts the epoch and validation metrics that an event reports. Pure.
 
+import type { Metrics } from '../evaluation/measurements.ts';
 import type { JobEvent } from './job-event.ts';
-import type { Metrics } from './measurements.ts';
 
 export interface ValidatedEpoch {
   /** Job-global number of the epoch. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, test } from 'node:test';
 import fc from 'fast-check';
-import type { LearningRateSchedule } from '../job/resolved-job.ts';
 import { includesWarmup, learningRateAt, scheduleFactor } from './learning-rate.ts';
+import type { LearningRateSchedule } from './resolved-stage.ts';
 import { stageStepsMax } from './steps.ts';
 
 /** Properties of a schedule, as factors on the stage's learning rate. */

@@ -1,7 +1,7 @@
 // Learning-rate schedules: linear warmup, then the stage's schedule over the rest of its maximum length.
 
 import { assertNever } from '../errors/thaw-error.ts';
-import type { LearningRateSchedule, ResolvedStage } from '../job/resolved-job.ts';
+import type { LearningRateSchedule, ResolvedStage } from './resolved-stage.ts';
 
 export interface LearningRateOptions {
   readonly stage: Pick<ResolvedStage, 'learningRate' | 'warmupSteps' | 'curve'>;

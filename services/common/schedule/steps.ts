@@ -1,6 +1,6 @@
 // Computes the number of steps in epochs and stages, independently of the number of trainers.
 
-import type { ResolvedStage } from '../job/resolved-job.ts';
+import type { ResolvedStage } from './resolved-stage.ts';
 
 /** Steps per epoch. An epoch ends when the largest shard is exhausted. */
 export function stepsPerEpoch(shardSizes: readonly number[], microBatch: number): number {

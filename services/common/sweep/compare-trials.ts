@@ -1,7 +1,8 @@
 // A sweep's trials and their ranking. With successive halving (ASHA; Li et al., MLSys 2020), only the best trials of
 // each rung are promoted. Pure.
 
-import { isLowerBetter, type MetricValues } from '../results/metric-text.ts';
+import type { MetricValues } from '../results/metric-text.ts';
+import { isLowerBetter } from '../tasks.ts';
 import type { Settings, SweepSpec } from './schema.ts';
 import { trialCount } from './suggest.ts';
 

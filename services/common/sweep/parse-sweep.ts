@@ -3,12 +3,12 @@
 import { parseDocument } from 'yaml';
 import { ThawError } from '../errors/thaw-error.ts';
 import { checkJob, isWithin, printPath } from '../job/parse.ts';
-import type { FieldPath, Problem } from '../job/problem.ts';
 import { problemsOf } from '../job/problems.ts';
 import type { JobFile } from '../job/schema/job.ts';
 import { fieldPath, setField, withFields } from '../job/set-fields.ts';
 import { completedJob, nameOf } from '../job/short-form.ts';
 import { readYamlFile } from '../job/yaml-file.ts';
+import type { FieldPath, Problem } from '../schema/problem.ts';
 import { type Parameter, type Settings, type SweepFile, sweepKind, sweepSchema } from './schema.ts';
 import { valueAt } from './search-space.ts';
 import { searchOf } from './suggest.ts';

@@ -2,10 +2,10 @@
 // reference table are generated from this schema.
 
 import { z } from 'zod';
-import { enumWithAliases } from '../job/schema/aliases.ts';
-import { count, emptyObject, notNegative, oneOf, positive } from '../job/schema/fields.ts';
 import { apiVersion, jobSchema } from '../job/schema/job.ts';
-import { metricNames } from '../results/metric-text.ts';
+import { enumWithAliases } from '../schema/aliases.ts';
+import { count, emptyObject, notNegative, oneOf, positive } from '../schema/fields.ts';
+import { metricNames } from '../tasks.ts';
 
 export const sweepKind = 'FineTuneSweep';
 /** Maximum number of trials in a sweep. */

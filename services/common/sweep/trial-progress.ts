@@ -1,7 +1,7 @@
 // Finds a paused or finished trial's best epoch. Pure; used both for event logs and for a running coordinator.
 
-import { isLowerBetter } from '../results/metric-text.ts';
 import type { ValidatedEpoch } from '../results/validated-epoch.ts';
+import { isLowerBetter } from '../tasks.ts';
 import { compareStandings, type Standing } from './compare-trials.ts';
 
 export interface TrialProgress {

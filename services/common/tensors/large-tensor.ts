@@ -3,10 +3,9 @@
 // stream them in chunks, which creates no garbage.
 
 import { viewBytes } from '../data/view-bytes.ts';
-import type { Tensor } from '../model/graph.ts';
-import { elementsOf } from '../model/weights/parameters.ts';
 import { fromBfloat16, fromFloat16, toBfloat16, toFloat16 } from './half-precision.ts';
 import { withScratch } from './scratch.ts';
+import { elementsOf, type Tensor } from './tensor.ts';
 
 /** Types of floating-point numbers, by their names in safetensors. */
 export type FloatType = 'F32' | 'F16' | 'BF16';

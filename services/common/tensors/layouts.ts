@@ -1,8 +1,7 @@
 // Converts weight layouts from PyTorch and ONNX to TensorFlow. Large tensors are converted lazily.
 
-import type { Tensor } from '../model/graph.ts';
-import { elementsOf } from '../model/weights/parameters.ts';
 import { filledTensor, type Layout, rowPieces, storedFormOf } from './large-tensor.ts';
+import { elementsOf, type Tensor } from './tensor.ts';
 
 /** Maps each large transposed tensor to its source, so that transposing it back for export is free. */
 const transposeSources = new WeakMap<Tensor, Tensor>();

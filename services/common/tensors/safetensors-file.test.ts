@@ -4,11 +4,11 @@ import { readFile, rm, truncate, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import type { Tensor } from '../model/graph.ts';
 import { type FloatType, floatPieces, largeTensor, smallFloatsMax, storedFormOf } from './large-tensor.ts';
 import { channelsLast, transposed } from './layouts.ts';
 import { floatEntries, piecesAsStored, readSafetensors, writeSafetensors } from './safetensors.ts';
 import { openSafetensors, withSafetensors, writeSafetensorsFile } from './safetensors-file.ts';
+import type { Tensor } from './tensor.ts';
 
 const shape = [2, smallFloatsMax];
 const values = Float32Array.from({ length: 2 * smallFloatsMax }, (_, i) => ((i % 255) - 127) / 64);

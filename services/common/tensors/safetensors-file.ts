@@ -5,8 +5,6 @@ import { closeSync, constants, fstatSync, openSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { viewBytes } from '../data/view-bytes.ts';
 import { ThawError } from '../errors/thaw-error.ts';
-import type { Tensor, Weights } from '../model/graph.ts';
-import { elementsOf } from '../model/weights/parameters.ts';
 import { settledStamp } from '../system/file-stamp.ts';
 import { readAt } from '../system/read-at.ts';
 import { writeAtomicWith } from '../system/write-file.ts';
@@ -21,6 +19,7 @@ import {
 } from './large-tensor.ts';
 import { layouts } from './layouts.ts';
 import { floatEntries, headBytesOf, safetensorsPieces } from './safetensors.ts';
+import { elementsOf, type Tensor, type Weights } from './tensor.ts';
 
 /** A file stays open while any of its tensors is reachable, so it can be deleted or replaced in the meantime. */
 const closing = new FinalizationRegistry<number>((descriptor) => closeSync(descriptor));

@@ -4,9 +4,9 @@
 
 import { viewBytes } from '../data/view-bytes.ts';
 import { invariant, ThawError } from '../errors/thaw-error.ts';
-import { elementsOf } from '../model/weights/parameters.ts';
-import { compareNames } from '../model/weights/tensor-layout.ts';
+import { compareNames } from '../text/compare-names.ts';
 import { bytePieces, type FloatType, floatsOfBytes, storedFormOf } from './large-tensor.ts';
+import { elementsOf } from './tensor.ts';
 
 export type TensorData = Float32Array | Int32Array | Float64Array | BigInt64Array;
 

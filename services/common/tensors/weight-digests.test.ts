@@ -7,10 +7,10 @@ import { digestOf } from '../data/digest.ts';
 import { DigestCache } from '../data/digest-cache.ts';
 import { cachedDigestOf } from '../data/digest-of-file.ts';
 import { viewBytes } from '../data/view-bytes.ts';
-import type { Weights } from '../model/graph.ts';
 import { largeTensor } from './large-tensor.ts';
 import { writeSafetensors } from './safetensors.ts';
 import { openSafetensors } from './safetensors-file.ts';
+import type { Weights } from './tensor.ts';
 import { memoizeByWeights, tensorDigest, weightDigestCache, weightsCacheKey } from './weight-digests.ts';
 
 const length = 2 ** 21;

@@ -3,8 +3,8 @@
 
 import { createHash } from 'node:crypto';
 import { DigestCache } from '../data/digest-cache.ts';
-import type { Tensor, Weights } from '../model/graph.ts';
 import { bytePieces, storedFormOf } from './large-tensor.ts';
+import type { Tensor, Weights } from './tensor.ts';
 
 interface CacheOptions {
   readonly cacheDirectory?: string | undefined;

@@ -1,6 +1,7 @@
 // Builds a sequential model graph for tests.
 
-import { type Graph, graphVersion, type Layer } from '../model/graph.ts';
+import type { Layer } from '../layers/layer.ts';
+import { type Graph, graphVersion } from '../model/graph.ts';
 import { addLayer } from '../model/infer.ts';
 
 export type ChainedLayer = readonly [name: string, kind: string, config?: Layer['config']];

@@ -4,11 +4,11 @@
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import { type EvaluationSums, partsProblem, sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
+import type { ClassifierMetrics, EpochRecord, Metrics } from '@thaw/common/evaluation/measurements.ts';
 import { noSums } from '@thaw/common/evaluation/step-metrics.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { crossEntropies, retentionOf } from '@thaw/common/objectives/classification/metrics.ts';
 import { bestTemperature } from '@thaw/common/objectives/classification/temperature.ts';
-import type { ClassifierMetrics, EpochRecord, Metrics } from '@thaw/common/results/measurements.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { Ranked__Output } from '@thaw/proto/gen/thaw/v1/Ranked.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { EpochRecord } from '@thaw/common/evaluation/measurements.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
-import type { EpochRecord } from '@thaw/common/results/measurements.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
 import { describeDivergence } from './checkpoints/divergence.ts';

@@ -2,11 +2,11 @@
 
 import type { Column } from '@thaw/common/data/columns.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
-import type { Skeleton } from '@thaw/common/data/skeleton.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { uncertaintyOf } from '@thaw/common/evaluation/confidence-intervals.ts';
-import type { Loss } from '@thaw/common/job/resolved-job.ts';
+import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
+import type { Loss } from '@thaw/common/model/output-spec.ts';
 import { calibrationMetrics, calibrationOf } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
+import { uncertaintyOf } from '@thaw/common/objectives/confidence-intervals.ts';
 import type {
   CalibratedReport,
   Completion,

@@ -4,9 +4,9 @@
 import { countsByClass } from '@thaw/common/data/class-counts.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { resampling } from '@thaw/common/modalities/resampling.ts';
+import { storedQuestionsVersion } from '@thaw/common/modalities/texts/held-out-questions.ts';
 import { withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/common/model/adapters/merge-adapters.ts';
-import type { Weights } from '@thaw/common/model/graph.ts';
 import { withoutPackedAttention } from '@thaw/common/model/packed-attention.ts';
 import { foldStandardization, withoutStandardization } from '@thaw/common/model/standardization.ts';
 import {
@@ -15,13 +15,13 @@ import {
 } from '@thaw/common/objectives/classification/stored-calibration.ts';
 import { storedThresholds, storedThresholdsVersion } from '@thaw/common/objectives/multi-label/stored-thresholds.ts';
 import { concernsOf } from '@thaw/common/results/concerns.ts';
-import { storedQuestionsVersion } from '@thaw/common/results/held-out-questions.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import { writeFileAtomic, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { withSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import { slotPrefix } from '@thaw/common/tensors/state-names.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Search } from '@thaw/datasets/near-duplicates/background-search.ts';
 import type { ExportableModel } from '@thaw/models/exportable-model.ts';
 import { writeForPeft } from '@thaw/models/peft/peft-files.ts';

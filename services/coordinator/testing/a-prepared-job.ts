@@ -3,8 +3,10 @@
 import { digestOf } from '@thaw/common/data/digest.ts';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { Graph, Layer, Tensor } from '@thaw/common/model/graph.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { aPlan } from './builders.ts';
 

@@ -1,8 +1,8 @@
 // Converts run events to metric points for experiment trackers. As in Keras, epochs count from 0 over the whole job.
 // Pure.
 
+import type { EpochRecord } from '@thaw/common/evaluation/measurements.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import type { EpochRecord } from '@thaw/common/results/measurements.ts';
 import { namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import type { StageRecord } from '../core/state/state.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { packAnnotations, unpackAnnotations } from '@thaw/common/data/annotations.ts';
 import { PieceList } from '@thaw/common/data/columns.ts';
 import { type SampleColumns, timeRangeOf } from '@thaw/common/data/manifest.ts';
+import { packAnnotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { chunksIn, chunkVideos, windowCounts } from './chunk-videos.ts';
 
 const windowing = { seconds: 2, count: 4, settings: {} };

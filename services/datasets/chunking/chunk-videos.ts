@@ -2,7 +2,6 @@
 // consecutive windows that forms one sample. Only the manifest changes: trainers read windows directly from the videos,
 // and read a window only once if two chunks share it.
 
-import { packAnnotations, unpackAnnotations } from '@thaw/common/data/annotations.ts';
 import { PieceList, textColumn } from '@thaw/common/data/columns.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import {
@@ -15,9 +14,10 @@ import {
   timeRangeOf,
 } from '@thaw/common/data/manifest.ts';
 import type { WindowCounts } from '@thaw/common/job/job-plan.ts';
+import { packAnnotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
+import type { LabeledBox } from '@thaw/common/labels/label.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
-import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
-import type { LabeledBox } from '@thaw/common/objectives/label.ts';
+import { compareNames } from '@thaw/common/text/compare-names.ts';
 
 /** Version of the chunking rules. It is part of the manifest digest. */
 const rules = 'parts 1';

@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
+import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
 import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';

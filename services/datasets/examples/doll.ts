@@ -1,8 +1,8 @@
 // Draws a front view of a jointed doll with a random pose and clothes, and its 17 COCO body keypoints. Deterministic:
 // the same random stream gives the same bytes on every machine.
 
+import type { Keypoint } from '@thaw/common/labels/label.ts';
 import { uniformBetween } from '@thaw/common/modalities/images/augmentation/sample-view.ts';
-import type { Keypoint } from '@thaw/common/objectives/label.ts';
 import type { RandomStream } from '@thaw/common/random/stream.ts';
 import { cocoPerson } from '../formats/annotations/keypoints/coco-person.ts';
 import type { RgbaImage } from './scene.ts';

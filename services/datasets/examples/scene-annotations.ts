@@ -1,8 +1,8 @@
 // Builds the COCO annotations of synthetic scenes: a bounding box, an RLE mask and optional keypoints for each object.
 
-import type { Skeleton } from '@thaw/common/data/skeleton.ts';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
-import { transformPose } from '@thaw/common/modalities/transform-annotations.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
+import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
+import { transformPose } from '@thaw/common/labels/transform-annotations.ts';
 import { type Scene, visiblePixels } from './scene.ts';
 
 interface CocoAnnotations {

@@ -1,9 +1,9 @@
 // Composes a synthetic image with pixel-exact annotations by pasting cut-out objects onto a crop of a photograph.
 // Deterministic: the same random stream and images give the same bytes on every machine.
 
-import { type Affine, inverse, type SampleSize } from '@thaw/common/modalities/affine.ts';
+import { type Affine, inverse, type SampleSize } from '@thaw/common/labels/affine.ts';
+import type { Keypoint } from '@thaw/common/labels/label.ts';
 import { uniformBetween } from '@thaw/common/modalities/images/augmentation/sample-view.ts';
-import type { Keypoint } from '@thaw/common/objectives/label.ts';
 import type { RandomStream } from '@thaw/common/random/stream.ts';
 
 export interface RgbaImage extends SampleSize {

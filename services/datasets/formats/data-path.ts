@@ -7,7 +7,7 @@ import path from 'node:path';
 import { type Column, TextList } from '@thaw/common/data/columns.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
-import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
+import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { expandPath } from './brace-expansion.ts';
 
 /** The recursive contents of a folder. Paths are relative and use '/' on every platform. */

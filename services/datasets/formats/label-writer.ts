@@ -4,7 +4,7 @@
 import path from 'node:path';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import type { SuggestedLabel, Suggestion } from '@thaw/common/objectives/suggestion.ts';
 
 type Kind = SuggestedLabel['kind'];

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
+import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { wordsIn } from '@thaw/common/modalities/texts/word-segmentation.ts';
 import { charactersIn } from '@thaw/common/text/characters.ts';

@@ -3,7 +3,7 @@
 
 import { etagStamp } from '@thaw/common/data/etag-stamp.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
+import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { ListedObject } from '@thaw/fetching/list-objects.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
 import { bucketRoot, type RemoteRoot, webRoot } from '@thaw/fetching/remote-root.ts';

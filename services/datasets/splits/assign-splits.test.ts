@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { packAnnotations } from '@thaw/common/data/annotations.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
+import { packAnnotations } from '@thaw/common/labels/annotations.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { anySample } from '@thaw/common/tasks.ts';

@@ -1,13 +1,13 @@
 // Assigns each sample to a split, from a split column, split folders or the job's fractions. Inferred groups stay
 // intact if that leaves samples for every split; a warning reports either outcome.
 
-import { classesIn } from '@thaw/common/data/annotations.ts';
 import { allowedText } from '@thaw/common/data/bad-sample-limit.ts';
 import { type Column, eachOf } from '@thaw/common/data/columns.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { classesIn } from '@thaw/common/labels/annotations.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { DataSpec } from '../list-samples.ts';

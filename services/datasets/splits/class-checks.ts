@@ -4,7 +4,7 @@ import path from 'node:path';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ResolvedSplit } from '@thaw/common/job/resolved-job.ts';
-import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
+import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { SampleList } from '../sample-list.ts';
 

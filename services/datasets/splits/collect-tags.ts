@@ -1,9 +1,9 @@
 // Collects the labels of a multi-label dataset, and warns about labels that are missing from a split.
 
-import { classesIn } from '@thaw/common/data/annotations.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
+import { classesIn } from '@thaw/common/labels/annotations.ts';
+import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { classNameWarnings } from '../formats/folders/class-names.ts';
 import type { SampleList } from '../sample-list.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { builtinNames } from '@thaw/common/job/builtin-models.ts';
+import { builtinNames } from '@thaw/common/model/builtin-models.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';

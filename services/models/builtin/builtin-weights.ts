@@ -3,9 +3,9 @@
 import path from 'node:path';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Weights } from '@thaw/common/model/graph.ts';
 import { requireFinite } from '@thaw/common/model/weights/finite-weights.ts';
 import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import { isRemote } from '@thaw/fetching/source-url.ts';
 import { isKerasFile, readKerasWeights } from '../keras/keras-file.ts';

@@ -2,7 +2,8 @@
 // the names that a fresh Keras session would assign.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { type Graph, graphVersion, type Layer } from '@thaw/common/model/graph.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
+import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
 import { snakeCase } from '../keras/stored-layer.ts';
 

@@ -1,7 +1,7 @@
 // Initializes a job's class and box heads from those of a pretrained detector.
 
 import { digestOfJson } from '@thaw/common/data/digest.ts';
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { ModelSource } from '../sources/model-source.ts';
 
 /**

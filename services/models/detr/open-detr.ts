@@ -1,6 +1,6 @@
 // Opens a DETR model from a folder or the Hugging Face Hub.
 
-import type { Weights } from '@thaw/common/model/graph.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { readImageProcessor } from '../hub/image-processor.ts';
 import { digestOfModel } from '../sources/model-digest.ts';

@@ -1,7 +1,7 @@
 // Writes the Modelfile that imports a GGUF file into Ollama. Ollama uses Go templates instead of Jinja, so the template
 // is rebuilt from the delimiters that the model's chat template renders between turns.
 
-import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
+import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import type { ChatTemplate } from '@thaw/common/modalities/texts/chat-template.ts';
 
 export interface ModelfileFacts {

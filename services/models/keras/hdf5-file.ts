@@ -3,7 +3,7 @@
 
 import { ftruncateSync, readSync, writeSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type * as hdf5 from 'h5wasm';
 
 /** Maximum size of one attribute. HDF5 stores attributes in the object header, which has this limit. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Weights } from '@thaw/common/model/graph.ts';
 import { withChannelOrder } from '@thaw/common/model/weights/channel-order.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { functional, type KerasLayer, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
 import { readLayersModel } from './layers-model.ts';
 

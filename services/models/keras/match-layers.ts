@@ -3,8 +3,10 @@
 // a class are matched in order. Unnamed layers follow Keras' layer order. All missing, unexpected and mismatched layers
 // are reported together.
 
-import type { Graph, Layer, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { weightMismatchError } from '@thaw/common/model/weights/match-weights.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { kerasOrder } from './keras-order.ts';
 import { lastName, type StoredArray, type StoredLayer, snakeCase, splitCounter } from './stored-layer.ts';
 

@@ -1,6 +1,6 @@
 // A layer's weights as stored in a Keras file, before they are matched to a graph.
 
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 
 export interface StoredLayer {
   /**

@@ -1,8 +1,8 @@
 // Converts between channels-last (NHWC) and the channels-first layout (NCHW) of ONNX convolutions. A value is
 // transposed once and stays channels-first as long as operations allow, so a CNN needs no transposes between layers.
 
-import type { Tensor } from '@thaw/common/model/graph.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { channelsFirst } from '../transformers/layouts.ts';
 
 /** Position of the channel axis. Only values with height and width can be channels-first. */

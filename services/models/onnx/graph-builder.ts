@@ -2,7 +2,7 @@
 // when a value is needed in the other layout.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { constantNames, uniqueNames } from '../program/file-names.ts';
 import type { Value, Values } from '../program/program.ts';
 import { constantValue, integers } from '../program/values.ts';

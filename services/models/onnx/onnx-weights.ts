@@ -2,7 +2,7 @@
 // the architecture. Field numbers: https://github.com/onnx/onnx/blob/main/onnx/onnx.proto
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import protobuf from 'protobufjs';
 
 const float32 = 1;

@@ -3,10 +3,12 @@
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { Graph, Layer, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { exportedConfig } from '../transformers/exported-config.ts';
 import { configWithoutPooling, hasMeanPooling } from '../transformers/pooling-block.ts';
 import {

@@ -4,9 +4,10 @@
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { windowOf } from '@thaw/common/layers/attention.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
 import { countOf, numberOf } from '@thaw/common/layers/layer-config.ts';
 import { type AngleTables, applyRope, inverseFrequencies, ropeConfigOf } from '@thaw/common/layers/rope.ts';
-import type { Graph, Layer } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { outputLayer } from '@thaw/common/model/model-output.ts';
 import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';

@@ -5,9 +5,9 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { channelsLast } from '@thaw/common/tensors/layouts.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
 import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';

@@ -1,10 +1,11 @@
 // Inflates a 2D image model to 3D if the task's samples are clips.
 
 import { digestOfJson } from '@thaw/common/data/digest.ts';
-import type { Graph, Weights } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { inflate } from '@thaw/common/model/inflate.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { ModelSource } from './model-source.ts';
 
 interface InflateOptions {

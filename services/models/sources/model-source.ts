@@ -7,9 +7,10 @@ import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import type { JobFacts } from '@thaw/common/job/resolve.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
-import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { PretrainedFiles } from '@thaw/common/results/report.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';
 

@@ -2,8 +2,9 @@
 // question answering, or object detection.
 
 import { digestOf, digestOfJson } from '@thaw/common/data/digest.ts';
-import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { withDetectorHeads } from '../detr/detector-heads.ts';
 import type { ModelSource } from './model-source.ts';
 

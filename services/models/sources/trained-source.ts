@@ -3,7 +3,7 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/model/graph.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
 import { kerasName } from '@thaw/common/model/keras-name.ts';

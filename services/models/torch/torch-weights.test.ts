@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
-import type { Tensor } from '@thaw/common/model/graph.ts';
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { elementsOf, type Tensor } from '@thaw/common/tensors/tensor.ts';
 import { classes, recordedModels, syntheticTensors, timmModel } from '../../../test/support/synthetic-timm.ts';
 import { readTorchConfig } from './read-config.ts';
 import type { StoredWeight, TorchGraph } from './torch-architecture.ts';

@@ -1,9 +1,8 @@
 // Converts losslessly between a PyTorch state dict and the weights of a graph.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { weightMismatchError } from '@thaw/common/model/weights/match-weights.ts';
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
 import { lastName } from '../keras/stored-layer.ts';
 import { fromOriginLayout, toOriginLayout } from '../peft/origin-modules.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';

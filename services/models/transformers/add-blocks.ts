@@ -1,8 +1,8 @@
 // Adds standard transformer blocks (Vaswani et al., 2017): attention and an MLP, each with a residual connection. All
 // layers of a block are named `block_N_…`, so that the block is unfrozen as a whole.
 
+import type { Layer } from '@thaw/common/layers/layer.ts';
 import type { PatchGrid } from '@thaw/common/layers/rope-3d.ts';
-import type { Layer } from '@thaw/common/model/graph.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
 
 /** Adds a layer to the backbone and returns its path. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { transformerFacts } from './families.ts';
 import { resizePositionEmbeddings } from './position-embeddings.ts';
 import { canonicalName, originName } from './tensor-names.ts';

@@ -2,7 +2,8 @@
 // logic is in that family's file in families/. Other code uses this interface and never branches on the family.
 
 import type { DropoutRates } from '@thaw/common/model/dropout.ts';
-import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { z } from 'zod';
 import type { GgufLayout } from '../gguf/gguf-layout.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';

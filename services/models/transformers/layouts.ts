@@ -1,8 +1,8 @@
 // Converts kernels to PyTorch's layout, and splits and joins fused matrices.
 
-import type { Tensor } from '@thaw/common/model/graph.ts';
 import { filledTensor, largeTensor, rowPieces, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 
 /** Converts [height, width, in, out] to [out, in, height, width]. Large kernels are converted lazily. */
 export function channelsFirst(kernel: Tensor): Tensor {

@@ -1,6 +1,6 @@
 // Resizes position embeddings to another image size with bicubic interpolation (Keys, 1981), as PyTorch does.
 
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 
 interface ResizeOptions {
   /** Number of prefix token rows before the patch rows. They are copied unchanged. */

@@ -6,7 +6,7 @@ import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { defaultClaim, ports, workspaceFolder } from '@thaw/common/cluster/names.ts';
 import { workspaceAffinity, workspaceLabel } from '@thaw/common/cluster/restricted-pod.ts';
 import { claimOf } from '@thaw/common/cluster/result-location.ts';
-import { loaderEnvironment } from '@thaw/common/data/loader-layout.ts';
+import { loaderEnvironment } from '@thaw/common/modalities/loader-layout.ts';
 import { trainerMemory } from '@thaw/common/system/glibc-memory.ts';
 import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import { coordinatorAddress } from './coordinator.ts';

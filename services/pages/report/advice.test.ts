@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
-import type { EpochRecord } from '@thaw/common/results/measurements.ts';
+import type { EpochRecord } from '@thaw/common/evaluation/measurements.ts';
+import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Report, StageReport } from '@thaw/common/results/report.ts';
+import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { resolvedTinyJob } from '../../../test/support/fixtures/resolved-tiny-job.ts';
 import { adviceFor } from './advice.ts';
 

@@ -1,11 +1,12 @@
 // Suggests the most promising way to improve a trained model, based on the run's metrics. The first matching rule wins.
 // Pure.
 
-import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
-import type { EpochRecord, Metrics } from '@thaw/common/results/measurements.ts';
-import { isLowerBetter, mainMetric, metricText } from '@thaw/common/results/metric-text.ts';
+import type { EpochRecord, Metrics } from '@thaw/common/evaluation/measurements.ts';
+import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import { mainMetric, metricText } from '@thaw/common/results/metric-text.ts';
 import type { Advice, Report, StageReport } from '@thaw/common/results/report.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
+import { isLowerBetter, modalityOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 
 interface Finished {

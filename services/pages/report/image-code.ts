@@ -3,7 +3,7 @@
 
 import { resizeSnippets } from '@thaw/common/modalities/images/resizing-text.ts';
 import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
-import type { Format } from '@thaw/common/results/formats.ts';
+import type { Format } from '@thaw/common/model/export-formats.ts';
 
 /** The formats that the card has code for. */
 export const shownFormats: readonly Format[] = ['keras', 'timm', 'tfjs'];

@@ -1,13 +1,14 @@
 // OUT/README.md: the model card, for people who receive the model without having trained it.
 
+import type { Metrics } from '@thaw/common/evaluation/measurements.ts';
+import type { MetricTable, ReportedClass } from '@thaw/common/evaluation/test-details.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
+import type { Format } from '@thaw/common/model/export-formats.ts';
 import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undefined-metrics.ts';
-import type { Format } from '@thaw/common/results/formats.ts';
-import type { Metrics } from '@thaw/common/results/measurements.ts';
 import { mainMetric, namedMetricsIn, namedMetricText, operatingPointText } from '@thaw/common/results/metric-text.ts';
-import type { MetricTable, Report, ReportedClass } from '@thaw/common/results/report.ts';
+import type { Report } from '@thaw/common/results/report.ts';
 import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { inferenceCommand, modalityOf, modelDescription, nounOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { markdownCode, markdownText } from '@thaw/common/text/markdown-text.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { prefetchBytesMax } from '@thaw/common/data/loader-layout.ts';
+import { prefetchBytesMax } from '@thaw/common/modalities/loader-layout.ts';
 import { blockFeed } from './block-feed.ts';
 import { featureSource } from './feature-source.ts';
 import { aMachine, early, indicesIn, positionOf, refs } from './testing/two-boundaries.ts';

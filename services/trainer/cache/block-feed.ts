@@ -2,7 +2,7 @@
 // only one block of samples is prefetched. On a GPU, `blocksAhead` blocks of samples or cached rows load concurrently.
 
 import { setImmediate as turn } from 'node:timers/promises';
-import { prefetchCapacity } from '@thaw/common/data/loader-layout.ts';
+import { prefetchCapacity } from '@thaw/common/modalities/loader-layout.ts';
 import type { FeatureSourceOptions, Route } from './feature-options.ts';
 import { followingMax, type InputBlock } from './input-level.ts';
 import { type Level, type Row, refKey, type SampleRef } from './level.ts';

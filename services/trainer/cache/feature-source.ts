@@ -3,8 +3,8 @@
 // too. The next blocks are prefetched while the current one is computed. Blocks always have the engine's fixed size;
 // short blocks are zero-padded, and the padding rows are discarded.
 
-import { prefetchCapacity } from '@thaw/common/data/loader-layout.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { prefetchCapacity } from '@thaw/common/modalities/loader-layout.ts';
 import { blockFeed, type LoadedBlock, type PlannedBlock } from './block-feed.ts';
 import { packBlocks, runAtPositions } from './block-positions.ts';
 import { blocksToFill, type FillRequest } from './blocks-to-fill.ts';

@@ -4,7 +4,8 @@
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '@thaw/common/data/digest.ts';
 import { numericsVersion } from '@thaw/common/job/settings-digests.ts';
-import type { Graph, Partition, Weights } from '@thaw/common/model/graph.ts';
+import type { Graph, Partition } from '@thaw/common/model/graph.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { tensorDigest } from '@thaw/common/tensors/weight-digests.ts';
 import type { EngineClass } from '../engine/engine.ts';
 

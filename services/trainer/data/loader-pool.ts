@@ -2,10 +2,10 @@
 // may load at once. The output equals that of createRowSource(). Threads read local files themselves, so they continue
 // while the compute thread is blocked.
 
-import { downloadedBytesMax, type LoaderLayout, loaderLayout } from '@thaw/common/data/loader-layout.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { assumedBytes, sampleBytesMax } from '@thaw/common/data/sample-file.ts';
+import { downloadedBytesMax, type LoaderLayout, loaderLayout } from '@thaw/common/modalities/loader-layout.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { InputBlock } from '../cache/input-level.ts';

@@ -6,11 +6,11 @@
 import type { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { viewStream } from '@thaw/common/data/epoch-order.ts';
 import { columnsOf, type DataManifest, fileIdentityOf, type SetName, timeRangeOf } from '@thaw/common/data/manifest.ts';
-import { readConcurrency } from '@thaw/common/data/read-concurrency.ts';
 import { requireOpenable, sampleBytesMax, sampleFile } from '@thaw/common/data/sample-file.ts';
+import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { withRetries } from '@thaw/common/errors/with-retries.ts';
-import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
 import type { RowReader } from '@thaw/common/modalities/modality.ts';
+import { readConcurrency } from '@thaw/common/modalities/read-concurrency.ts';
 import type { InputBlock, LoadBlock } from '../cache/input-level.ts';
 import type { SampleRef } from '../cache/level.ts';
 import { localSamples, type SampleReader } from './sample-reader.ts';

@@ -2,6 +2,7 @@
 
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import {
+  type FileRange,
   fileLocation,
   readSampleFile,
   requireContent,
@@ -10,7 +11,6 @@ import {
   sampleFile,
   sampleStamp,
 } from '@thaw/common/data/sample-file.ts';
-import type { FileRange } from '@thaw/common/modalities/modality.ts';
 
 export interface SampleReader {
   /** Announces upcoming reads in order, so they can be prefetched. */

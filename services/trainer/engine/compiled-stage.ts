@@ -2,18 +2,20 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { LabelColumn } from '@thaw/common/labels/label.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
 import { activationOf } from '@thaw/common/layers/layer-config.ts';
 import type { ToInput } from '@thaw/common/modalities/modality.ts';
-import type { Graph, Layer, Partition } from '@thaw/common/model/graph.ts';
+import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { modelOutput, outputLayer } from '@thaw/common/model/model-output.ts';
+import type { OutputSpec } from '@thaw/common/model/output-spec.ts';
 import { noStatistics, type StatisticsLayout, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
 import { partitionFor } from '@thaw/common/model/stages/partition.ts';
 import { standardizationWeights } from '@thaw/common/model/standardization.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import { type TensorLayout, tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import type { LabelColumn } from '@thaw/common/objectives/label.ts';
-import type { Learning, LossPositions, OutputSpec, TargetMatcher } from '@thaw/common/objectives/objective.ts';
+import type { Learning, LossPositions, TargetMatcher } from '@thaw/common/objectives/objective.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { isAffine, type Values } from '../model/affine.ts';
 import { compile, type Operation, type RunLayer, type RunOptions } from '../model/execute.ts';

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Mask } from '@thaw/common/labels/label.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { adaptersFor } from '@thaw/common/model/adapters/adapted-layers.ts';
 import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { allAdapters, selectTrainable } from '@thaw/common/model/stages/select.ts';
-import type { Mask } from '@thaw/common/objectives/label.ts';
 import { withTargets } from '@thaw/common/tasks.ts';
 import type { DecoderFacts } from '@thaw/models/transformers/decoder-facts.ts';
 import { llama } from '@thaw/models/transformers/families/llama.ts';

@@ -2,7 +2,7 @@
 // separate forward pass computes the outputs first.
 
 import * as tf from '@tensorflow/tfjs-core';
-import type { LabelColumn } from '@thaw/common/objectives/label.ts';
+import type { LabelColumn } from '@thaw/common/labels/label.ts';
 import type { TargetMatcher } from '@thaw/common/objectives/objective.ts';
 
 interface Predicted {

@@ -2,7 +2,8 @@
 // only in weight values share one small program, because compiling the whole model's graph takes as long as processing
 // several hundred tokens.
 
-import type { Graph, Layer } from '@thaw/common/model/graph.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { cutPointsOf } from '@thaw/common/model/stages/blocks.ts';
 
 export interface ModelPart {

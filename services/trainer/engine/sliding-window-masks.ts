@@ -3,7 +3,7 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import { windowOf } from '@thaw/common/layers/attention.ts';
-import type { Layer } from '@thaw/common/model/graph.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
 import type { Feed } from './tensor-function.ts';
 
 interface MaskSize {

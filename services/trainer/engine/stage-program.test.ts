@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { before, type TestContext, test } from 'node:test';
-import type { Loss } from '@thaw/common/job/resolved-job.ts';
+import type { Mask } from '@thaw/common/labels/label.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import { type Graph, graphVersion, type Layer } from '@thaw/common/model/graph.ts';
+import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
+import type { Loss } from '@thaw/common/model/output-spec.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import type { Mask } from '@thaw/common/objectives/label.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';

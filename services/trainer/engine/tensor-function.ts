@@ -3,7 +3,7 @@
 // execution.
 
 import * as tf from '@tensorflow/tfjs-core';
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { GraphOps } from './device/graph-ops.ts';
 import type { Node } from './tensorflow/graph.ts';
 import type { Constant } from './tensorflow/tensor-memory.ts';

@@ -2,9 +2,9 @@
 // loads the library, so it runs in a separate process.
 
 import * as tf from '@tensorflow/tfjs-core';
+import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { tensorflowLibrary } from '@thaw/common/environment/tensorflow-library.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import { createEngine } from '../engine/create-engine.ts';
 import { isCudaBuild, passesLibraryCheck } from '../engine/tensorflow/cuda-libraries.ts';
 import type { DescribedEngine } from './messages.ts';

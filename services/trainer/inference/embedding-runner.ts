@@ -5,8 +5,8 @@
 
 import { stat } from 'node:fs/promises';
 import { setImmediate as turn } from 'node:timers/promises';
-import { loaderCoresMax } from '@thaw/common/data/loader-layout.ts';
 import { contentOf, readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import { loaderCoresMax } from '@thaw/common/modalities/loader-layout.ts';
 import type { Content, FullLengthRow } from '@thaw/common/modalities/modality.ts';
 import { readText } from '@thaw/common/modalities/texts/read-text.ts';
 import {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { packAnnotations } from '@thaw/common/data/annotations.ts';
+import { packAnnotations } from '@thaw/common/labels/annotations.ts';
 import type { Sample } from '@thaw/common/modalities/modality.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { evaluateSamples } from './evaluate-samples.ts';

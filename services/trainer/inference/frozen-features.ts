@@ -2,10 +2,11 @@
 // with the same keys, so features are shared with earlier and later runs.
 
 import { setImmediate as turn } from 'node:timers/promises';
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Graph, Layer, Partition } from '@thaw/common/model/graph.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
+import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { noFeatureCounts, samplesComputed } from '../cache/feature-counts.ts';

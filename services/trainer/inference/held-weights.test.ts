@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { smallGraph } from '../testing/small-model.ts';
 import { heldWeights } from './held-weights.ts';

@@ -1,8 +1,8 @@
 // Buffers the weights that arrive before their request, and tracks the memory-mapped files of the open model.
 
-import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
 import type { OpenFile } from '@thaw/common/tensors/large-tensor.ts';
 import { requireUnchanged } from '@thaw/common/tensors/safetensors-file.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { mappedWeights } from './mapped-weights.ts';
 import type { InferenceModel } from './messages.ts';
 

@@ -2,15 +2,15 @@
 // process exits unexpectedly.
 
 import { type ChildProcess, fork } from 'node:child_process';
+import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
-import type { Weights } from '@thaw/common/model/graph.ts';
 import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
 import { trainerMemory } from '@thaw/common/system/glibc-memory.ts';
 import { watchOomKills } from '@thaw/common/system/oom-kills.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EngineClass } from '../engine/engine.ts';
 import type { GeneratedAnswer, TopLogprobs } from '../generation/top-logprobs.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
+import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import type { RowReader } from '@thaw/common/modalities/modality.ts';
 import type { StageProgram } from '../engine/engine.ts';
 import { predictWindows } from '../engine/sliding-windows.ts';

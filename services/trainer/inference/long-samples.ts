@@ -2,7 +2,7 @@
 // once. The head processes parts with as many windows as in training, overlapping by half, and each time step takes its
 // output from the part whose center is nearest.
 
-import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
+import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import type { Content, Windowing } from '@thaw/common/modalities/modality.ts';
 import { predictWindows } from '../engine/sliding-windows.ts';
 import type { SizedModel } from './sized-models.ts';

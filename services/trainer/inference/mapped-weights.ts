@@ -1,7 +1,7 @@
 // Memory-maps the large matrices of an inference model. Opening the model then reads nothing up front, and all
 // processes that serve it share one copy.
 
-import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import {
   type FloatType,
@@ -11,6 +11,7 @@ import {
   type TensorLocation,
 } from '@thaw/common/tensors/large-tensor.ts';
 import { engineAlignment } from '@thaw/common/tensors/safetensors.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { mappedBytes } from '../engine/mapped-bytes.ts';
 import { cpuFeatures } from '../engine/tensorflow/cpu-features.ts';
 import { isFusedTransposeExact } from '../engine/tensorflow/transposed-matrices.ts';

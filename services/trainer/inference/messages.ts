@@ -3,16 +3,19 @@
 // contain typed arrays and maps.
 
 import type { ChunkedVideo } from '@thaw/common/data/manifest.ts';
-import type { EngineKind, Loss, ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
+import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { CutText } from '@thaw/common/modalities/modality.ts';
 import type { TestViews } from '@thaw/common/modalities/test-views.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import type { EmbeddingSpec } from '@thaw/common/model/embedding-output.ts';
-import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Loss } from '@thaw/common/model/output-spec.ts';
 import type { RangePoint, RateRange } from '@thaw/common/schedule/range-test.ts';
 import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { FloatType, TensorLocation } from '@thaw/common/tensors/large-tensor.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { SampleRef } from '../cache/level.ts';
 import type { EngineClass } from '../engine/engine.ts';

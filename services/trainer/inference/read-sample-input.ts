@@ -3,7 +3,7 @@
 import { open, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
-import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
+import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import type { Content, FullLengthRow, RowReader } from '@thaw/common/modalities/modality.ts';
 import type { Framing } from '@thaw/common/modalities/test-views.ts';
 import type { SampleInput } from './messages.ts';

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import type { Tensor } from '@thaw/common/model/graph.ts';
 import { largeTensor, smallFloatsMax, type TensorLocation } from '@thaw/common/tensors/large-tensor.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { asReceived, asSent, descriptorsOf } from './sent-weights.ts';
 

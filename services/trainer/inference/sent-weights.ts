@@ -1,9 +1,9 @@
 // How weights reach an inference process. Large ones are not sent: the process inherits their open files and reads them
 // itself, also where a file has been removed or replaced since.
 
-import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { tensorAt } from '@thaw/common/tensors/safetensors-file.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { SentTensor } from './messages.ts';
 
 /** The first inherited file's descriptor in the inference process, after stdin, stdout, stderr and the IPC channel. */

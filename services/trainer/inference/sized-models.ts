@@ -1,9 +1,9 @@
 // Opens a trained model for several input sizes: the training size, and longer sequences up to the model's maximum. All
 // sizes share the weights.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { FullLengthRow, RowReader, Sample } from '@thaw/common/modalities/modality.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';

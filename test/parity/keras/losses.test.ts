@@ -7,7 +7,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
+import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { type ClassLoss, lossesOfClasses } from '@thaw/common/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { kerasPython } from '../../support/keras.ts';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeCocoRle } from '@thaw/common/data/coco-rle.ts';
-import { rleCountsOf } from '@thaw/common/data/instance-mask.ts';
 import { addTotals, newTally } from '@thaw/common/evaluation/totals.ts';
+import { encodeCocoRle } from '@thaw/common/labels/coco-rle.ts';
+import { rleCountsOf } from '@thaw/common/labels/instance-mask.ts';
+import type { Keypoint } from '@thaw/common/labels/label.ts';
 import { maskIouMeasure } from '@thaw/common/objectives/instance-segmentation/instance-segmentation.ts';
 import { oksMeasure } from '@thaw/common/objectives/keypoints/oks.ts';
-import type { Keypoint } from '@thaw/common/objectives/label.ts';
 import {
   averagePrecisions,
   type BoxMetrics,

@@ -3,7 +3,8 @@
 // and the keyed random numbers with the trainer that it checks.
 
 import * as tf from '@tensorflow/tfjs-core';
-import type { Graph, Layer } from '@thaw/common/model/graph.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 
 export interface OracleBatch {

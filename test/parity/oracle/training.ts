@@ -2,7 +2,7 @@
 // in float64 over the number of samples, penalties, clip, and plain gradient descent.
 
 import * as tf from '@tensorflow/tfjs-core';
-import type { Weights } from '@thaw/common/model/graph.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { type OracleBatch, type OracleNetwork, oracleLogits, type RectifierInput } from './model.ts';
 
 export type Gradients = ReadonlyMap<string, Float64Array>;

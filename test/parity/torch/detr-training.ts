@@ -1,11 +1,11 @@
 // Thaw's side of detr_model.py: the same images, objects and SGD steps, through the trainers' stage program.
 
 import assert from 'node:assert/strict';
+import type { Boxes } from '@thaw/common/labels/label.ts';
 import type { ToInput } from '@thaw/common/modalities/modality.ts';
-import type { Tensor } from '@thaw/common/model/graph.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import type { Boxes } from '@thaw/common/objectives/label.ts';
 import { setPrediction } from '@thaw/common/objectives/object-detection/set-prediction/set-loss.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { uniform } from './synthetic-weights.ts';

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
-import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
+import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import { type EncodedConversation, encodeConversation } from '@thaw/common/modalities/texts/encode-conversation.ts';
 import { openChatTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';

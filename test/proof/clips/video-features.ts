@@ -4,10 +4,10 @@
 import path from 'node:path';
 import { openTrainedModel } from '@thaw/cli/inference/open-trained-model.ts';
 import { timeContext } from '@thaw/cli/inference/time-context.ts';
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { PredictedSegment } from '@thaw/common/objectives/action-detection/action-segment.ts';
 import { decodeSegments } from '@thaw/common/objectives/action-detection/targets.ts';
 import { gridOf } from '@thaw/common/objectives/grid-of.ts';

@@ -5,14 +5,14 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { blockSize } from '@thaw/common/data/block-size.ts';
-import { builtinNames } from '@thaw/common/job/builtin-models.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
+import { builtinNames } from '@thaw/common/model/builtin-models.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { architectureOf } from '@thaw/models/builtin/architectures.ts';
 import { classifierCut } from '@thaw/models/sources/classifier-cut.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';

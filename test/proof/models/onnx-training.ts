@@ -2,12 +2,13 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
-import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { initialHeadWeights, replaceHead } from '@thaw/common/model/head.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Model } from '@thaw/models/program/model-program.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { startingWeights } from '@thaw/models/sources/pretrained-head.ts';

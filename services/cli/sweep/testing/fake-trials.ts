@@ -6,7 +6,7 @@ import type { TestContext } from 'node:test';
 import { sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
 import { newTally } from '@thaw/common/evaluation/totals.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
-import { unscaled } from '@thaw/common/objectives/objective.ts';
+import { unscaled } from '@thaw/common/model/output-spec.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { type TestedFold, testedFoldVersion } from '@thaw/common/results/tested-fold.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';

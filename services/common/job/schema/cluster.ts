@@ -2,7 +2,7 @@
 // ignores them, and none affects the trained weights.
 
 import { z } from 'zod';
-import { oneOf } from './fields.ts';
+import { oneOf } from '../../schema/fields.ts';
 
 const name = (meaning: string) =>
   z

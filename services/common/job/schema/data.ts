@@ -2,9 +2,9 @@
 
 import { z } from 'zod';
 import { testViewsSchema } from '../../modalities/test-views.ts';
+import { count, fraction, oneOf, source } from '../../schema/fields.ts';
 import { modalities } from '../../tasks.ts';
 import { foldPattern } from '../fold.ts';
-import { count, fraction, oneOf, source } from './fields.ts';
 
 /** The augmentations of all modalities. A cross-field check restricts them to the task's modality. */
 export const augmentationSchema = oneOf(
@@ -75,7 +75,9 @@ export const dataSchema = z
           .min(1)
           .optional()
           .describe('For multi-label classification: one 0/1 indicator column per label.'),
-        separator: column('For multi-label classification and action detection: the separator between labels in one cell.'),
+        separator: column(
+          'For multi-label classification and action detection: the separator between labels in one cell.',
+        ),
         split: column('Column with the split: train, validation or test.'),
         start: column("For videos: column with the clip's start time in seconds."),
         end: column("For videos: column with the clip's end time in seconds."),

@@ -2,14 +2,14 @@
 // page are made from this one schema.
 
 import { z } from 'zod';
-import { formatNames } from '../../results/formats.ts';
-import { metricNames } from '../../results/metric-text.ts';
+import { formatNames } from '../../model/export-formats.ts';
+import { enumWithAliases, fieldsWithAliases, refuseBothNames, withStoredKeys } from '../../schema/aliases.ts';
+import { byteQuantity, fraction, source } from '../../schema/fields.ts';
 import { taskNames } from '../../task-names.ts';
+import { metricNames } from '../../tasks.ts';
 import { latestDefaults } from '../defaults-version.ts';
-import { enumWithAliases, fieldsWithAliases, refuseBothNames, withStoredKeys } from './aliases.ts';
 import { coordinatorSchema, lifecycleFields, podFields, workspaceSchema } from './cluster.ts';
 import { dataSchema } from './data.ts';
-import { byteQuantity, fraction, source } from './fields.ts';
 import { modelSchema } from './model.ts';
 import { repeatSchema } from './repeat.ts';
 import { selection } from './stage.ts';

@@ -1,10 +1,10 @@
 // spec.model: the pretrained model, its preprocessing, where its backbone ends, and the new head.
 
 import { z } from 'zod';
+import { builtinNames } from '../../model/builtin-models.ts';
+import { count, emptyObject, oneOf, positive, source } from '../../schema/fields.ts';
+import { headLayerSchema } from '../../schema/head-layer.ts';
 import { modalities } from '../../tasks.ts';
-import { builtinNames } from '../builtin-models.ts';
-import { count, emptyObject, oneOf, positive, source } from './fields.ts';
-import { headLayerSchema } from './head-layer.ts';
 
 const builtins = builtinNames.map((name) => `builtin:${name}`).join(', ');
 

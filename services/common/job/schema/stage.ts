@@ -1,9 +1,9 @@
 // One stage of the schedule: its complete set of trainable tensors, its learning rates and its stopping rule.
 
 import { z } from 'zod';
-import { metricNames } from '../../results/metric-text.ts';
-import { enumWithAliases } from './aliases.ts';
-import { count, notNegative, positive } from './fields.ts';
+import { enumWithAliases } from '../../schema/aliases.ts';
+import { count, notNegative, positive } from '../../schema/fields.ts';
+import { metricNames } from '../../tasks.ts';
 
 const pattern = z.string().min(1).max(1024);
 const listOf = (item: z.ZodString) => z.array(item).min(1).max(256);

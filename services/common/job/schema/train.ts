@@ -1,10 +1,10 @@
 // spec.train: loss, optimizer, and the schedule of stages.
 
 import { z } from 'zod';
+import { classWeightsSchema } from '../../schema/class-weights.ts';
+import { count, fraction, notNegative, oneOf, positive } from '../../schema/fields.ts';
 import { taskNames } from '../../task-names.ts';
 import { objectiveOf } from '../../tasks.ts';
-import { classWeightsSchema } from './class-weights.ts';
-import { count, fraction, notNegative, oneOf, positive } from './fields.ts';
 import { stageSchema } from './stage.ts';
 
 const learningRate = positive('Peak learning rate. A stage can override it.');

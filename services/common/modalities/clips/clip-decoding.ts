@@ -1,10 +1,11 @@
 // Process-wide video decoding resources: the pool of ffmpeg shells, and the request batchers that use it.
 
+import type { FileSeconds } from '../../data/duration-cache.ts';
 import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { type DecodingShells, decodeConcurrency, decodingShells } from '../ffmpeg/decoding-shells.ts';
 import { inputPlaceholder, logOptions, videoSeconds, videoStreamsOf, videosMax } from '../ffmpeg/ffmpeg-cli.ts';
 import { RequestBatcher } from '../ffmpeg/request-batcher.ts';
-import type { Content, FileSeconds } from '../modality.ts';
+import type { Content } from '../modality.ts';
 import { type ClipPixels, decodeClipBatch } from './decode-batch.ts';
 import type { ClipRequest } from './seek.ts';
 

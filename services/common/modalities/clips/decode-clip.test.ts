@@ -11,7 +11,7 @@ import {
 } from '../../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { TimeRange } from '../../data/manifest.ts';
-import { BadSample } from '../bad-sample.ts';
+import { BadSample } from '../../errors/bad-sample.ts';
 import { DecodingShells, decodingLimits } from '../ffmpeg/decoding-shells.ts';
 import { ClipDecoding } from './clip-decoding.ts';
 import type { ClipFrames } from './clip-frames.ts';

@@ -1,13 +1,14 @@
 // Selects a clip's time range and decodes it to bytes. Decoding is deterministic across machines, and corrupt frames
 // are an error.
 
+import type { FileSeconds } from '../../data/duration-cache.ts';
 import type { TimeRange } from '../../data/manifest.ts';
 import { ffmpegVersion } from '../../environment/ffmpeg-program.ts';
+import { BadSample } from '../../errors/bad-sample.ts';
 import { knownFile, sniffedBytes } from '../../text/known-files.ts';
-import { BadSample } from '../bad-sample.ts';
 import type { Decoded, DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { explainFailure, firstErrorOf, videoStreamsOf } from '../ffmpeg/ffmpeg-cli.ts';
-import type { Content, FileSeconds } from '../modality.ts';
+import type { Content } from '../modality.ts';
 import { lengthOf, withReader } from '../read-content.ts';
 import { type ClipDecoding, clipDecoding, probeVideo } from './clip-decoding.ts';
 import type { ClipFrames } from './clip-frames.ts';

@@ -1,7 +1,7 @@
 // Job file fields for clips: the image fields, plus the frame count and frame rate.
 
 import { z } from 'zod';
-import type { oneOf } from '../../job/schema/fields.ts';
+import type { oneOf } from '../../schema/fields.ts';
 import { imageAugmentations, imageInputSchema } from '../images/input-fields.ts';
 
 const framesMax = 512;

@@ -1,6 +1,6 @@
 // Reads clips as [frames, height, width, 3] RGB bytes, with optional augmentation.
 
-import { BadSample } from '../bad-sample.ts';
+import { BadSample } from '../../errors/bad-sample.ts';
 import { decodeConcurrency } from '../ffmpeg/decoding-shells.ts';
 import type { Content, ResolvedSamples, RowReader, SampleCheck } from '../modality.ts';
 import { augmentedClip, type ClipAugmentation, sampleClipCrop } from './augment-clip.ts';

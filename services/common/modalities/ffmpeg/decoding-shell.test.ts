@@ -7,8 +7,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { smallVideo } from '../../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { ffmpegProgram } from '../../environment/ffmpeg-program.ts';
+import { BadSample } from '../../errors/bad-sample.ts';
 import type { ThawError } from '../../errors/thaw-error.ts';
-import { BadSample } from '../bad-sample.ts';
 import { DecodingShell } from './decoding-shell.ts';
 import { decodingLimits } from './decoding-shells.ts';
 

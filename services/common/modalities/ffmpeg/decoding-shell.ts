@@ -8,10 +8,11 @@ import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Readable, Writable } from 'node:stream';
+import type { FileRange } from '../../data/sample-file.ts';
+import { BadSample } from '../../errors/bad-sample.ts';
 import { storageFailed } from '../../errors/storage-failed.ts';
 import { ThawError, toThawError } from '../../errors/thaw-error.ts';
-import { BadSample } from '../bad-sample.ts';
-import type { Content, FileRange } from '../modality.ts';
+import type { Content } from '../modality.ts';
 import { firstErrorOf, firstVideoFd, inputOptions } from './ffmpeg-cli.ts';
 
 export interface DecodingLimits {

@@ -1,9 +1,9 @@
 // Common ffmpeg options, and parsers for its log. Each log line starts with the component and level: `[mov @ 0x5f]
 // [error] moov atom not found`.
 
+import type { FileRange } from '../../data/sample-file.ts';
+import { BadSample } from '../../errors/bad-sample.ts';
 import { durationText } from '../../text/number-text.ts';
-import { BadSample } from '../bad-sample.ts';
-import type { FileRange } from '../modality.ts';
 
 /**
  * The file descriptor of a run's first video, and the maximum number of videos: a shell supports descriptors up to 9.

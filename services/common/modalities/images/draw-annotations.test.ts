@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import sharp from 'sharp';
-import type { Annotations } from '../../data/annotations.ts';
-import { maskWithinBox } from '../../data/instance-mask.ts';
-import { ignoreIndex, type LabeledBox } from '../../objectives/label.ts';
+import type { Annotations } from '../../labels/annotations.ts';
+import { maskWithinBox } from '../../labels/instance-mask.ts';
+import { ignoreIndex, type LabeledBox } from '../../labels/label.ts';
 import { assertNear } from '../../testing/assert-near.ts';
 import type { Overlay } from '../modality.ts';
 import { colorOf, drawAnnotations } from './draw-annotations.ts';

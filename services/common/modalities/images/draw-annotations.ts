@@ -3,10 +3,10 @@
 // the table next to the image identify the classes.
 
 import type { Sharp } from 'sharp';
-import type { Annotations } from '../../data/annotations.ts';
-import { formOf } from '../../data/packed-objects.ts';
+import type { Annotations } from '../../labels/annotations.ts';
+import { ignoreIndex, type Mask, type Pose } from '../../labels/label.ts';
+import { formOf } from '../../labels/packed-objects.ts';
 import { instanceId, instanceIdMap } from '../../objectives/instance-segmentation/instance-id-map.ts';
-import { ignoreIndex, type Mask, type Pose } from '../../objectives/label.ts';
 import type { Overlay } from '../modality.ts';
 import { openImage } from './decoding/open-image.ts';
 

@@ -1,7 +1,7 @@
 // Chooses the default input for dense prediction tasks. It is larger than a classifier's input, follows the dataset's
 // median aspect ratio, and is not cropped, because a crop could remove objects.
 
-import type { SampleSize } from '../affine.ts';
+import type { SampleSize } from '../../labels/affine.ts';
 import type { ImageInput } from './input-fields.ts';
 
 const [longer, shorter] = [448, 336] as const;

@@ -1,7 +1,7 @@
 // Job file fields for images: `spec.model.input` and the augmentations of `spec.data.augment`.
 
 import { z } from 'zod';
-import { fraction, type oneOf } from '../../job/schema/fields.ts';
+import { fraction, type oneOf } from '../../schema/fields.ts';
 
 const side = z.int().min(8).max(4096);
 const channels = (number: z.ZodNumber, meaning: string) => z.array(number).length(3).describe(meaning);

@@ -1,7 +1,7 @@
 // Renders preprocessed pixels as a PNG, to preview a model's input.
 
 import sharp from 'sharp';
-import type { SampleSize } from '../affine.ts';
+import type { SampleSize } from '../../labels/affine.ts';
 
 /** Returns a PNG of the frames, each [height, width, 3], side by side. */
 export async function inputPreview(frames: readonly Uint8Array[], { width, height }: SampleSize): Promise<Uint8Array> {

@@ -1,7 +1,7 @@
 // Validates constraints between the image fields of a job file.
 
-import { smallestImage } from '../../job/builtin-models.ts';
-import type { Problem } from '../../job/problem.ts';
+import { smallestImage } from '../../model/builtin-models.ts';
+import type { Problem } from '../../schema/problem.ts';
 import type { SampleSpec } from '../modality.ts';
 import type { ChosenAugmentation, ImageInput } from './input-fields.ts';
 

@@ -1,6 +1,7 @@
 // Detects models that rescale raw pixel values themselves, and warns if the job rescales them too.
 
-import type { Graph, Layer } from '../../model/graph.ts';
+import type { Layer } from '../../layers/layer.ts';
+import type { Graph } from '../../model/graph.ts';
 
 /** Layers that do not rescale pixel values. */
 const passThroughKinds: ReadonlySet<string> = new Set(['ZeroPadding2D', 'Dropout']);

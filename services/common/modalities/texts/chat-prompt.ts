@@ -1,7 +1,7 @@
 // Tokenizes a conversation as a generation prompt that fits the model's context length.
 
+import { BadSample } from '../../errors/bad-sample.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
-import { BadSample } from '../bad-sample.ts';
 import type { Turn } from './conversation.ts';
 import type { ChatTokenizer } from './encode-conversation.ts';
 

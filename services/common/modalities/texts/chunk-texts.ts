@@ -2,11 +2,11 @@
 // classification and question answering, a long text becomes several sequences. For other tasks, each text is one
 // sequence, and truncated texts are counted.
 
-import { type Annotations, packAnnotations, unpackAnnotations } from '../../data/annotations.ts';
 import { digestOfJson } from '../../data/digest.ts';
 import { isReadBy } from '../../data/earlier-rules.ts';
 import { viewBytes } from '../../data/view-bytes.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
+import { type Annotations, packAnnotations, unpackAnnotations } from '../../labels/annotations.ts';
 import type { Graph } from '../../model/graph.ts';
 import { contextLengthOf } from '../../model/sequence-length.ts';
 import { tagsOf } from '../../objectives/token-classification/bio-tags.ts';

@@ -1,7 +1,7 @@
 // Tokenizes a conversation and builds its loss mask, which covers assistant turns and their end-of-turn tokens, like
 // TRL's assistant_only_loss. As in generation, no token spans a prompt and its answer.
 
-import { BadSample } from '../bad-sample.ts';
+import { BadSample } from '../../errors/bad-sample.ts';
 import type { ChatTemplate } from './chat-template.ts';
 import { isLearned, type Turn } from './conversation.ts';
 import type { FitTurns } from './template-support.ts';

@@ -1,7 +1,7 @@
 // Word-to-token alignment: assigns each word the tokens that it has when the whole text is tokenized. Some tokenizers
 // merge punctuation with its neighbors, as in `'t` and `."`. Words that share a token are merged.
 
-import type { TextWord } from '../../objectives/label.ts';
+import type { TextWord } from '../../labels/label.ts';
 import { wordsIn } from './word-segmentation.ts';
 
 export interface EncodedWord extends TextWord {

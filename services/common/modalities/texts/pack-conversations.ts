@@ -1,8 +1,8 @@
 // Sequence packing for conversations. Short conversations share a sequence, separated by a padding position from which
 // the attention mask is derived. Each sequence carries a loss mask.
 
-import { packAnnotations } from '../../data/annotations.ts';
 import { viewBytes } from '../../data/view-bytes.ts';
+import { packAnnotations } from '../../labels/annotations.ts';
 import { plural } from '../../text/number-text.ts';
 import type { ChunkedRow, ChunkSample } from '../modality.ts';
 import type { Turn } from './conversation.ts';

@@ -1,7 +1,7 @@
 // The sample format for question answering: the question on the first line, then the context. Files, tables and single
 // requests are all converted to it.
 
-import { BadSample } from '../bad-sample.ts';
+import { BadSample } from '../../errors/bad-sample.ts';
 
 /** The class names of an answer span and of an unanswerable question. */
 export const [answer, noAnswer] = ['answer', 'no answer'] as const;

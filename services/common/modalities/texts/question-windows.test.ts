@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { goldenFile } from '../../../../test/support/golden.ts';
-import { packAnnotations, unpackAnnotations } from '../../data/annotations.ts';
-import type { AnswerSpan } from '../../objectives/label.ts';
+import { packAnnotations, unpackAnnotations } from '../../labels/annotations.ts';
+import type { AnswerSpan } from '../../labels/label.ts';
 import { joinQuestion, splitQuestion } from './question-text.ts';
 import { questionChunker, questionWarnings } from './question-windows.ts';
 

@@ -2,12 +2,12 @@
 // context is split into overlapping windows so that one of them contains the whole answer. In a window without the
 // answer, the target is the first token, as in BERT (Devlin et al., 2018).
 
-import { type Annotations, packAnnotations, unpackAnnotations } from '../../data/annotations.ts';
 import { viewBytes } from '../../data/view-bytes.ts';
-import type { ContextWindow, WordTokens } from '../../objectives/label.ts';
+import { BadSample } from '../../errors/bad-sample.ts';
+import { type Annotations, packAnnotations, unpackAnnotations } from '../../labels/annotations.ts';
+import type { ContextWindow, WordTokens } from '../../labels/label.ts';
 import { charactersIn } from '../../text/characters.ts';
 import { plural } from '../../text/number-text.ts';
-import { BadSample } from '../bad-sample.ts';
 import type { ChunkSample } from '../modality.ts';
 import { splitQuestion } from './question-text.ts';
 import { normalizeNewlines, readOriginalText } from './read-text.ts';

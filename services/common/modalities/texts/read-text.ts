@@ -1,7 +1,7 @@
 // Decodes a sample's bytes to a string, handling different encodings and line endings.
 
+import { BadSample } from '../../errors/bad-sample.ts';
 import { decodeText } from '../../text/decode-text.ts';
-import { BadSample } from '../bad-sample.ts';
 
 /**
  * Decodes text and normalizes line endings to \n. `encoding` applies to non-Unicode files. Throws BadSample if the file

@@ -1,7 +1,7 @@
 // Splits a text into words and aligns span labels with their tokens. A word's label is predicted at its first subword
 // token, as in the transformers examples.
 
-import { ignoreIndex, type LabeledBox, type Mask, type WordTokens } from '../../objectives/label.ts';
+import { ignoreIndex, type LabeledBox, type Mask, type WordTokens } from '../../labels/label.ts';
 import { tagOf } from '../../objectives/token-classification/bio-tags.ts';
 import type { Word } from '../../objectives/token-classification/decode-entities.ts';
 import { charactersIn } from '../../text/characters.ts';

@@ -1,6 +1,6 @@
 // Checks that the tokenizer knows most of a dataset. Emoji and other scripts can all become the same unknown token.
 
-import { BadSample } from '../bad-sample.ts';
+import { BadSample } from '../../errors/bad-sample.ts';
 
 const [textsMax, charactersMax, examplesMax, exampleCharactersMax] = [200, 1000, 3, 12];
 /** A warning needs one of these: the fraction of texts with an unknown token, or the fraction of unknown tokens. */

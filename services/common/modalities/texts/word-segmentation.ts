@@ -1,7 +1,7 @@
 // Word segmentation. A word is a run of letters and digits, or any other single non-space character. In scripts written
 // without spaces, each letter is a word.
 
-import type { TextWord } from '../../objectives/label.ts';
+import type { TextWord } from '../../labels/label.ts';
 
 const unspaced =
   '[[\\p{scx=Han}\\p{scx=Hira}\\p{scx=Kana}\\p{scx=Thai}\\p{scx=Laoo}\\p{scx=Khmr}\\p{scx=Mymr}]&&\\p{L}]';

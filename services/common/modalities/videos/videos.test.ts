@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { identityAffine } from '../affine.ts';
+import { identityAffine } from '../../labels/affine.ts';
 import { clipModality } from '../clips/clips.ts';
 import { pixelPresets } from '../images/settings.ts';
 import { videoModality } from './videos.ts';

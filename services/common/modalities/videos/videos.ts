@@ -2,7 +2,7 @@
 // (windows); a sample is a chunk of a video with a fixed number of windows.
 
 import { z } from 'zod';
-import { identityAffine } from '../affine.ts';
+import { identityAffine } from '../../labels/affine.ts';
 import { type ClipTypes, clipModality } from '../clips/clips.ts';
 import { clipInputSchema } from '../clips/input-fields.ts';
 import type { ClipSettings } from '../clips/settings.ts';

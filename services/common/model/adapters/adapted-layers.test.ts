@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Layer } from '../../layers/layer.ts';
 import { type ChainedLayer, layerChain } from '../../testing/layer-chain.ts';
-import type { Layer } from '../graph.ts';
 import { adaptersFor, canBeAdapted, defaultAdaptedLayers } from './adapted-layers.ts';
 
 const aLayer = (kind: string, config = {}, path = 'backbone/a'): Layer => {

@@ -2,9 +2,10 @@
 // defaults. The new head is fully trained and gets no adapter.
 
 import { ThawError } from '../../errors/thaw-error.ts';
+import type { Layer } from '../../layers/layer.ts';
 import { numberOf } from '../../layers/layer-config.ts';
 import { nearest } from '../../text/nearest.ts';
-import type { Adapter, Graph, Layer } from '../graph.ts';
+import type { Adapter, Graph } from '../graph.ts';
 import { layersMatching } from '../stages/select.ts';
 
 export interface AdapterRules {

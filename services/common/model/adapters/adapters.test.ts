@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
+import { elementsOf } from '../../tensors/tensor.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
 import { partitionFor } from '../stages/partition.ts';
 import { selectTrainable } from '../stages/select.ts';
-import { elementsOf } from '../weights/parameters.ts';
 import { adaptersFor } from './adapted-layers.ts';
 import { initialAdapterWeights, withAdapters, withoutAdapters } from './adapters.ts';
 

@@ -1,8 +1,10 @@
 // Adds LoRA adapters to a graph. A Dense or convolution layer gets a parallel branch (down-projection, scale,
 // up-projection) that is added before its activation. In the final model, adapters are merged into their base layers.
 
+import type { Layer } from '../../layers/layer.ts';
 import { activationOf } from '../../layers/layer-config.ts';
-import type { Adapter, Graph, Layer, Weights } from '../graph.ts';
+import type { Weights } from '../../tensors/tensor.ts';
+import type { Adapter, Graph } from '../graph.ts';
 import { addLayer } from '../infer.ts';
 import { initialWeights } from '../weights/initial-weights.ts';
 

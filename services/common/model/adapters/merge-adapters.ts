@@ -1,7 +1,8 @@
 // Merges LoRA adapters into their base layers: W + scale * A B gives the same output without adapters.
 
 import { invariant } from '../../errors/thaw-error.ts';
-import type { Adapter, Graph, Tensor, Weights } from '../graph.ts';
+import type { Tensor, Weights } from '../../tensors/tensor.ts';
+import type { Adapter, Graph } from '../graph.ts';
 import { adapterKernels } from './adapters.ts';
 
 /**

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
-import type { ResolvedStage } from '../../job/resolved-job.ts';
+import type { ResolvedStage } from '../../schedule/resolved-stage.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
 import { addLayer } from '../infer.ts';
 import { stageStatistics, statisticsLayout, statisticsNames } from './batch-statistics.ts';

@@ -2,10 +2,11 @@
 // updates unfrozen layers at every step; `adapt` re-estimates frozen layers once at the start of the stage (AdaBN).
 
 import { ThawError } from '../../errors/thaw-error.ts';
-import type { ResolvedStage } from '../../job/resolved-job.ts';
+import type { Layer } from '../../layers/layer.ts';
 import { numberOf } from '../../layers/layer-config.ts';
-import type { Graph, Layer } from '../graph.ts';
-import { compareNames } from '../weights/tensor-layout.ts';
+import type { ResolvedStage } from '../../schedule/resolved-stage.ts';
+import { compareNames } from '../../text/compare-names.ts';
+import type { Graph } from '../graph.ts';
 import { selectTrainable } from './select.ts';
 
 export interface StatisticsEntry {

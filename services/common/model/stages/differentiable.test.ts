@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Layer } from '../../layers/layer.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
-import { type Graph, graphVersion, type Layer } from '../graph.ts';
+import { type Graph, graphVersion } from '../graph.ts';
 import { addLayer } from '../infer.ts';
 import { partitionFor } from './partition.ts';
 

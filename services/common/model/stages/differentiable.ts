@@ -2,8 +2,9 @@
 // stage that would backpropagate through one is rejected before it starts.
 
 import { ThawError } from '../../errors/thaw-error.ts';
+import type { Layer } from '../../layers/layer.ts';
 import { sizesOf } from '../../layers/layer-config.ts';
-import type { Graph, Layer } from '../graph.ts';
+import type { Graph } from '../graph.ts';
 
 /**
  * Throws NotSupported naming the first layer that has a trainable weight, or follows such a layer, and has no gradient.

@@ -2,7 +2,7 @@
 // earlier stage changes. The planner and the trainers share these pure functions. They only forecast: cache hits depend
 // on a key that includes the weights, so a wrong forecast costs time but never changes results.
 
-import type { ResolvedStage } from '../../job/resolved-job.ts';
+import type { ResolvedStage } from '../../schedule/resolved-stage.ts';
 import type { Graph, Partition } from '../graph.ts';
 import { stageStatistics, statisticsNames } from './batch-statistics.ts';
 import { partitionFor } from './partition.ts';

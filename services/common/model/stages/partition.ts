@@ -4,9 +4,10 @@
 // cache boundary move to the suffix.
 
 import { invariant } from '../../errors/thaw-error.ts';
+import type { Layer } from '../../layers/layer.ts';
 import { kindOf } from '../../layers/layers.ts';
 import { adapterKernels } from '../adapters/adapters.ts';
-import type { Graph, Layer, Partition } from '../graph.ts';
+import type { Graph, Partition } from '../graph.ts';
 import { standardizationPath } from '../standardization.ts';
 import { storesFeatures } from '../stored-features.ts';
 import { cutPointsOf } from './blocks.ts';

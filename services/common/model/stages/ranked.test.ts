@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
-import type { Graph, Layer } from '../graph.ts';
+import type { Layer } from '../../layers/layer.ts';
+import type { Graph } from '../graph.ts';
 import { parametersOf } from '../weights/parameters.ts';
 import { blocksOf } from './blocks.ts';
 import {

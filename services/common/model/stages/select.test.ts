@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
-import { globPattern } from './glob.ts';
+import { globPattern } from '../../text/glob.ts';
 import { selectionProblem, selectTrainable } from './select.ts';
 
 const graph = tinyGraph();

@@ -2,11 +2,12 @@
 // `adapters`. A pattern that selects nothing is an error. ranked.ts resolves `ranked(n)` beforehand.
 
 import { ThawError } from '../../errors/thaw-error.ts';
+import type { Layer, WeightSpec } from '../../layers/layer.ts';
+import { globPattern } from '../../text/glob.ts';
 import { nearest } from '../../text/nearest.ts';
 import { adapterLayers } from '../adapters/adapters.ts';
-import type { Graph, Layer, WeightSpec } from '../graph.ts';
+import type { Graph } from '../graph.ts';
 import { blocksOf } from './blocks.ts';
-import { globPattern } from './glob.ts';
 
 export interface Selection {
   /** Trainable tensors in the graph's order. Moving statistics are never among them. */

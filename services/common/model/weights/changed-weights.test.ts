@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Layer } from '../../layers/layer.ts';
 import { channelsLast } from '../../tensors/layouts.ts';
+import type { Tensor } from '../../tensors/tensor.ts';
 import { mergeAdapters } from '../adapters/merge-adapters.ts';
-import type { Graph, Layer, Tensor } from '../graph.ts';
+import type { Graph } from '../graph.ts';
 import { withChannelOrder } from './channel-order.ts';
 import { fedWeights } from './fed-weights.ts';
 import { requireFinite } from './finite-weights.ts';

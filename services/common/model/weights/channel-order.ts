@@ -2,7 +2,9 @@
 // same output, and every export format can represent it.
 
 import { ThawError } from '../../errors/thaw-error.ts';
-import type { Graph, Layer, Tensor, Weights } from '../graph.ts';
+import type { Layer } from '../../layers/layer.ts';
+import type { Tensor, Weights } from '../../tensors/tensor.ts';
+import type { Graph } from '../graph.ts';
 
 export interface ChannelOrder {
   /** Path of the layer whose output channels are permuted. */

@@ -3,8 +3,8 @@
 // graph. The choice affects rounding, so all programs of a job make the same one.
 
 import { smallFloatsMax } from '../../tensors/large-tensor.ts';
+import { elementsOf } from '../../tensors/tensor.ts';
 import type { Graph } from '../graph.ts';
-import { elementsOf } from './parameters.ts';
 
 /** Returns the names of the fed weights: the large weights of layers that output a sequence. */
 export function fedWeights({ layers }: Pick<Graph, 'layers'>): ReadonlySet<string> {

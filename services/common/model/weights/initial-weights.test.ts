@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { efficientnetB0 } from '@thaw/models/builtin/efficientnet-b0.ts';
 import { resnet50 } from '@thaw/models/builtin/resnet50.ts';
+import type { Layer } from '../../layers/layer.ts';
 import { keyedStream } from '../../random/stream.ts';
 import { assertNear } from '../../testing/assert-near.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
-import type { Graph, Layer } from '../graph.ts';
+import type { Graph } from '../graph.ts';
 import { addLayer } from '../infer.ts';
 import { initialWeights } from './initial-weights.ts';
 

@@ -2,9 +2,10 @@
 // unless the config specifies variance scaling (He et al., 2015) or a truncated normal. Biases and means start at 0,
 // gammas and variances at 1.
 
+import type { Layer, WeightSpec } from '../../layers/layer.ts';
 import { badConfig } from '../../layers/layer-config.ts';
 import { keyedStream, type RandomStream } from '../../random/stream.ts';
-import type { Layer, Tensor, WeightSpec, Weights } from '../graph.ts';
+import type { Tensor, Weights } from '../../tensors/tensor.ts';
 
 export function initialWeights(layers: readonly Layer[], seed: number): Weights {
   return new Map(

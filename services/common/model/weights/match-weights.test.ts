@@ -4,7 +4,7 @@ import { readLayersModel } from '@thaw/models/keras/layers-model.ts';
 import { convolution, functional, kerasInput } from '../../../../test/support/fixtures/keras-topology.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
-import type { Tensor } from '../graph.ts';
+import type { Tensor } from '../../tensors/tensor.ts';
 import { matchWeights, weightMismatchError } from './match-weights.ts';
 
 const golden = goldenFile(import.meta.url);

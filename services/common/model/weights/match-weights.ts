@@ -2,7 +2,8 @@
 // weights are reported together.
 
 import { ThawError } from '../../errors/thaw-error.ts';
-import type { Graph, Tensor, Weights } from '../graph.ts';
+import type { Tensor, Weights } from '../../tensors/tensor.ts';
+import type { Graph } from '../graph.ts';
 
 const listedMax = 5;
 

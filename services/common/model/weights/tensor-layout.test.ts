@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { compareNames, tensorLayout } from './tensor-layout.ts';
+import { compareNames } from '../../text/compare-names.ts';
+import { tensorLayout } from './tensor-layout.ts';
 
 test('names are ordered by their UTF-8 bytes, whatever UTF-16 makes of them', () => {
   const names = fc.string({

@@ -2,17 +2,18 @@
 
 import { z } from 'zod';
 import { ThawError } from '../../errors/thaw-error.ts';
-import { notNegative } from '../../job/schema/fields.ts';
-import type { HeadChoice } from '../../job/schema/head-layer.ts';
-import { identityAffine } from '../../modalities/affine.ts';
+import { identityAffine } from '../../labels/affine.ts';
+import type { Boxes } from '../../labels/label.ts';
+import type { GridSize, OutputSpec } from '../../model/output-spec.ts';
+import { notNegative } from '../../schema/fields.ts';
+import type { HeadChoice } from '../../schema/head-layer.ts';
 import { timeText } from '../../text/number-text.ts';
 import { spatialHeadLayers } from '../convolutional-head.ts';
 import { gridOf } from '../grid-of.ts';
-import type { Boxes } from '../label.ts';
 import { meanPrecision } from '../object-detection/average-precision.ts';
 import { boxIouMatching, type ClassMatches, matchPredictedBoxes } from '../object-detection/detection-task.ts';
 import { detectionEvaluation } from '../object-detection/evaluation.ts';
-import type { EvaluatedVideo, GridSize, Objective, OutputSpec, PredictionContext } from '../objective.ts';
+import type { EvaluatedVideo, Objective, PredictionContext } from '../objective.ts';
 import { actionDetectionLosses } from './losses.ts';
 import { addSegmentTargets, decodeSegments, targetChannels } from './targets.ts';
 

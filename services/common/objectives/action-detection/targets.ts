@@ -1,9 +1,9 @@
 // Anchor-free target assignment and decoding for action segments, as in ActionFormer (Zhang et al., ECCV 2022) with a
 // single pyramid level. Time steps near an action's center predict its class and the distances to its start and end.
 
-import type { Boxes } from '../label.ts';
+import type { Boxes } from '../../labels/label.ts';
+import type { GridSize } from '../../model/output-spec.ts';
 import type { DetectedObject } from '../object-detection/fcos.ts';
-import type { GridSize } from '../objective.ts';
 import { type Candidate, scoreMin, softNms } from './soft-nms.ts';
 
 /** The center-sampling radius, in time steps and as a fraction of the segment. The larger one applies. */

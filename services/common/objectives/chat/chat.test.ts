@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { unscaled as scale } from '../objective.ts';
+import { unscaled as scale } from '../../model/output-spec.ts';
 import { evaluated } from '../testing/evaluated.ts';
 import { chat } from './chat.ts';
 

@@ -3,9 +3,9 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '../../errors/thaw-error.ts';
+import type { Mask } from '../../labels/label.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
-import type { Mask } from '../label.ts';
 import { languageModeling, nextTokenLearning } from '../language-modeling/language-modeling.ts';
 import type { GroundTruth, LossPositions, Objective } from '../objective.ts';
 

@@ -3,8 +3,8 @@
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { denseOf } from '../../evaluation/sparse-counts.ts';
+import type { CalibrationBin } from '../../evaluation/test-details.ts';
 import { noCounts } from '../../evaluation/totals.ts';
-import type { CalibrationBin } from '../../results/report.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
 import { confidenceBins } from './confidence-bins.ts';
 

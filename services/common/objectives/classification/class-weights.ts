@@ -1,7 +1,7 @@
 // Class weights, which scale each sample's loss to compensate for class imbalance.
 
 import { ThawError } from '../../errors/thaw-error.ts';
-import type { ClassWeightsChoice } from '../../job/schema/class-weights.ts';
+import type { ClassWeightsChoice } from '../../schema/class-weights.ts';
 import { indexByName } from '../../text/same-name.ts';
 import type { TrainingLabels } from '../objective.ts';
 

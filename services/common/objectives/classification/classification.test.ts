@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { unscaled as scale } from '../../model/output-spec.ts';
 import { assertNear } from '../../testing/assert-near.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
-import { unscaled as scale } from '../objective.ts';
 import { evaluated } from '../testing/evaluated.ts';
 import { classification } from './classification.ts';
 import { logitsOfClasses } from './losses.ts';

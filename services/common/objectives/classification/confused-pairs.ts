@@ -2,22 +2,7 @@
 // longer than the number of errors.
 
 import { matrixOf, type SparseCounts } from '../../evaluation/sparse-counts.ts';
-
-export interface ConfusedPair {
-  /** Name of the true class; `prediction` is that of the predicted one. */
-  readonly truth: string;
-  readonly prediction: string;
-  readonly count: number;
-  /** The fraction of the true class's samples. */
-  readonly share: number;
-}
-
-export interface Confusion {
-  /** Rows are the truth, columns the prediction, in the order of the classes; empty above matrixClassesMax classes. */
-  readonly confusion: readonly (readonly number[])[];
-  /** The pairs, most frequent first, then in the order of the classes; at most confusedPairsMax. */
-  readonly confusedPairs: readonly ConfusedPair[];
-}
+import type { ConfusedPair, Confusion } from '../../evaluation/test-details.ts';
 
 /**
  * Maximum number of classes for the dense matrix. A larger one is mostly zeros, and takes a gigabyte at 10,000 classes.

@@ -5,8 +5,8 @@
 import type * as tf from '@tensorflow/tfjs-core';
 import { z } from 'zod';
 import { assertNever } from '../../errors/thaw-error.ts';
-import { fraction, notNegative, positive } from '../../job/schema/fields.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
+import { fraction, notNegative, positive } from '../../schema/fields.ts';
 import { type ErrorLoss, errorLosses, isErrorLoss, lossOfErrors, meanOfOutputs } from '../error-losses.ts';
 import type { Batch } from '../objective.ts';
 import { probabilityFloor } from './temperature.ts';

@@ -1,9 +1,9 @@
 // Computes classification metrics from the named totals that trainers accumulate (tally.ts).
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import type { ClassifierMetrics, ClassMetrics, Retention } from '../../evaluation/measurements.ts';
 import { type SparseCounts, totalOf } from '../../evaluation/sparse-counts.ts';
 import { noCounts } from '../../evaluation/totals.ts';
-import type { ClassifierMetrics, ClassMetrics, Retention } from '../../results/measurements.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
 import { macroAuc } from './score-bins.ts';
 

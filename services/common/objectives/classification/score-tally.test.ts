@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { thawProto } from '@thaw/proto/load.ts';
-import { blockSize } from '../../data/block-size.ts';
 import { partsProblem, sumEvaluated } from '../../evaluation/evaluation-sums.ts';
 import { denseOf, sparseOfMap } from '../../evaluation/sparse-counts.ts';
+import { blockSize } from '../../model/block-size.ts';
 import { keyedStream } from '../../random/stream.ts';
 import { metricsOf } from './metrics.ts';
 import { classesProblem } from './problems.ts';

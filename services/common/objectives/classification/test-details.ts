@@ -3,8 +3,8 @@
 
 import { type SplitName, splitNames } from '../../data/manifest.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import type { ReportedClass, TestDetails, TrivialBaseline } from '../../evaluation/test-details.ts';
 import { noCounts } from '../../evaluation/totals.ts';
-import type { ReportedClass, TestDetails, TrivialBaseline } from '../../results/report.ts';
 import type { TestedSamples } from '../objective.ts';
 import { calibrationOf, worstMistakes } from './calibration-and-mistakes.ts';
 import { confusionOf } from './confused-pairs.ts';

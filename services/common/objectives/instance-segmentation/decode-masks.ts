@@ -1,13 +1,14 @@
 // Decodes instance masks at the original image resolution. A mask cell belongs to an object if it is foreground and its
 // predicted box has a higher IoU with that object than with any other.
 
-import { type InstanceMask, maskBounds, maskFromRuns, type Run } from '../../data/instance-mask.ts';
+import { type InstanceMask, maskBounds, maskFromRuns, type Run } from '../../labels/instance-mask.ts';
+import type { GridSize } from '../../model/output-spec.ts';
 import { gridOf } from '../grid-of.ts';
 import { splitOutput } from '../object-detection/extra-channels.ts';
 import { boxIou, type CellDetection, distanceOf } from '../object-detection/fcos.ts';
 import type { Box } from '../object-detection/match-boxes.ts';
 import { defaultConfidenceThreshold, type PredictedBox, toOriginalImage } from '../object-detection/predictions.ts';
-import type { GridSize, PredictionContext } from '../objective.ts';
+import type { PredictionContext } from '../objective.ts';
 import { cellAt, cellOutputs, maskChannels, maskUpscale } from './mask-targets.ts';
 
 /** Minimum IoU between a cell's box and its object's box. */

@@ -1,8 +1,8 @@
 // Combines instance masks into one instance ID map, for display and for export as an image.
 
-import { forEachColumnRun } from '../../data/instance-mask.ts';
-import type { SampleSize } from '../../modalities/affine.ts';
-import { ignoreIndex, type LabeledBox, type Mask } from '../label.ts';
+import type { SampleSize } from '../../labels/affine.ts';
+import { forEachColumnRun } from '../../labels/instance-mask.ts';
+import { ignoreIndex, type LabeledBox, type Mask } from '../../labels/label.ts';
 
 /** Returns an object's instance ID, starting at 1. IDs wrap around after 254 objects; 0 is background. */
 export function instanceId(index: number): number {

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type InstanceMask, isInMask, maskWithinBox } from '../../data/instance-mask.ts';
-import { identityAffine } from '../../modalities/affine.ts';
+import { identityAffine } from '../../labels/affine.ts';
+import { type InstanceMask, isInMask, maskWithinBox } from '../../labels/instance-mask.ts';
+import type { LabeledBox } from '../../labels/label.ts';
+import { unscaled as scale } from '../../model/output-spec.ts';
 import { keyedStream } from '../../random/stream.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import type { LabeledBox } from '../label.ts';
 import { splitOutput } from '../object-detection/extra-channels.ts';
 import { boxIou, distanceOf } from '../object-detection/fcos.ts';
 import type { Box } from '../object-detection/match-boxes.ts';
-import { unscaled as scale } from '../objective.ts';
 import { outputOfScore, outputsOfDistances } from '../testing/cell-outputs.ts';
 import { decodeInstanceMasks } from './decode-masks.ts';
 import { instanceId, instanceIdMap } from './instance-id-map.ts';

@@ -1,10 +1,10 @@
 // Instance segmentation: detects objects and predicts a mask for each.
 
-import { encodeCocoRle } from '../../data/coco-rle.ts';
-import { type InstanceMask, maskArea, maskIntersection, rleCountsOf } from '../../data/instance-mask.ts';
+import { encodeCocoRle } from '../../labels/coco-rle.ts';
+import { type InstanceMask, maskArea, maskIntersection, rleCountsOf } from '../../labels/instance-mask.ts';
+import type { Boxes } from '../../labels/label.ts';
 import { spatialHeadLayers, threeConvolutions } from '../convolutional-head.ts';
 import { gridOf } from '../grid-of.ts';
-import type { Boxes } from '../label.ts';
 import { boxMetrics } from '../object-detection/average-precision.ts';
 import { detectionEvaluation } from '../object-detection/evaluation.ts';
 import {

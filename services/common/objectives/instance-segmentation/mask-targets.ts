@@ -3,12 +3,12 @@
 // touching instances (Hou et al., CVPR 2020), so an image may have any number of them.
 
 import type * as tf from '@tensorflow/tfjs-core';
-import { forEachColumnRun, type InstanceMask, maskArea } from '../../data/instance-mask.ts';
+import { forEachColumnRun, type InstanceMask, maskArea } from '../../labels/instance-mask.ts';
+import type { Boxes, LabeledBox } from '../../labels/label.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
-import type { Boxes, LabeledBox } from '../label.ts';
+import type { GridSize } from '../../model/output-spec.ts';
 import type { ExtraChannels, SplitBatch } from '../object-detection/extra-channels.ts';
 import { giouLosses } from '../object-detection/losses.ts';
-import type { GridSize } from '../objective.ts';
 
 /** The number of mask cells per grid cell, in each direction. */
 export const maskUpscale = 4;

@@ -2,13 +2,14 @@
 // and an offset. An object takes the most confident vote near its own regressed estimate, averaged with the votes that
 // agree.
 
-import { inverse, transformPoint } from '../../modalities/affine.ts';
+import { inverse, transformPoint } from '../../labels/affine.ts';
+import type { Keypoint } from '../../labels/label.ts';
+import type { GridSize } from '../../model/output-spec.ts';
 import { gridOf } from '../grid-of.ts';
-import type { Keypoint } from '../label.ts';
 import { splitOutput } from '../object-detection/extra-channels.ts';
 import { baseDistance, type CellDetection, scoreOf } from '../object-detection/fcos.ts';
 import { hundredths, type PredictedBox, toOriginalImage } from '../object-detection/predictions.ts';
-import type { GridSize, PredictionContext } from '../objective.ts';
+import type { PredictionContext } from '../objective.ts';
 import { keypointChannels, keypointOutputs } from './targets.ts';
 
 /** The standard deviation of regressed estimates, as a fraction of the object's size. */

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newTally } from '../../evaluation/totals.ts';
-import { identityAffine } from '../../modalities/affine.ts';
+import { identityAffine } from '../../labels/affine.ts';
+import type { Keypoint, LabeledBox } from '../../labels/label.ts';
+import { unscaled as scale } from '../../model/output-spec.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import type { Keypoint, LabeledBox } from '../label.ts';
 import { defaultConfidenceThreshold, type PredictedBox } from '../object-detection/predictions.ts';
-import { unscaled as scale } from '../objective.ts';
 import { outputOfScore, outputsOfDistances } from '../testing/cell-outputs.ts';
 import { decodeKeypoints } from './decode-keypoints.ts';
 import { countKeypoints, keypointTable, oksMeasure } from './oks.ts';

@@ -1,8 +1,8 @@
 // Keypoint detection (pose estimation): detects objects and a fixed set of keypoints for each, such as body joints.
 
+import type { Boxes, Pose } from '../../labels/label.ts';
 import { spatialHeadLayers, threeConvolutions } from '../convolutional-head.ts';
 import { gridOf } from '../grid-of.ts';
-import type { Boxes, Pose } from '../label.ts';
 import { boxMetrics } from '../object-detection/average-precision.ts';
 import { detectionEvaluation } from '../object-detection/evaluation.ts';
 import { matchInOriginalImage, splitBatch, wholeTargetSize } from '../object-detection/extra-channels.ts';

@@ -1,13 +1,13 @@
 // COCO's object keypoint similarity (OKS), which replaces IoU in keypoint evaluation, and its mean per keypoint type
 // (https://cocodataset.org/#keypoints-eval).
 
-import type { Skeleton } from '../../data/skeleton.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import type { MetricTable } from '../../evaluation/test-details.ts';
 import type { Tally } from '../../evaluation/totals.ts';
-import type { MetricTable } from '../../results/report.ts';
+import type { Keypoint, LabeledBox, Pose } from '../../labels/label.ts';
+import type { Skeleton } from '../../labels/skeleton.ts';
 import { none } from '../../text/number-text.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
-import type { Keypoint, LabeledBox, Pose } from '../label.ts';
 import type { MatchMeasure } from '../object-detection/extra-channels.ts';
 import { defaultConfidenceThreshold, type PredictedBox } from '../object-detection/predictions.ts';
 import { hasKeypoints } from './targets.ts';

@@ -3,14 +3,14 @@
 // precise offset (Papandreou et al., CVPR 2017).
 
 import type * as tf from '@tensorflow/tfjs-core';
-import type { Skeleton } from '../../data/skeleton.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
+import type { Boxes, LabeledBox } from '../../labels/label.ts';
+import type { Skeleton } from '../../labels/skeleton.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
-import type { Boxes, LabeledBox } from '../label.ts';
+import type { GridSize } from '../../model/output-spec.ts';
 import { type ExtraChannels, type SplitBatch, splitTarget } from '../object-detection/extra-channels.ts';
 import { addBoxTargets, baseDistance } from '../object-detection/fcos.ts';
 import { focalLosses } from '../object-detection/losses.ts';
-import type { GridSize } from '../objective.ts';
 
 /**
  * Outputs per cell and keypoint: the regressed x and y in units of the base distance, the heatmap logit, and the x and

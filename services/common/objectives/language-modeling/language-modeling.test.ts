@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { sumEvaluated } from '../../evaluation/evaluation-sums.ts';
 import { newTally } from '../../evaluation/totals.ts';
-import { unscaled } from '../objective.ts';
+import { unscaled } from '../../model/output-spec.ts';
 import { languageModeling, sparseCrossEntropy } from './language-modeling.ts';
 
 const { evaluation } = languageModeling;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { tagSet } from '../../labels/label.ts';
+import { unscaled as scale } from '../../model/output-spec.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import { tagSet } from '../label.ts';
-import { unscaled as scale } from '../objective.ts';
 import { evaluated } from '../testing/evaluated.ts';
 import { multiLabel } from './multi-label.ts';
 import { storedThresholds, storedThresholdsSchema } from './stored-thresholds.ts';

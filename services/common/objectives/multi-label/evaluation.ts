@@ -3,13 +3,14 @@
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import type { Metrics } from '../../evaluation/measurements.ts';
 import { sparseProblem, totalOf } from '../../evaluation/sparse-counts.ts';
+import type { TrivialBaseline } from '../../evaluation/test-details.ts';
 import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
-import type { Metrics } from '../../results/measurements.ts';
-import type { TrivialBaseline } from '../../results/report.ts';
+import type { Tags } from '../../labels/label.ts';
+import type { OutputSpec } from '../../model/output-spec.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
-import type { Tags } from '../label.ts';
-import type { Accumulator, EvaluationRequest, Expected, OutputSpec } from '../objective.ts';
+import type { Accumulator, EvaluationRequest, Expected } from '../objective.ts';
 import { encodeRetainedPrediction } from './retained-predictions.ts';
 import { namesOf, ScoreTally, scoreCells, scoresOf } from './scores.ts';
 import { tuneThresholds } from './thresholds.ts';

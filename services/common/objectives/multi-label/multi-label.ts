@@ -1,8 +1,8 @@
 // Multi-label classification: a sample has any number of labels, including none. Each label has an independent sigmoid
 // output and its own decision threshold.
 
+import type { Tags } from '../../labels/label.ts';
 import { type ClassLoss, chanceLoss, classLosses, logitsOfClasses, lossesOfClasses } from '../classification/losses.ts';
-import type { Tags } from '../label.ts';
 import type { Objective } from '../objective.ts';
 import { multiLabelAccumulator, multiLabelMetrics, multiLabelProblem, prevalenceBaseline } from './evaluation.ts';
 import { multiLabelPredictions } from './predictions.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { tagSet } from '../label.ts';
+import { tagSet } from '../../labels/label.ts';
 import { decodeRetainedPrediction, encodeRetainedPrediction } from './retained-predictions.ts';
 
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);

@@ -1,7 +1,7 @@
 // Builds multi-label test details for the report: per-label metrics and the worst errors.
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
-import type { MetricTable, TestDetails } from '../../results/report.ts';
+import type { MetricTable, TestDetails } from '../../evaluation/test-details.ts';
 import { none } from '../../text/number-text.ts';
 import type { TestedSamples } from '../objective.ts';
 import { f1Of, type LabelMetrics, labelMetrics } from './evaluation.ts';

@@ -2,7 +2,7 @@
 // so it uses the best threshold for all labels pooled.
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
-import type { OutputSpec } from '../objective.ts';
+import type { OutputSpec } from '../../model/output-spec.ts';
 import { type LabelScores, scoresOf } from './scores.ts';
 
 /** Minimum number of positives, and of negatives, for a label to get its own threshold. */

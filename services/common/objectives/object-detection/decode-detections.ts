@@ -1,6 +1,6 @@
 // Selects the decoder for an object detector's output.
 
-import type { GridSize } from '../objective.ts';
+import type { GridSize } from '../../model/output-spec.ts';
 import { type DetectedObject, decodeObjects } from './fcos.ts';
 import { decodeQueries } from './set-prediction/queries.ts';
 

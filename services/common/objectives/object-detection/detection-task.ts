@@ -2,9 +2,10 @@
 // (treated as boxes of equal height).
 
 import type { Tally } from '../../evaluation/totals.ts';
+import type { Boxes, LabeledBox } from '../../labels/label.ts';
+import type { GridSize, OutputSpec } from '../../model/output-spec.ts';
 import { gridOf } from '../grid-of.ts';
-import type { Boxes, LabeledBox } from '../label.ts';
-import type { EvaluatedSample, EvaluatedVideo, GridSize, OutputSpec } from '../objective.ts';
+import type { EvaluatedSample, EvaluatedVideo } from '../objective.ts';
 import type { DetectedObject } from './fcos.ts';
 import { type MatchedDetection, matchBoxes } from './match-boxes.ts';
 import { type PredictedBox, printedBox, toOriginalImage } from './predictions.ts';

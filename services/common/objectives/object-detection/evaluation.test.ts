@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { maskWithinBox } from '../../data/instance-mask.ts';
-import { identityAffine } from '../../modalities/affine.ts';
+import { identityAffine } from '../../labels/affine.ts';
+import { maskWithinBox } from '../../labels/instance-mask.ts';
+import type { Boxes, LabeledBox } from '../../labels/label.ts';
+import { unscaled as scale } from '../../model/output-spec.ts';
 import { assertNear } from '../../testing/assert-near.ts';
 import { actionDetection } from '../action-detection/action-detection.ts';
 import { instanceSegmentation } from '../instance-segmentation/instance-segmentation.ts';
 import { keypoints } from '../keypoints/keypoints.ts';
-import type { Boxes, LabeledBox } from '../label.ts';
-import { unscaled as scale } from '../objective.ts';
 import { decodeRetainedAnnotations } from '../retained-annotations.ts';
 import { outputOfScore, outputsOfDistances } from '../testing/cell-outputs.ts';
 import { evaluated } from '../testing/evaluated.ts';

@@ -3,11 +3,12 @@
 
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import type { Metrics } from '../../evaluation/measurements.ts';
 import { sparseProblem } from '../../evaluation/sparse-counts.ts';
 import { retainedSamplesProblem } from '../../evaluation/totals.ts';
-import type { Metrics } from '../../results/measurements.ts';
-import type { Boxes } from '../label.ts';
-import type { Accumulator, Evaluation, EvaluationRequest, Expected, OutputSpec } from '../objective.ts';
+import type { Boxes } from '../../labels/label.ts';
+import type { OutputSpec } from '../../model/output-spec.ts';
+import type { Accumulator, Evaluation, EvaluationRequest, Expected } from '../objective.ts';
 import { encodeRetainedAnnotations } from '../retained-annotations.ts';
 import { averagePrecisions, countBoxes, detectionCount } from './average-precision.ts';
 import type { ClassMatches, DetectionTask } from './detection-task.ts';

@@ -2,17 +2,18 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeCocoRle } from '../../data/coco-rle.ts';
-import { type InstanceMask, maskArea, maskFromRleCounts, maskWithinBox } from '../../data/instance-mask.ts';
-import { identityAffine } from '../../modalities/affine.ts';
-import { transformBoxes } from '../../modalities/transform-annotations.ts';
+import { identityAffine } from '../../labels/affine.ts';
+import { decodeCocoRle } from '../../labels/coco-rle.ts';
+import { type InstanceMask, maskArea, maskFromRleCounts, maskWithinBox } from '../../labels/instance-mask.ts';
+import type { Boxes, LabeledBox } from '../../labels/label.ts';
+import { transformBoxes } from '../../labels/transform-annotations.ts';
+import { unscaled } from '../../model/output-spec.ts';
 import { instanceIdMap } from '../instance-segmentation/instance-id-map.ts';
 import { instanceSegmentation, maskIouMeasure } from '../instance-segmentation/instance-segmentation.ts';
 import { maskChannels } from '../instance-segmentation/mask-targets.ts';
 import { keypoints } from '../keypoints/keypoints.ts';
 import { keypointChannels } from '../keypoints/targets.ts';
-import type { Boxes, LabeledBox } from '../label.ts';
-import { type Objective, type PredictionContext, unscaled } from '../objective.ts';
+import type { Objective, PredictionContext } from '../objective.ts';
 import type { ExtraChannels } from './extra-channels.ts';
 import { matchObjects } from './extra-channels.ts';
 import { baseDistance, priorBias } from './fcos.ts';

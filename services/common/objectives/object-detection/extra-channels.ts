@@ -3,11 +3,12 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '../../errors/thaw-error.ts';
+import type { Boxes, LabeledBox } from '../../labels/label.ts';
+import { transformBoxes } from '../../labels/transform-annotations.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
-import { transformBoxes } from '../../modalities/transform-annotations.ts';
+import type { GridSize, OutputSpec } from '../../model/output-spec.ts';
 import { gridOf } from '../grid-of.ts';
-import type { Boxes, LabeledBox } from '../label.ts';
-import type { Batch, EvaluatedSample, GridSize, OutputSpec } from '../objective.ts';
+import type { Batch, EvaluatedSample } from '../objective.ts';
 import type { SampleMatches } from './detection-task.ts';
 import { type CellDetection, decodeObjects, targetChannels } from './fcos.ts';
 import { detectionLosses } from './losses.ts';

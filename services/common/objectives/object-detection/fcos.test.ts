@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { LabeledBox } from '../../labels/label.ts';
+import { unscaled } from '../../model/output-spec.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import type { LabeledBox } from '../label.ts';
-import { type PredictionContext, unscaled } from '../objective.ts';
+import type { PredictionContext } from '../objective.ts';
 import { addBoxTargets, boxIou, decodeObjects } from './fcos.ts';
 import type { Box } from './match-boxes.ts';
 import { objectDetection } from './object-detection.ts';

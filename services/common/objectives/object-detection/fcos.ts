@@ -2,8 +2,8 @@
 // center predict its class and the distances to its edges. There are no anchors, and no matching step between the
 // forward and backward pass.
 
-import type { Boxes, LabeledBox } from '../label.ts';
-import type { GridSize } from '../objective.ts';
+import type { Boxes, LabeledBox } from '../../labels/label.ts';
+import type { GridSize } from '../../model/output-spec.ts';
 import type { Box, ScoredBox } from './match-boxes.ts';
 
 /** The center-sampling radius, in grid cells. */

@@ -2,8 +2,8 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { z } from 'zod';
-import { notNegative } from '../../job/schema/fields.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
+import { notNegative } from '../../schema/fields.ts';
 import type { Batch } from '../objective.ts';
 import { baseDistance, priorBias } from './fcos.ts';
 

@@ -1,9 +1,10 @@
 // Object detection: predicts a class and a bounding box for each object in an image.
 
+import type { Boxes } from '../../labels/label.ts';
+import type { GridSize } from '../../model/output-spec.ts';
 import { spatialHeadLayers, threeConvolutions } from '../convolutional-head.ts';
 import { gridOf } from '../grid-of.ts';
-import type { Boxes } from '../label.ts';
-import type { GridSize, Objective, PredictionContext } from '../objective.ts';
+import type { Objective, PredictionContext } from '../objective.ts';
 import { boxMetrics } from './average-precision.ts';
 import { decodeDetections } from './decode-detections.ts';
 import { boxIouMatching } from './detection-task.ts';

@@ -3,8 +3,8 @@
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { addSparse, totalOf } from '../../evaluation/sparse-counts.ts';
+import type { CurvePoint, OperatingPoint } from '../../evaluation/test-details.ts';
 import { noCounts, type Tally } from '../../evaluation/totals.ts';
-import type { CurvePoint, OperatingPoint } from '../../results/report.ts';
 import { bitsOf, scoreOfBits } from './average-precision.ts';
 import type { ClassMatches } from './detection-task.ts';
 

@@ -1,9 +1,9 @@
 // Decodes bounding boxes for prediction output, in original image coordinates and after class-agnostic NMS.
 
 import { ThawError } from '../../errors/thaw-error.ts';
-import { boxToOriginal } from '../../modalities/transform-annotations.ts';
+import type { LabeledBox } from '../../labels/label.ts';
+import { boxToOriginal } from '../../labels/transform-annotations.ts';
 import { gridOf } from '../grid-of.ts';
-import type { LabeledBox } from '../label.ts';
 import type { PredictionContext, PredictionFormat } from '../objective.ts';
 import { decodeDetections } from './decode-detections.ts';
 import type { DetectedObject } from './fcos.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it } from 'node:test';
-import { type InstanceMask, isInMask, maskArea } from '../../data/instance-mask.ts';
-import { identityAffine } from '../../modalities/affine.ts';
+import { identityAffine } from '../../labels/affine.ts';
+import { type InstanceMask, isInMask, maskArea } from '../../labels/instance-mask.ts';
 import { keyedStream } from '../../random/stream.ts';
 import { decodeInstanceMasks } from '../instance-segmentation/decode-masks.ts';
 import { maskChannels } from '../instance-segmentation/mask-targets.ts';

@@ -2,7 +2,7 @@
 // thresholds.
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
-import type { CurvePoint, MetricTable, TestDetails } from '../../results/report.ts';
+import type { CurvePoint, MetricTable, TestDetails } from '../../evaluation/test-details.ts';
 import { none, plural } from '../../text/number-text.ts';
 import type { TestedSamples } from '../objective.ts';
 import { averagePrecisions, meanPrecision, objectsOf } from './average-precision.ts';

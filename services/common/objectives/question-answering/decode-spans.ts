@@ -1,7 +1,7 @@
 // Decodes the answer span: the whole words with the highest sum of start and end logits, over all windows.
 
 import { invariant } from '../../errors/thaw-error.ts';
-import type { AnswerSpan, ContextWindow } from '../label.ts';
+import type { AnswerSpan, ContextWindow } from '../../labels/label.ts';
 
 /** The best span in one window. */
 export interface WindowSpan {

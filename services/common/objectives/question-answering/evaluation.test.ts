@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addTotals, newTally } from '../../evaluation/totals.ts';
+import type { AnswerSpan } from '../../labels/label.ts';
 import { keyedStream } from '../../random/stream.ts';
-import type { AnswerSpan } from '../label.ts';
 import { bestAnswer, bestSpanIn, textOf, windowOf } from './decode-spans.ts';
 import { answerAccumulator, answerMetrics } from './evaluation.ts';
 import { scoreAnswer } from './squad-metrics.ts';

@@ -3,13 +3,13 @@
 // coordinator picks the best.
 
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
-import { unpackAnnotations } from '../../data/annotations.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import type { Metrics } from '../../evaluation/measurements.ts';
 import { sparseProblem } from '../../evaluation/sparse-counts.ts';
+import type { TestDetails, TrivialBaseline } from '../../evaluation/test-details.ts';
 import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
-import type { Metrics } from '../../results/measurements.ts';
-import type { TestDetails, TrivialBaseline } from '../../results/report.ts';
-import type { AnswerSpan } from '../label.ts';
+import { unpackAnnotations } from '../../labels/annotations.ts';
+import type { AnswerSpan } from '../../labels/label.ts';
 import type { Accumulator, EvaluationRequest, Expected, TestedSamples } from '../objective.ts';
 import { bestAnswer, bestSpanIn, textOf, windowOf } from './decode-spans.ts';
 import { scoreAnswer } from './squad-metrics.ts';

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { packAnnotations } from '../../data/annotations.ts';
+import { packAnnotations } from '../../labels/annotations.ts';
+import type { AnswerSpan, ContextWindow } from '../../labels/label.ts';
+import { unscaled as scale } from '../../model/output-spec.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import type { AnswerSpan, ContextWindow } from '../label.ts';
-import { type PredictionContext, unscaled as scale } from '../objective.ts';
+import type { PredictionContext } from '../objective.ts';
 import { evaluated } from '../testing/evaluated.ts';
 import { questionAnswering } from './question-answering.ts';
 

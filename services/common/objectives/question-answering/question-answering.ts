@@ -3,14 +3,14 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '../../errors/thaw-error.ts';
-import type { Loss } from '../../job/resolved-job.ts';
+import type { AnswerSpan } from '../../labels/label.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
+import type { Loss } from '../../model/output-spec.ts';
 import { charactersIn } from '../../text/characters.ts';
 import { shareText } from '../../text/number-text.ts';
 import { type Quote, quoteAround } from '../../text/quote-around.ts';
 import { type ClassLoss, classLosses, lossesOfClasses } from '../classification/losses.ts';
 import { gridOf } from '../grid-of.ts';
-import type { AnswerSpan } from '../label.ts';
 import type { Batch, FormattedPrediction, Objective } from '../objective.ts';
 import { bestAnswer, bestSpanIn, type PredictedAnswer, textOf } from './decode-spans.ts';
 import { answerAccumulator, answerDetails, answerMetrics, answerProblem, noAnswerBaseline } from './evaluation.ts';

@@ -4,13 +4,14 @@
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import type { Metrics } from '../../evaluation/measurements.ts';
 import { type SparseCounts, sparseOfMap, sparseProblem, totalOf } from '../../evaluation/sparse-counts.ts';
+import type { MetricTable, TestDetails } from '../../evaluation/test-details.ts';
 import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
-import type { Metrics } from '../../results/measurements.ts';
-import type { MetricTable, TestDetails } from '../../results/report.ts';
+import type { OutputScale, OutputSpec } from '../../model/output-spec.ts';
 import { metricValueText } from '../../text/number-text.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
-import type { Accumulator, EvaluationRequest, Expected, OutputScale, OutputSpec, TestedSamples } from '../objective.ts';
+import type { Accumulator, EvaluationRequest, Expected, TestedSamples } from '../objective.ts';
 
 /** Maximum error in standard deviations. Larger squares could not be summed exactly over a large split. */
 const deviationsMax = 2 ** 10;

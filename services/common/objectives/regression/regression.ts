@@ -3,9 +3,10 @@
 // to the original unit.
 
 import { ThawError } from '../../errors/thaw-error.ts';
+import type { OutputScale } from '../../model/output-spec.ts';
 import { metricValueText } from '../../text/number-text.ts';
 import { type ErrorLoss, errorLosses, lossOfErrors } from '../error-losses.ts';
-import type { Objective, OutputScale, TrainingLabels } from '../objective.ts';
+import type { Objective, TrainingLabels } from '../objective.ts';
 import { errorAccumulator, errorDetails, errorMetrics, errorProblem, errorsAtScale } from './metrics.ts';
 
 export const regression: Objective<number> = {

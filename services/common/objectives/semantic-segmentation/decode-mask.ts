@@ -1,8 +1,8 @@
 // Decodes a segmentation output to a mask at the original image resolution.
 
-import type { Annotations } from '../../data/annotations.ts';
-import { inverse } from '../../modalities/affine.ts';
-import { transformMask } from '../../modalities/transform-annotations.ts';
+import { inverse } from '../../labels/affine.ts';
+import type { Annotations } from '../../labels/annotations.ts';
+import { transformMask } from '../../labels/transform-annotations.ts';
 import { gridOf } from '../grid-of.ts';
 import type { PredictionContext } from '../objective.ts';
 import { upsampledArgmax } from './upsample.ts';

@@ -1,16 +1,17 @@
 // Mean IoU and pixel accuracy, computed from a pixel confusion matrix so that sample order does not matter.
 
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
-import type { Annotations } from '../../data/annotations.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import type { Metrics } from '../../evaluation/measurements.ts';
 import { denseOf, type SparseCounts, sparseProblem, totalOf } from '../../evaluation/sparse-counts.ts';
+import type { TestDetails, TrivialBaseline } from '../../evaluation/test-details.ts';
 import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
-import type { Metrics } from '../../results/measurements.ts';
-import type { TestDetails, TrivialBaseline } from '../../results/report.ts';
+import type { Annotations } from '../../labels/annotations.ts';
+import { ignoreIndex, type Mask } from '../../labels/label.ts';
+import type { OutputSpec } from '../../model/output-spec.ts';
 import { none } from '../../text/number-text.ts';
 import { gridOf } from '../grid-of.ts';
-import { ignoreIndex, type Mask } from '../label.ts';
-import type { Accumulator, EvaluationRequest, Expected, OutputSpec, TestedSamples } from '../objective.ts';
+import type { Accumulator, EvaluationRequest, Expected, TestedSamples } from '../objective.ts';
 import { encodeRetainedAnnotations } from '../retained-annotations.ts';
 import { upsampledArgmax } from './upsample.ts';
 

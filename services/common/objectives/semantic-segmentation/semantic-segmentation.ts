@@ -2,14 +2,15 @@
 // cell is its class distribution, so the loss does not need the full resolution. Predictions and evaluation are
 // upsampled to pixels.
 
-import { packAnnotations } from '../../data/annotations.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
+import { packAnnotations } from '../../labels/annotations.ts';
+import type { Mask } from '../../labels/label.ts';
+import { ignoreIndex } from '../../labels/label.ts';
+import type { GridSize } from '../../model/output-spec.ts';
 import { classLosses, lossesOfClasses, plainCrossEntropy } from '../classification/losses.ts';
 import { spatialHeadLayers, threeConvolutions } from '../convolutional-head.ts';
 import { gridOf } from '../grid-of.ts';
-import type { Mask } from '../label.ts';
-import { ignoreIndex } from '../label.ts';
-import type { GridSize, Objective, PredictionContext } from '../objective.ts';
+import type { Objective, PredictionContext } from '../objective.ts';
 import { marginUncertainty } from '../suggestion.ts';
 import { decodeMask } from './decode-mask.ts';
 import { maskAccumulator, maskDetails, maskMetrics, maskProblem, uniformMaskBaseline } from './mean-iou.ts';

@@ -2,7 +2,7 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import type { Ops } from '../../layers/layer-kind.ts';
-import type { GridSize } from '../objective.ts';
+import type { GridSize } from '../../model/output-spec.ts';
 
 /** Returns, for each output position, its two source positions and the weight of the second. */
 function interpolationTaps(

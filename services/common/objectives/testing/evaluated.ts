@@ -2,8 +2,9 @@
 
 import { sumEvaluated } from '../../evaluation/evaluation-sums.ts';
 import { newTally } from '../../evaluation/totals.ts';
-import type { Label } from '../label.ts';
-import type { EvaluationRequest, Objective, OutputSpec } from '../objective.ts';
+import type { Label } from '../../labels/label.ts';
+import type { OutputSpec } from '../../model/output-spec.ts';
+import type { EvaluationRequest, Objective } from '../objective.ts';
 
 interface GivenPrediction<L> {
   readonly label: L;

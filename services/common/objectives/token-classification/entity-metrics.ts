@@ -3,13 +3,14 @@
 
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import type { Metrics } from '../../evaluation/measurements.ts';
 import { denseOf, sparseProblem } from '../../evaluation/sparse-counts.ts';
+import type { TestDetails } from '../../evaluation/test-details.ts';
 import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
-import type { Metrics } from '../../results/measurements.ts';
-import type { TestDetails } from '../../results/report.ts';
+import { ignoreIndex, type Mask } from '../../labels/label.ts';
+import type { OutputSpec } from '../../model/output-spec.ts';
 import { none } from '../../text/number-text.ts';
-import { ignoreIndex, type Mask } from '../label.ts';
-import type { Accumulator, EvaluationRequest, Expected, OutputSpec, TestedSamples } from '../objective.ts';
+import type { Accumulator, EvaluationRequest, Expected, TestedSamples } from '../objective.ts';
 import { type Entity, entitiesIn, typeName } from './bio-tags.ts';
 
 /** The three consecutive counts stored for each entity type. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { identityAffine } from '../../modalities/affine.ts';
+import { identityAffine } from '../../labels/affine.ts';
+import { unscaled as scale } from '../../model/output-spec.ts';
 import { assertNear } from '../../testing/assert-near.ts';
-import { unscaled as scale } from '../objective.ts';
 import { evaluated } from '../testing/evaluated.ts';
 import { tagsOf, typesIn } from './bio-tags.ts';
 import { tokenClassification } from './token-classification.ts';

@@ -3,10 +3,10 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '../../errors/thaw-error.ts';
+import { ignoreIndex, type Mask } from '../../labels/label.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
 import { classLosses, lossesOfClasses, plainCrossEntropy } from '../classification/losses.ts';
 import { gridOf } from '../grid-of.ts';
-import { ignoreIndex, type Mask } from '../label.ts';
 import type { Batch, Objective } from '../objective.ts';
 import { marginUncertainty, maxUncertainty } from '../suggestion.ts';
 import { decodeEntities } from './decode-entities.ts';

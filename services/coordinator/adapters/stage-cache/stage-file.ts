@@ -10,7 +10,7 @@ import type {
   Ranking,
   Retention,
   RolledBack,
-} from '@thaw/common/results/measurements.ts';
+} from '@thaw/common/evaluation/measurements.ts';
 import { z } from 'zod';
 import type { StageRecord, StageResult, StoredState } from '../../core/state/state.ts';
 

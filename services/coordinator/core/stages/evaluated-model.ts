@@ -2,9 +2,9 @@
 // previous task.
 
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import { type OutputSpec, unscaled } from '@thaw/common/model/output-spec.ts';
 import { classification } from '@thaw/common/objectives/classification/classification.ts';
-import type { Objective, OutputSpec } from '@thaw/common/objectives/objective.ts';
-import { unscaled } from '@thaw/common/objectives/objective.ts';
+import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import type { EvaluatedSplit } from '../state/state.ts';
 

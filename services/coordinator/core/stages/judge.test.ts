@@ -3,10 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { Metrics } from '@thaw/common/evaluation/measurements.ts';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
-import type { AdvanceRule } from '@thaw/common/job/resolved-job.ts';
-import type { Metrics } from '@thaw/common/results/measurements.ts';
-import { isLowerBetter, metricNames } from '@thaw/common/results/metric-text.ts';
+import type { AdvanceRule } from '@thaw/common/schedule/resolved-stage.ts';
+import { isLowerBetter, metricNames } from '@thaw/common/tasks.ts';
 import fc from 'fast-check';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import type { StageRecord } from '../state/state.ts';

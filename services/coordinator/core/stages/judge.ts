@@ -2,10 +2,10 @@
 // accuracy drop on the previous task ends the stage, and counts as best only if it is the stage's first epoch.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import type { Metrics } from '@thaw/common/evaluation/measurements.ts';
 import { epochsOf, type StagePlan } from '@thaw/common/job/job-plan.ts';
-import type { AdvanceRule } from '@thaw/common/job/resolved-job.ts';
-import type { Metrics } from '@thaw/common/results/measurements.ts';
-import { isLowerBetter } from '@thaw/common/results/metric-text.ts';
+import type { AdvanceRule } from '@thaw/common/schedule/resolved-stage.ts';
+import { isLowerBetter } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { PlateauState, StageRecord } from '../state/state.ts';
 

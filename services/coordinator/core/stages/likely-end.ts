@@ -1,7 +1,7 @@
 // Estimates the remaining steps of a stage with early stopping.
 
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
-import type { AdvanceRule } from '@thaw/common/job/resolved-job.ts';
+import type { AdvanceRule } from '@thaw/common/schedule/resolved-stage.ts';
 import type { PlateauState, StageRecord } from '../state/state.ts';
 import { nextPlateau } from './judge.ts';
 

@@ -6,10 +6,10 @@
 
 import { assignParts } from '@thaw/common/data/evaluation-parts.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
+import type { Ranking, RolledBack } from '@thaw/common/evaluation/measurements.ts';
 import { epochsOf, type StagePlan, stepsInEpoch } from '@thaw/common/job/job-plan.ts';
 import { temperatureGrid } from '@thaw/common/objectives/classification/temperature.ts';
-import type { Ranking, RolledBack } from '@thaw/common/results/measurements.ts';
-import { isLowerBetter } from '@thaw/common/results/metric-text.ts';
+import { isLowerBetter } from '@thaw/common/tasks.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import { withSchedule } from '../checkpoints/checkpoints.ts';
 import { chosenMembers } from '../membership/choose-members.ts';

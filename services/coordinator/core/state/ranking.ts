@@ -3,9 +3,9 @@
 // it. It is stored in the preceding stage's record, so it is cached with that stage.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import type { RankedBlock, Ranking } from '@thaw/common/evaluation/measurements.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { rankedBlocksMax } from '@thaw/common/model/stages/ranked.ts';
-import type { RankedBlock, Ranking } from '@thaw/common/results/measurements.ts';
 import type { Ranked__Output } from '@thaw/proto/gen/thaw/v1/Ranked.ts';
 import type { JobState } from './state.ts';
 

@@ -4,8 +4,6 @@
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { EvaluationSums } from '@thaw/common/evaluation/evaluation-sums.ts';
-import type { JobPlan, PausePoint } from '@thaw/common/job/job-plan.ts';
-import type { LogEntry } from '@thaw/common/results/job-event.ts';
 import type {
   BadSamples,
   Calibration,
@@ -14,7 +12,9 @@ import type {
   Metrics,
   Ranking,
   RolledBack,
-} from '@thaw/common/results/measurements.ts';
+} from '@thaw/common/evaluation/measurements.ts';
+import type { JobPlan, PausePoint } from '@thaw/common/job/job-plan.ts';
+import type { LogEntry } from '@thaw/common/results/job-event.ts';
 import { isTerminalPhase, type JobFailure, type Phase } from '@thaw/common/results/phase.ts';
 import type { FeatureCacheReport } from '@thaw/common/results/report.ts';
 import type { TrialProgress } from '@thaw/common/sweep/trial-progress.ts';

@@ -1,7 +1,7 @@
 // Matches names against `data.ignore`, and remembers the patterns that matched, so that a typo can be reported.
 
-import type { Glob } from '@thaw/common/model/stages/glob.ts';
-import { globPattern } from '@thaw/common/model/stages/glob.ts';
+import type { Glob } from '@thaw/common/text/glob.ts';
+import { globPattern } from '@thaw/common/text/glob.ts';
 
 export class IgnoreList {
   readonly #patterns: readonly { readonly text: string; readonly glob: Glob; readonly literal: string }[];

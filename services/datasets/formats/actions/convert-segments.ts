@@ -2,7 +2,7 @@
 // not fit their video are reported and skipped.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { LabeledBox } from '@thaw/common/objectives/label.ts';
+import type { LabeledBox } from '@thaw/common/labels/label.ts';
 import { durationText, plural } from '@thaw/common/text/number-text.ts';
 import { ClassIndices } from '../annotations/classes/class-indices.ts';
 import { background, normalizeClassName } from '../annotations/classes/reserved-classes.ts';

@@ -2,8 +2,8 @@
 // decoded.
 
 import path from 'node:path';
-import { packAnnotations } from '@thaw/common/data/annotations.ts';
 import { CountList } from '@thaw/common/data/columns.ts';
+import { packAnnotations } from '@thaw/common/labels/annotations.ts';
 import { mapConcurrently } from '../../map-concurrently.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import { type MeasuredVideo, SegmentConverter } from './convert-segments.ts';

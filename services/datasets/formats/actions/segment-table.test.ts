@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
 import { splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { readManifest, writeManifest } from '@thaw/common/data/manifest-file.ts';
+import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';

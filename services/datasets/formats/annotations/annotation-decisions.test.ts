@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { packAnnotations, unpackAnnotations } from '@thaw/common/data/annotations.ts';
+import { packAnnotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';
 import { mapConcurrently } from '../../map-concurrently.ts';

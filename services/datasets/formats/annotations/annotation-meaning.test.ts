@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { encodeCocoRle } from '@thaw/common/data/coco-rle.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { encodeCocoRle } from '@thaw/common/labels/coco-rle.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';

@@ -3,11 +3,11 @@
 // way.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Annotations } from '@thaw/common/data/annotations.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
-import { ignoreIndex, type LabeledBox } from '@thaw/common/objectives/label.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
+import type { Annotations } from '@thaw/common/labels/annotations.ts';
+import { ignoreIndex, type LabeledBox } from '@thaw/common/labels/label.ts';
 import type { ClassIndices } from './classes/class-indices.ts';
 import { background, normalizeClassName } from './classes/reserved-classes.ts';
 import { rasterizeInstance } from './instance-masks/rasterize-instance.ts';

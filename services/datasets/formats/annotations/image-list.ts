@@ -1,7 +1,7 @@
 // Lists images that each have their own label file, for the YOLO, Pascal VOC, LabelMe and mask readers.
 
 import path from 'node:path';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { skipFiles } from '../shared/skip-files.ts';
 import type { AnnotationSource, ListedAnnotations, ListedImage, ListedImages } from './listed-image.ts';
 import { type Pairs, splitOfPath } from './pair-files.ts';

@@ -2,8 +2,8 @@
 // check against the image files.
 
 import type { SplitName } from '@thaw/common/data/manifest.ts';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
-import type { Keypoint } from '@thaw/common/objectives/label.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
+import type { Keypoint } from '@thaw/common/labels/label.ts';
 import type { ReaderOptions } from '../sample-format.ts';
 
 export type AnnotationType = 'boxes' | 'points' | 'outlines' | 'masks';

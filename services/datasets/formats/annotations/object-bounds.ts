@@ -1,6 +1,6 @@
 // Computes and transforms the bounding boxes of listed objects.
 
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import type { MistakeKind } from './label-mistakes.ts';
 import type { Edges, ListedObject, Rle } from './listed-image.ts';
 

@@ -1,11 +1,11 @@
 // Lists annotated images as samples: reads, converts and packs the annotations of each image. Only masks are decoded.
 
-import type { Annotations } from '@thaw/common/data/annotations.ts';
-import { packAnnotations } from '@thaw/common/data/annotations.ts';
-import type { Skeleton } from '@thaw/common/data/skeleton.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Annotations } from '@thaw/common/labels/annotations.ts';
+import { packAnnotations } from '@thaw/common/labels/annotations.ts';
+import type { LabeledBox } from '@thaw/common/labels/label.ts';
+import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
 import { hasKeypoints } from '@thaw/common/objectives/keypoints/targets.ts';
-import type { LabeledBox } from '@thaw/common/objectives/label.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { mapConcurrently } from '../../map-concurrently.ts';
 import { type SampleListing as ListedSamples, SampleList } from '../../sample-list.ts';

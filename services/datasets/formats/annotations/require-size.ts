@@ -2,7 +2,7 @@
 // displayed, which may differ in EXIF rotation or scale. An unnoticed mismatch would train on wrong coordinates.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import type { LabelMistakes } from './label-mistakes.ts';
 import type { ListedImage, ListedMask, ListedObjects } from './listed-image.ts';
 import { isWithin, withBounds } from './object-bounds.ts';

@@ -4,7 +4,7 @@
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
 import { booleanIn } from '../shared/cell-values.ts';
 import { annotationFormat } from './annotation-format.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type Annotations, unpackAnnotations } from '@thaw/common/data/annotations.ts';
+import { type Annotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';

@@ -1,9 +1,9 @@
 // Lists texts with named entities (NER) as samples. An entity is stored as a box of height 1 over character offsets, so
 // objects in images and entities in texts share one packed annotation format.
 
-import { packAnnotations } from '@thaw/common/data/annotations.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
+import { packAnnotations } from '@thaw/common/labels/annotations.ts';
 import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
 import { SampleList } from '../../sample-list.ts';
 import type { DataPath } from '../data-path.ts';

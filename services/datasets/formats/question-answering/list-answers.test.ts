@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
+import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';

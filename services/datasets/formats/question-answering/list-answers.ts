@@ -2,10 +2,10 @@
 // boxes of height 1 over character offsets. Questions about the same context form a group, so no context is in two
 // splits.
 
-import { packAnnotations } from '@thaw/common/data/annotations.ts';
 import { digestOf } from '@thaw/common/data/digest.ts';
+import { packAnnotations } from '@thaw/common/labels/annotations.ts';
+import type { LabeledBox } from '@thaw/common/labels/label.ts';
 import { answer, noAnswer } from '@thaw/common/modalities/texts/question-text.ts';
-import type { LabeledBox } from '@thaw/common/objectives/label.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import { SampleList } from '../../sample-list.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { classesIn } from '@thaw/common/data/annotations.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import { classesIn } from '@thaw/common/labels/annotations.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import type { Modality } from '@thaw/common/modalities/modality.ts';

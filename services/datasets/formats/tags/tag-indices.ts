@@ -1,7 +1,7 @@
 // Assigns class indices to the labels of a multi-label table, and packs them for the manifest.
 
-import { packAnnotations } from '@thaw/common/data/annotations.ts';
-import { tagSet } from '@thaw/common/objectives/label.ts';
+import { packAnnotations } from '@thaw/common/labels/annotations.ts';
+import { tagSet } from '@thaw/common/labels/label.ts';
 import type { ListedSample } from '../../sample-list.ts';
 
 export class TagIndices {

@@ -1,7 +1,7 @@
 // Reads a GGUF file according to the specification (github.com/ggml-org/ggml, docs/gguf.md).
 
 import assert from 'node:assert/strict';
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { GgufSettings, GgufValue } from '../gguf-file.ts';
 
 export function readGguf(file: Buffer): { readonly settings: GgufSettings; readonly tensors: Map<string, Tensor> } {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Layer } from '@thaw/common/model/graph.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { moduleOf } from './modules.ts';
 import { withBlocks } from './named-blocks.ts';

@@ -1,8 +1,8 @@
 // Reads tensor values from an ONNX file or its external data files.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { fromBfloat16, fromFloat16 } from '@thaw/common/tensors/half-precision.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { isFileName } from '@thaw/fetching/source-url.ts';
 import { byKey, type OnnxModel, type StoredTensor } from './onnx-model.ts';

@@ -1,7 +1,7 @@
 // Swin Transformer (Liu et al., 2021): attention within windows of a feature map. Every second block shifts the map
 // cyclically by half a window, and each stage after the first starts with 2x2 patch merging.
 
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { z } from 'zod';
 import { count } from '../../transformers/config-fields.ts';
 import type { StoredWeight, TorchArchitecture, TorchFamily, TransformersClass } from '../torch-architecture.ts';

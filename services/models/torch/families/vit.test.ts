@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { timmModel } from '../../../../test/support/synthetic-timm.ts';
 import { resizePositionEmbeddings } from '../../transformers/position-embeddings.ts';
 import { readTorchConfig } from '../read-config.ts';

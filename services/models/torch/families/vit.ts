@@ -1,7 +1,7 @@
 // ViT (Dosovitskiy et al., 2020) as in timm, and the models that share its blocks: DeiT, DeiT III, DINOv2, and the
 // vision towers of CLIP and SigLIP. The transformers versions of ViT and DINOv2 are in transformers/families/.
 
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { z } from 'zod';
 import { type Add, addBlocks, type BlockSizes, type BlockStyle } from '../../transformers/add-blocks.ts';
 import { count } from '../../transformers/config-fields.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
 import { transformerFacts } from '../families.ts';
 import type { ImageFacts } from '../family.ts';

@@ -1,7 +1,7 @@
 // DINOv2 (Oquab et al., 2023): a ViT with LayerScale after each branch. Its classifier reads the class token and the
 // mean of the patches.
 
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { z } from 'zod';
 import { count, dropoutRate, encoderFacts, epsilon, patchEncoder } from '../config-fields.ts';
 import type { ImageFacts, ImageFamily } from '../family.ts';

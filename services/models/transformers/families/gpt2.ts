@@ -1,6 +1,6 @@
 // GPT-2 (Radford et al., 2019), a causal language model.
 
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { z } from 'zod';
 import { addBlocks } from '../add-blocks.ts';
 import { common, count, dropoutRate, epsilon } from '../config-fields.ts';

@@ -1,6 +1,6 @@
 // ViT (Dosovitskiy et al., 2020), which treats image patches as tokens.
 
-import type { Tensor } from '@thaw/common/model/graph.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { z } from 'zod';
 import { count, encoderFacts, patchEncoder } from '../config-fields.ts';
 import type { ImageFacts, ImageFamily } from '../family.ts';

@@ -2,7 +2,7 @@
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, nameLengthMax } from '@thaw/common/cluster/names.ts';
-import { cronProblems, nextTime } from '@thaw/common/repeat/cron-schedule.ts';
+import { cronProblems, nextTime } from '@thaw/common/job/cron-schedule.ts';
 import { stampLength } from '@thaw/common/repeat/run-names.ts';
 import type { Problem } from '../facts.ts';
 import { recordedOutcome } from '../outcome.ts';

@@ -2,9 +2,9 @@
 
 import { type Condition, conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweepStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
+import { sweepProgress } from '@thaw/common/cluster/sweep-progress.ts';
 import { type SweepPlan, type SweepState, wantedRuns } from '@thaw/common/sweep/advance.ts';
 import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
-import { sweepProgress } from '@thaw/common/sweep/sweep-progress.ts';
 import { activeTime } from '../active-time.ts';
 import { type ConditionState, withTransitionTimes } from '../conditions.ts';
 import type { Outcome } from '../outcome.ts';

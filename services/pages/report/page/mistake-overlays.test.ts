@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Annotations, packAnnotations } from '@thaw/common/data/annotations.ts';
+import { type Annotations, packAnnotations } from '@thaw/common/labels/annotations.ts';
 import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import { encodeRetainedAnnotations } from '@thaw/common/objectives/retained-annotations.ts';
 import { mistakeOverlays } from './mistake-overlays.ts';

@@ -1,12 +1,12 @@
 // Builds the overlays for the worst mistakes: ground truth in white, and the model's predictions.
 
-import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
 import { columnsOf, type DataManifest } from '@thaw/common/data/manifest.ts';
 import type { KeptSample } from '@thaw/common/evaluation/totals.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import { type Affine, composeAffine, type InputTransform, inverse } from '@thaw/common/modalities/affine.ts';
+import { type Affine, composeAffine, type InputTransform, inverse } from '@thaw/common/labels/affine.ts';
+import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
+import { transformBoxes, transformMask } from '@thaw/common/labels/transform-annotations.ts';
 import type { Overlay } from '@thaw/common/modalities/modality.ts';
-import { transformBoxes, transformMask } from '@thaw/common/modalities/transform-annotations.ts';
 import { decodeRetainedAnnotations } from '@thaw/common/objectives/retained-annotations.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 

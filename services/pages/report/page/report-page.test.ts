@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
-import type { Loss } from '@thaw/common/job/resolved-job.ts';
+import type { Loss } from '@thaw/common/model/output-spec.ts';
 import { calibrationMetrics } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { LevelChoice } from '@thaw/common/results/report.ts';

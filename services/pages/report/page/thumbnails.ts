@@ -6,8 +6,8 @@ import path from 'node:path';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { fileLocation, readSampleFile, type SampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import type { AnswerSpan, ContextWindow } from '@thaw/common/labels/label.ts';
 import type { Modality, Overlay, Thumbnail as Shown } from '@thaw/common/modalities/modality.ts';
-import type { AnswerSpan, ContextWindow } from '@thaw/common/objectives/label.ts';
 import { type Quote, quoteAround } from '@thaw/common/text/quote-around.ts';
 
 export type Thumbnail =

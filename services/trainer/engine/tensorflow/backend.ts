@@ -4,8 +4,8 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Tensor } from '@thaw/common/model/graph.ts';
 import type { StoredBytes } from '@thaw/common/tensors/large-tensor.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { Device, DeviceTensor } from '../device/device.ts';
 import { chunkedMatmul } from './chunked-matmul.ts';
 import { type Attributes, buildGraph, type FedForm, type GraphBuilder, type Node } from './graph.ts';

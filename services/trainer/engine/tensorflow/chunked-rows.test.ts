@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
+import type { Mask } from '@thaw/common/labels/label.ts';
 import { sequenceMatmul } from '@thaw/common/layers/sequence-matmul.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
-import type { Mask } from '@thaw/common/objectives/label.ts';
 import { withTargets } from '@thaw/common/tasks.ts';
 import type { DecoderFacts } from '@thaw/models/transformers/decoder-facts.ts';
 import { llama } from '@thaw/models/transformers/families/llama.ts';

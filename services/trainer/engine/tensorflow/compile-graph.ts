@@ -1,7 +1,7 @@
 // Runs a computation as one TensorFlow graph, which is traced from tfjs operations on the first call.
 
 import * as tf from '@tensorflow/tfjs-core';
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { Device } from '../device/device.ts';
 import { graphOps } from '../device/graph-ops.ts';
 import type { EngineOptions } from '../engine.ts';

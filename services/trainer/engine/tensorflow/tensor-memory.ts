@@ -3,8 +3,8 @@
 import type * as tf from '@tensorflow/tfjs-core';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import type { FloatType, StoredBytes } from '@thaw/common/tensors/large-tensor.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { Library, Pointer } from './library.ts';
 
 /** The values of a tfjs tensor. */

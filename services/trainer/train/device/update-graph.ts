@@ -2,7 +2,7 @@
 // order, so every element gets the same bits. Only the sums for the gradient norm and the penalty have another order.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
-import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
+import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import type { GraphOps } from '../../engine/device/graph-ops.ts';
 import type { Node } from '../../engine/tensorflow/graph.ts';
 import { slotNames } from '../state/optimizers.ts';

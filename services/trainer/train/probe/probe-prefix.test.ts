@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { blockSize } from '@thaw/common/data/block-size.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import type { Partition } from '@thaw/common/model/graph.ts';
 import type { EngineModel, PrefixPass } from '../../engine/engine.ts';
 import { prefixFeatures } from './probe-prefix.ts';

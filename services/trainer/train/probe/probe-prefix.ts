@@ -2,7 +2,7 @@
 // depend on its position in a block or on the other samples. As in a cache fill, one forward pass covers all boundaries
 // up to the deepest. A boundary whose layers are folded differently runs its own program.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { Partition } from '@thaw/common/model/graph.ts';
 import { isPrefixOf, prefixComputes, sameBoundary } from '@thaw/common/model/stages/feature-levels.ts';
 import type { EngineModel, StageProgram } from '../../engine/engine.ts';

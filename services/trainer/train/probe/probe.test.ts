@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { blockSize } from '@thaw/common/data/block-size.ts';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { createEngine } from '../../engine/create-engine.ts';

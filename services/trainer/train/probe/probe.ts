@@ -5,19 +5,19 @@
 
 import { createHash } from 'node:crypto';
 import { serialize } from 'node:v8';
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import type { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
+import type { LabelColumn } from '@thaw/common/labels/label.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { Partition } from '@thaw/common/model/graph.ts';
 import { type StageStatistics, stageStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
 import { stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { windowsOfSample } from '@thaw/common/model/windows.ts';
-import type { LabelColumn } from '@thaw/common/objectives/label.ts';
+import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import type { InputBlock } from '../../cache/input-level.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { weightDigests } from '../../cache/prefix-key.ts';

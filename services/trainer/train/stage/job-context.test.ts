@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { packAnnotations } from '@thaw/common/data/annotations.ts';
 import { PieceList } from '@thaw/common/data/columns.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
-import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
+import { packAnnotations } from '@thaw/common/labels/annotations.ts';
 import { smallFloatsMax, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { tensorDigest } from '@thaw/common/tensors/weight-digests.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';

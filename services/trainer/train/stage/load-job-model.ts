@@ -1,7 +1,7 @@
 // Loads a job's model into its engine, together with a loader for the job's samples.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import type { RowReader } from '@thaw/common/modalities/modality.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { LoadBlock } from '../../cache/input-level.ts';
 import { gpuLoader } from '../../data/loader-pool.ts';

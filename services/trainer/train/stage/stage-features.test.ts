@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { blockSize } from '@thaw/common/data/block-size.ts';
-import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import { stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
+import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { noFeatureCounts } from '../../cache/feature-counts.ts';
 import { featureStore } from '../../cache/feature-store.ts';
 import type { Level, SampleRef } from '../../cache/level.ts';

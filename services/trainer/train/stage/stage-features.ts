@@ -1,9 +1,8 @@
 // Builds a stage's feature source: the cached levels it can start from, the levels it caches for later stages, and the
 // programs between them. Level keys include the weight values, so no explicit invalidation is needed.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
-import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { RowReader } from '@thaw/common/modalities/modality.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import {
   boundariesOfOtherJobs,
@@ -19,6 +18,7 @@ import { beforeStoredFeatures } from '@thaw/common/model/stages/partition.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { precisionOf, rowBytesOf } from '@thaw/common/model/stored-features.ts';
 import { windowsOfSample } from '@thaw/common/model/windows.ts';
+import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { hasFixedPositions, samplePositions } from '../../cache/block-positions.ts';

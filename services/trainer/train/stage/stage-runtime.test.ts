@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { blockSize } from '@thaw/common/data/block-size.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { unpackMetrics } from '@thaw/common/evaluation/step-metrics.ts';
-import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import type { Weights } from '@thaw/common/model/graph.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { noFeatureCounts, takeCounts } from '../../cache/feature-counts.ts';
 import { featureStore } from '../../cache/feature-store.ts';
 import type { SampleRef } from '../../cache/level.ts';

@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, test } from 'node:test';
-import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
+import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { decayOf, slotNames, updateTensor } from './optimizers.ts';
 import { type Range, updateBlock } from './update-kernels.ts';
 

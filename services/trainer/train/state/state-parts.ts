@@ -3,7 +3,8 @@
 // stays in sync. A part contains an element's value, slots and average together, because an update needs all of them.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { compareNames, type TensorLayout, tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import { type TensorLayout, tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { HandOver__Output } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
 import { elementsBefore, type StatePosition, type TensorState, type TrainState } from './train-state.ts';
 import type { HeldPart, Measured } from './update-rule.ts';

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
-import type { WeightSpec, Weights } from '@thaw/common/model/graph.ts';
+import type { WeightSpec } from '@thaw/common/layers/layer.ts';
+import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { floatsOf, readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import fc from 'fast-check';
 import {
   decodeState,

@@ -4,10 +4,9 @@
 import { createHash } from 'node:crypto';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
-import type { Tensor, WeightSpec, Weights } from '@thaw/common/model/graph.ts';
+import type { WeightSpec } from '@thaw/common/layers/layer.ts';
 import { standardizationWeights } from '@thaw/common/model/standardization.ts';
-import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
+import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import {
   floatsOf,
   type NamedTensor,
@@ -16,6 +15,8 @@ import {
   writeSafetensors,
 } from '@thaw/common/tensors/safetensors.ts';
 import { averagePrefix, slotPrefix } from '@thaw/common/tensors/state-names.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { slotNames } from './optimizers.ts';
 
 export interface WeightAverage {

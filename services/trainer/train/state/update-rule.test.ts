@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
-import type { WeightRole } from '@thaw/common/model/graph.ts';
+import type { WeightRole } from '@thaw/common/layers/layer.ts';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { slotNames } from './optimizers.ts';
 import type { TrainState } from './train-state.ts';
 import { type Applied, applyUpdate, type UpdateRule } from './update-rule.ts';

@@ -3,9 +3,10 @@
 // values are float32.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
-import type { WeightRole, Weights } from '@thaw/common/model/graph.ts';
+import type { WeightRole } from '@thaw/common/layers/layer.ts';
 import type { LayoutEntry, TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { decayOf, updateTensor } from './optimizers.ts';
 import { elementsBefore, type StatePosition, type TensorState, type TrainState } from './train-state.ts';
 import { blocksOf, bytesIn, type Range, readSums, updateBlock } from './update-kernels.ts';

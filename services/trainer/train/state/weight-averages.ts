@@ -4,7 +4,7 @@
 // next stage replaces the values with the averages, as Keras does at the end of fit(), so a tensor that is frozen from
 // then on has only one value.
 
-import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { TensorState, TrainState } from './train-state.ts';
 
 export interface AverageRule {

@@ -3,9 +3,9 @@
 // statistics are all-reduced, so they do not depend on the number of trainers. They replace the layers' running
 // statistics.
 
-import { blockSize } from '@thaw/common/data/block-size.ts';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import { sumVectors } from '@thaw/common/wire/frames/announcement.ts';
 import { followingMax } from '../../cache/input-level.ts';
 import type { SampleRef } from '../../cache/level.ts';

@@ -2,11 +2,11 @@
 // of the local shards, all-reduces them, and applies the same update on every member. Results depend on the job, the
 // step and the shard, never on which trainer computes them.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { viewOf } from '@thaw/common/data/epoch-order.ts';
 import { assignParts, evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { noSums, unpackMetrics } from '@thaw/common/evaluation/step-metrics.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { learningRateAt } from '@thaw/common/schedule/learning-rate.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';

@@ -4,10 +4,10 @@
 
 import type { ChunkedVideo, SetName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { type JackknifeTally, jackknifeTally } from '@thaw/common/evaluation/jackknife.ts';
 import { newTally } from '@thaw/common/evaluation/totals.ts';
+import type { Label, LabelColumn } from '@thaw/common/labels/label.ts';
 import { framingsOf, meanAnswer, type TestViews } from '@thaw/common/modalities/test-views.ts';
-import type { Label, LabelColumn } from '@thaw/common/objectives/label.ts';
+import { type JackknifeTally, jackknifeTally } from '@thaw/common/objectives/jackknife.ts';
 import type { Accumulator, EvaluationRequest } from '@thaw/common/objectives/objective.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';

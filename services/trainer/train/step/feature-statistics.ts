@@ -2,13 +2,14 @@
 // samples in a fixed order, and the shards' sums are all-reduced as integers, so the result does not depend on the
 // number of trainers.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer, Weights } from '@thaw/common/model/graph.ts';
+import type { Label } from '@thaw/common/labels/label.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { standardizationWeights } from '@thaw/common/model/standardization.ts';
-import type { Label } from '@thaw/common/objectives/label.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { notANumber } from '@thaw/common/wire/frames/announcement.ts';
 import type { ShardContribution } from '../../collective/collective.ts';
 import { labelsOf } from '../../data/labels.ts';

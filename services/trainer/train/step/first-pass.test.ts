@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { blockSize } from '@thaw/common/data/block-size.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import { stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import { refKey, type SampleRef } from '../../cache/level.ts';
 import { probeSamples } from '../probe/probe.ts';

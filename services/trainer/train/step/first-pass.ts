@@ -3,9 +3,9 @@
 // trainer. All trainers compute the same assignment, so every sample is covered. Rows already in the shared cache are
 // skipped.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { columnsOf, fileNameOf } from '@thaw/common/data/manifest.ts';
 import { assumedBytes, type SamplePosition } from '@thaw/common/data/sample-file.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { defaultFetchLimits } from '../../data/fetched-samples.ts';
 import { probeSamples } from '../probe/probe.ts';

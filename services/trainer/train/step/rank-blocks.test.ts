@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { blockSize } from '@thaw/common/data/block-size.ts';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import { rankableBlocks } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
-import type { WeightSpec } from '@thaw/common/model/graph.ts';
+import type { WeightSpec } from '@thaw/common/layers/layer.ts';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { philox } from '@thaw/common/random/stream.ts';
+import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import type { HandOver__Output } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
 import type { Collective } from '../../collective/collective.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import sharp from 'sharp';
+import { BadSample } from '../../../errors/bad-sample.ts';
 import { keyedStream } from '../../../random/stream.ts';
-import { BadSample } from '../../bad-sample.ts';
 import { decodeImage, type ImageGeometry } from '../decoding/decode-image.ts';
 import { augmentedImage } from './augment.ts';
 import type { Augmentation } from './augmentation.ts';

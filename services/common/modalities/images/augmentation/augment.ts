@@ -4,8 +4,8 @@
 
 import sharp from 'sharp';
 import { assertNever } from '../../../errors/thaw-error.ts';
+import type { SampleSize } from '../../../labels/affine.ts';
 import type { RandomStream } from '../../../random/stream.ts';
-import type { SampleSize } from '../../affine.ts';
 import {
   decodeImage,
   type ImageGeometry,

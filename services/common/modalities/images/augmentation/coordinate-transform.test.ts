@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import sharp from 'sharp';
+import { transformPoint } from '../../../labels/affine.ts';
+import { transformBoxes, transformMask } from '../../../labels/transform-annotations.ts';
 import { keyedStream } from '../../../random/stream.ts';
 import { assertNear } from '../../../testing/assert-near.ts';
-import { transformPoint } from '../../affine.ts';
-import { transformBoxes, transformMask } from '../../transform-annotations.ts';
 import { decodeImage } from '../decoding/decode-image.ts';
 import { augmentedImage } from './augment.ts';
 import type { Augmentation } from './augmentation.ts';

@@ -2,7 +2,13 @@
 // augmentation of the pixels, from the same sampled view.
 
 import { assertNever } from '../../../errors/thaw-error.ts';
-import { type Affine, type CoordinateTransformer, composeAffine, inverse, type SampleSize } from '../../affine.ts';
+import {
+  type Affine,
+  type CoordinateTransformer,
+  composeAffine,
+  inverse,
+  type SampleSize,
+} from '../../../labels/affine.ts';
 import type { ImageSettings } from '../settings.ts';
 import type { Augmentation } from './augmentation.ts';
 import { warpOf } from './rand-augment.ts';

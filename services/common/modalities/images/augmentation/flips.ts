@@ -1,8 +1,7 @@
 // Enumerates the few distinct views of an image whose only augmentations are flips.
 
-import type { Variation } from '../../../job/resolved-job.ts';
 import type { RandomStream } from '../../../random/stream.ts';
-import type { FewOutcomes } from '../../modality.ts';
+import type { FewOutcomes, Variation } from '../../modality.ts';
 import type { Augmentation } from './augmentation.ts';
 import { sampleView } from './sample-view.ts';
 

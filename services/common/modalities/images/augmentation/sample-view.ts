@@ -3,8 +3,8 @@
 // depend on it.
 
 import { assertNever, invariant } from '../../../errors/thaw-error.ts';
+import type { SampleSize } from '../../../labels/affine.ts';
 import type { RandomStream } from '../../../random/stream.ts';
-import type { SampleSize } from '../../affine.ts';
 import type { Augmentation } from './augmentation.ts';
 import { type SampledOperation, sampleOperations } from './rand-augment.ts';
 import { rotation, type Warp } from './warp.ts';

@@ -1,6 +1,6 @@
 // Affine image warping around the center, with bilinear interpolation and black fill.
 
-import type { Affine } from '../../affine.ts';
+import type { Affine } from '../../../labels/affine.ts';
 import type { ImageGeometry } from '../decoding/decode-image.ts';
 
 /** Maps an output pixel (x, y) to its source (xx x + xy y + left, yx x + yy y + top), both relative to the center. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type BitmapKind, bitmapFile } from '../../../../../test/support/fixtures/bitmap-file.ts';
-import { BadSample } from '../../bad-sample.ts';
+import { BadSample } from '../../../errors/bad-sample.ts';
 import { isBitmap, readBitmap } from './bitmap.ts';
 
 const [red, blue] = [

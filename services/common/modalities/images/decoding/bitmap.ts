@@ -2,7 +2,7 @@
 // most programs that write 32 bits leave that byte empty.
 
 import { viewBytes } from '../../../data/view-bytes.ts';
-import { BadSample } from '../../bad-sample.ts';
+import { BadSample } from '../../../errors/bad-sample.ts';
 import { pixelsMax } from './image-limits.ts';
 
 export interface Bitmap {

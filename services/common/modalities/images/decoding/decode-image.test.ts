@@ -7,8 +7,8 @@ import sharp, { type Sharp } from 'sharp';
 import { compiledScript } from '../../../../../test/support/compiled-script.ts';
 import { tinyImage } from '../../../../../test/support/fixtures/tiny-images.ts';
 import { digestOf } from '../../../data/digest.ts';
+import { BadSample } from '../../../errors/bad-sample.ts';
 import { keyedStream } from '../../../random/stream.ts';
-import { BadSample } from '../../bad-sample.ts';
 import { decodeImage, type ImageGeometry, rawPixels, throwBadSample } from './decode-image.ts';
 
 const square: ImageGeometry = { height: 4, width: 4, resize: 'squash' };

@@ -3,7 +3,7 @@
 // is.
 
 import sharp, { type Sharp } from 'sharp';
-import { BadSample } from '../../bad-sample.ts';
+import { BadSample } from '../../../errors/bad-sample.ts';
 import type { ImageSettings } from '../settings.ts';
 import { requireRangeIfBlack } from './image-range.ts';
 import { openImage } from './open-image.ts';

@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib';
 import sharp, { type Metadata } from 'sharp';
 import { heicPhoto } from '../../../../../test/support/fixtures/heic-photo.ts';
 import { temporaryFolder } from '../../../../../test/support/fixtures/temporary-folder.ts';
-import { BadSample } from '../../bad-sample.ts';
+import { BadSample } from '../../../errors/bad-sample.ts';
 import { decodeImage } from './decode-image.ts';
 import { heicAsPng, isHeic } from './heic-photo.ts';
 

@@ -4,7 +4,7 @@
 
 import { crc32, deflateSync } from 'node:zlib';
 import type { Metadata } from 'sharp';
-import { BadSample } from '../../bad-sample.ts';
+import { BadSample } from '../../../errors/bad-sample.ts';
 import { decodingShells } from '../../ffmpeg/decoding-shells.ts';
 import { firstErrorOf, inputPlaceholder, logOptions, strictOptions } from '../../ffmpeg/ffmpeg-cli.ts';
 

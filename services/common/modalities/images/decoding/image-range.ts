@@ -2,7 +2,7 @@
 // 255 is white, would decode as black; values above the range would clip to white.
 
 import sharp from 'sharp';
-import { BadSample } from '../../bad-sample.ts';
+import { BadSample } from '../../../errors/bad-sample.ts';
 import { isBitmap } from './bitmap.ts';
 import { isHeic } from './heic-photo.ts';
 import { pixelsMax } from './image-limits.ts';

@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import sharp from 'sharp';
-import type { SampleSize } from '../../affine.ts';
+import type { SampleSize } from '../../../labels/affine.ts';
 import { isBitmap, readBitmap } from './bitmap.ts';
 
 /**

@@ -3,7 +3,7 @@
 // correctly are rejected with a reason, so that a model never trains on an accidentally black image.
 
 import sharp, { type Metadata, type Sharp } from 'sharp';
-import { BadSample } from '../../bad-sample.ts';
+import { BadSample } from '../../../errors/bad-sample.ts';
 import { isBitmap, readBitmap } from './bitmap.ts';
 import { heicAsPng, isHeic } from './heic-photo.ts';
 import { pixelsMax } from './image-limits.ts';

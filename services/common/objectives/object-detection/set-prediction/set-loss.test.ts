@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { LabeledBox } from '../../label.ts';
+import type { LabeledBox } from '../../../labels/label.ts';
 import { decodeQueries } from './queries.ts';
 import { writeSetTargets } from './set-loss.ts';
 

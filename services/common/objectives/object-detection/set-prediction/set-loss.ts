@@ -3,10 +3,10 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { z } from 'zod';
-import type { Loss } from '../../../job/resolved-job.ts';
-import { notNegative, positive } from '../../../job/schema/fields.ts';
+import type { Boxes, LabeledBox } from '../../../labels/label.ts';
 import type { Ops } from '../../../layers/layer-kind.ts';
-import type { Boxes, LabeledBox } from '../../label.ts';
+import type { Loss } from '../../../model/output-spec.ts';
+import { notNegative, positive } from '../../../schema/fields.ts';
 import type { Batch, MatchedSample } from '../../objective.ts';
 import type { Box } from '../match-boxes.ts';
 import { hungarianMatching } from './hungarian.ts';

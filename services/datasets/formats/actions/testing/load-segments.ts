@@ -1,7 +1,7 @@
 // Test support: writes tiny videos and reads their action segments from an annotation file.
 
 import path from 'node:path';
-import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
+import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { writeVideo } from '../../../../../test/support/fixtures/small-video.ts';
 import { listSamplesAt } from '../../../list-samples.ts';

@@ -1,7 +1,7 @@
 // Decides what the four numbers of a table's boxes mean, by checking each possible layout against the image sizes.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import type { AnnotationSource, Edges } from '../listed-image.ts';
 import { areaOf, isWithin } from '../object-bounds.ts';
 import type { BoxLayout } from './box-columns.ts';

@@ -1,7 +1,7 @@
 // Parses one row of a table of boxes. A box is four columns, or a cell with numbers, objects or parallel lists.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { noGrouping } from '../../../splits/likely-groups.ts';
 import { isMetadataField } from '../../accounting/metadata.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { packAnnotations } from '@thaw/common/data/annotations.ts';
+import { packAnnotations } from '@thaw/common/labels/annotations.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { SampleList } from '../../../sample-list.ts';
 import { annotatedClasses } from './annotated-classes.ts';

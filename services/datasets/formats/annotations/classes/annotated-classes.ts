@@ -1,10 +1,10 @@
 // Collects the classes that occur in a dataset's annotations, and checks that each occurs in the training set.
 
-import { classesIn } from '@thaw/common/data/annotations.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
+import { classesIn } from '@thaw/common/labels/annotations.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
+import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { SampleList } from '../../../sample-list.ts';
 import { background } from './reserved-classes.ts';
 

@@ -1,6 +1,6 @@
 // Remaps the class indices of packed annotations, when sample lists are merged or a manifest sorts the classes.
 
-import { packAnnotations, relabeled, unpackAnnotations } from '@thaw/common/data/annotations.ts';
+import { packAnnotations, relabeled, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import type { ListedSample, SampleList } from '../../../sample-list.ts';
 
 /** Returns a function that remaps another list's class indices to those of `samples`. Unknown classes are added. */

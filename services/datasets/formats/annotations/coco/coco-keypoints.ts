@@ -2,7 +2,7 @@
 // evaluation treat labeled but occluded keypoints like visible ones.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Keypoint } from '@thaw/common/objectives/label.ts';
+import type { Keypoint } from '@thaw/common/labels/label.ts';
 import { z } from 'zod';
 import type { ListedObject, ListedSkeleton } from '../listed-image.ts';
 import { numberSchema, numbersSchema, parseWithSchema } from '../parse-labels.ts';

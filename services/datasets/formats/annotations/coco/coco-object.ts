@@ -1,8 +1,8 @@
 // Parses one COCO annotation: a bounding box, an instance mask (polygons or RLE), and keypoints.
 
-import { decodeCocoRle, isCocoRle } from '@thaw/common/data/coco-rle.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { decodeCocoRle, isCocoRle } from '@thaw/common/labels/coco-rle.ts';
 import { z } from 'zod';
 import { booleanIn, numberIn } from '../../shared/cell-values.ts';
 import { parsePythonLiteral } from '../../shared/python-literal.ts';

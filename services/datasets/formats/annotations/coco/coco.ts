@@ -5,7 +5,7 @@
 import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { z } from 'zod';
 import { isFields } from '../../shared/cell-values.ts';
 import { FileFinder, type SearchPaths } from '../../shared/find-file.ts';

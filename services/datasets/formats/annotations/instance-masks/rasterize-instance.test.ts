@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeCocoRle } from '@thaw/common/data/coco-rle.ts';
-import { type InstanceMask, maskArea, rleCountsOf } from '@thaw/common/data/instance-mask.ts';
+import { decodeCocoRle } from '@thaw/common/labels/coco-rle.ts';
+import { type InstanceMask, maskArea, rleCountsOf } from '@thaw/common/labels/instance-mask.ts';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { guessJob } from '../../../guessing/guess-job.ts';
 import { drawnByCoco, drawnSize } from '../testing/drawn-by-coco.ts';

@@ -1,6 +1,7 @@
 // Rasterizes an object's instance mask. Polygons get exactly the same pixels as in pycocotools, so that metrics are
 // comparable with published ones. Semantic masks (masks/draw-mask.ts) use pixel centers instead.
 
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import {
   type InstanceMask,
   isInMask,
@@ -8,8 +9,7 @@ import {
   maskFromRuns,
   maskWithinBox,
   type Run,
-} from '@thaw/common/data/instance-mask.ts';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+} from '@thaw/common/labels/instance-mask.ts';
 import type { Edges, Rle } from '../listed-image.ts';
 import type { BoundedObject } from '../object-bounds.ts';
 

@@ -1,7 +1,7 @@
 // The COCO body keypoints, with the OKS sigmas that COCO measured between people who labeled the same images
 // (https://cocodataset.org/#keypoints-eval).
 
-import type { Skeleton } from '@thaw/common/data/skeleton.ts';
+import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
 
 /** The keypoints that have a left and a right version, each with its sigma times ten. */
 const sided = { eye: 0.25, ear: 0.35, shoulder: 0.79, elbow: 0.72, wrist: 0.62, hip: 1.07, knee: 0.87, ankle: 0.89 };

@@ -1,6 +1,6 @@
 // Warns if flip augmentation would mislabel left keypoints as right ones.
 
-import type { Skeleton } from '@thaw/common/data/skeleton.ts';
+import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
 
 export function flipWarnings(skeleton: Skeleton | undefined, isFlipped: boolean): string[] {
   if (!skeleton || !isFlipped || skeleton.mirrored.some((other, point) => other !== point)) return [];

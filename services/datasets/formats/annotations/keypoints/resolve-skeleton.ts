@@ -1,8 +1,8 @@
 // Resolves the keypoint definitions in a dataset's files to one skeleton, and fills in defaults.
 
 import { isDeepStrictEqual } from 'node:util';
-import { keypointsMax, type Skeleton } from '@thaw/common/data/skeleton.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { keypointsMax, type Skeleton } from '@thaw/common/labels/skeleton.ts';
 import type { ListedSkeleton } from '../listed-image.ts';
 import { cocoPerson } from './coco-person.ts';
 

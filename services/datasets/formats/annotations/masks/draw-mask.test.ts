@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeCocoRle } from '@thaw/common/data/coco-rle.ts';
+import { decodeCocoRle } from '@thaw/common/labels/coco-rle.ts';
 import fc from 'fast-check';
 import { drawnByCoco, drawnSize as size } from '../testing/drawn-by-coco.ts';
 import { drawMask, maskSize } from './draw-mask.ts';

@@ -1,9 +1,9 @@
 // Rasterizes objects into a semantic segmentation mask. A pixel belongs to an object if its center is inside the
 // object. Where objects overlap, the smaller one is in front.
 
-import { maskSideMax } from '@thaw/common/data/annotations.ts';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
-import type { Mask } from '@thaw/common/objectives/label.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
+import { maskSideMax } from '@thaw/common/labels/annotations.ts';
+import type { Mask } from '@thaw/common/labels/label.ts';
 import type { Edges, Rle } from '../listed-image.ts';
 
 export interface DrawnObject {

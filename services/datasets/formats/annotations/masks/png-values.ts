@@ -3,7 +3,7 @@
 
 import { promisify } from 'node:util';
 import { inflate } from 'node:zlib';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
 
 export interface PngValues extends SampleSize {
   /** Palette indices, gray levels or 0xRRGGBB colors, of shape [height, width]. */

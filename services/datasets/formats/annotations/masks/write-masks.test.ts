@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { packAnnotations } from '@thaw/common/data/annotations.ts';
-import { ignoreIndex } from '@thaw/common/objectives/label.ts';
+import { packAnnotations } from '@thaw/common/labels/annotations.ts';
+import { ignoreIndex } from '@thaw/common/labels/label.ts';
 import fc from 'fast-check';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import type { SuggestedSample } from '../../label-writer.ts';

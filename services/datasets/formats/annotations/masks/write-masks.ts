@@ -1,7 +1,7 @@
 // Writes segmentation masks as color PNGs with a labelmap.txt, which is CVAT's "Segmentation mask" format.
 
-import { unpackAnnotations } from '@thaw/common/data/annotations.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { type LabelWriter, labelOf, type SuggestedSample, stemOf } from '../../label-writer.ts';
 import { background, normalizeClassName } from '../classes/reserved-classes.ts';
 import { vocColor, voidColor } from './voc-colors.ts';

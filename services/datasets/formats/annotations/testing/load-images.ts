@@ -1,8 +1,8 @@
 // Test support: reads all annotated images of a dataset.
 
-import { type Annotations, unpackAnnotations } from '@thaw/common/data/annotations.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import type { SampleSize } from '@thaw/common/modalities/affine.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
+import { type Annotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import sharp from 'sharp';
 import { listSamplesAt } from '../../../list-samples.ts';

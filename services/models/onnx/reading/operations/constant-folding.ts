@@ -1,7 +1,7 @@
 // Operators that are supported only through constant folding. Exporters use them to compute shapes, masks and position
 // embeddings.
 
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import {
   broadcastConstant,
   computed,

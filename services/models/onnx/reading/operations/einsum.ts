@@ -1,6 +1,6 @@
 // Translates a two-operand Einsum into a matmul.
 
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { ModelBuilder } from '../values/model-builder.ts';
 import { sumAlong } from '../values/reduce.ts';
 import { reshaped, transposed } from '../values/shape-ops.ts';

@@ -1,6 +1,6 @@
 // MatMul and Gemm. A matmul with a constant matrix becomes a Dense layer, which can have a LoRA adapter.
 
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { SourceNames } from '../../source-names.ts';
 import { broadcastTo, product, sum } from '../values/arithmetic.ts';
 import { alongAxis, arranged } from '../values/arrange.ts';

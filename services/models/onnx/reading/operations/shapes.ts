@@ -1,6 +1,6 @@
 // Operators that reshape, slice or concatenate tensors.
 
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { broadcastTo, sum } from '../values/arithmetic.ts';
 import { floats, integers } from '../values/constants.ts';
 import { concatenated, gathered, padded, reshaped, transposed } from '../values/shape-ops.ts';

@@ -1,6 +1,6 @@
 // Operators over whole axes: reductions, normalizations and softmax.
 
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { applied, difference, product, quotient, sum } from '../values/arithmetic.ts';
 import { alongAxis } from '../values/arrange.ts';
 import { maxAlong, meanAlong, normAlong, type Reduce, standardized, sumAlong } from '../values/reduce.ts';

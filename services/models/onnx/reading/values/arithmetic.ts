@@ -3,7 +3,7 @@
 import type { FunctionName } from '@thaw/common/layers/elementwise.ts';
 import type { Shape } from '@thaw/common/layers/layer-kind.ts';
 import type { ArithmeticOperation } from '@thaw/common/layers/tables.ts';
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { addElementwise, arranged, learns, tableOf } from './arrange.ts';
 import { broadcastConstant, computed, erf, scalar, zeros } from './constants.ts';
 import type { ModelBuilder } from './model-builder.ts';

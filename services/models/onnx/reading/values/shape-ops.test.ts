@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { graphVersion } from '@thaw/common/model/graph.ts';
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import fc from 'fast-check';
 import { outputOf, someNumbers } from '../testing/an-onnx-file.ts';
 import { product, sum } from './arithmetic.ts';

@@ -2,7 +2,7 @@
 // only if a view is not enough.
 
 import type { Shape } from '@thaw/common/layers/layer-kind.ts';
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { arranged } from './arrange.ts';
 import { gatheredConstant, isInteger, joinedConstants, transposedConstant, zeros } from './constants.ts';
 import type { ModelBuilder } from './model-builder.ts';

@@ -1,7 +1,8 @@
 // Report section on calibration: whether the model's confidence matches its accuracy.
 
+import type { CalibrationBin } from '@thaw/common/evaluation/test-details.ts';
 import { calibrationMetrics } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
-import { type CalibrationBin, type ClassifierTest, classifierTest } from '@thaw/common/results/report.ts';
+import { type ClassifierTest, classifierTest } from '@thaw/common/results/report.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import { legend } from '../../../chart/legend.ts';
 import { reliabilityChart } from '../../../chart/reliability-chart.ts';

@@ -1,8 +1,8 @@
 // Report section with thumbnails of the most confident test errors. These often reveal wrong labels, outliers or
 // overlapping classes.
 
+import type { WorstMistake } from '@thaw/common/evaluation/test-details.ts';
 import { metricsSummary } from '@thaw/common/results/metric-text.ts';
-import type { WorstMistake } from '@thaw/common/results/report.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { type Markup, markup } from '../../../markup.ts';
 import { countText, percentText } from '../../../number-text.ts';

@@ -1,7 +1,7 @@
 // Report section on the order in which blocks were unfrozen, with the norms that determined it. Only jobs that rank
 // blocks have it.
 
-import type { RankedBlock } from '@thaw/common/results/measurements.ts';
+import type { RankedBlock } from '@thaw/common/evaluation/measurements.ts';
 import { shortText } from '@thaw/common/text/number-text.ts';
 import { countText } from '../../../number-text.ts';
 import { note, type Section, tableMarkup } from '../../../parts.ts';

@@ -1,7 +1,8 @@
 // Report section with each stage's cost and gain, and a breakdown of its time.
 
-import type { Metrics, StepParts } from '@thaw/common/results/measurements.ts';
-import { isLowerBetter, metricRules, metricTitle } from '@thaw/common/results/metric-text.ts';
+import type { Metrics, StepParts } from '@thaw/common/evaluation/measurements.ts';
+import { metricTitle } from '@thaw/common/results/metric-text.ts';
+import { isLowerBetter, metricRules } from '@thaw/common/tasks.ts';
 import { bytesText, none, shortText } from '@thaw/common/text/number-text.ts';
 import { legend } from '../../../chart/legend.ts';
 import { stackedBars } from '../../../chart/stacked-bars.ts';

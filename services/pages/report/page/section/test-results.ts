@@ -1,9 +1,9 @@
 // Report section with the test set's confusion matrix and per-class metrics.
 
+import type { ConfusedPair, MetricTable } from '@thaw/common/evaluation/test-details.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
-import type { ConfusedPair } from '@thaw/common/objectives/classification/confused-pairs.ts';
 import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undefined-metrics.ts';
-import { type ClassifierTest, classifierTest, type MetricTable, type TestReport } from '@thaw/common/results/report.ts';
+import { type ClassifierTest, classifierTest, type TestReport } from '@thaw/common/results/report.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import { heatTable } from '../../../chart/heat-table.ts';
 import { precisionRecallChart } from '../../../chart/precision-recall-chart.ts';

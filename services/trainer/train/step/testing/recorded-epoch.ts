@@ -1,8 +1,8 @@
 // Test fixture: an epoch over two small shards with a one-feature stub model, which records a member's actions.
 
-import { blockSize } from '@thaw/common/data/block-size.ts';
 import { packMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import type { Mixing } from '@thaw/common/job/resolved-job.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import { noStatistics, type StatisticsLayout } from '@thaw/common/model/stages/batch-statistics.ts';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { stepsPerEpoch } from '@thaw/common/schedule/steps.ts';

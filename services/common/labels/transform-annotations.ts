@@ -1,9 +1,9 @@
 // Transforms annotations into model input coordinates, and predictions back into original coordinates.
 
-import { type InstanceMask, isInMask, maskWithinBox } from '../data/instance-mask.ts';
-import type { Skeleton } from '../data/skeleton.ts';
-import { type Boxes, ignoreIndex, type Keypoint, type LabeledBox, type Mask, type Pose } from '../objectives/label.ts';
 import { type InputTransform, inverse, transformPoint } from './affine.ts';
+import { type InstanceMask, isInMask, maskWithinBox } from './instance-mask.ts';
+import { type Boxes, ignoreIndex, type Keypoint, type LabeledBox, type Mask, type Pose } from './label.ts';
+import type { Skeleton } from './skeleton.ts';
 
 /** Minimum fraction of a box's area that must remain visible. A box with less is dropped. */
 const visibleFractionMin = 0.25;

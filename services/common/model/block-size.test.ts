@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Layer } from '../model/graph.ts';
+import type { Layer } from '../layers/layer.ts';
 import { blockSizeOf, microBatchMaxOf } from './block-size.ts';
 
 const layer = (kind: string, outputShape: readonly number[]): Layer => {

@@ -1,8 +1,8 @@
 // Label types. Annotations use model input coordinates, after cropping, rotation and flipping, so losses need no
 // knowledge of augmentation.
 
-import type { InstanceMask } from '../data/instance-mask.ts';
-import type { InputTransform, SampleSize } from '../modalities/affine.ts';
+import type { InputTransform, SampleSize } from './affine.ts';
+import type { InstanceMask } from './instance-mask.ts';
 
 /** A sample's label: a class index or regression target, a set of tags, bounding boxes, a mask, or an answer span. */
 export type Label = number | Tags | Boxes | Mask | AnswerSpan;

@@ -1,7 +1,7 @@
 // Serializes a question-answering label: varints, then the strings whose lengths they give. Each word takes three bytes
 // in addition to its text.
 
-import type { AnswerSpan, ContextWindow, WordTokens } from '../objectives/label.ts';
+import type { AnswerSpan, ContextWindow, WordTokens } from './label.ts';
 import { PackedReader, pushVarint } from './varint.ts';
 
 type Packed = Pick<AnswerSpan, 'first' | 'last' | 'right' | 'window'>;

@@ -3,10 +3,10 @@
 
 import type { Jackknife__Output } from '@thaw/proto/gen/thaw/v1/Jackknife.ts';
 import type { ChunkedVideo } from '../data/manifest.ts';
+import { jackknifeGroupsMax } from '../evaluation/evaluation-sums.ts';
+import { newTally, type Tally } from '../evaluation/totals.ts';
 import type { Accumulator, EvaluatedSample } from '../objectives/objective.ts';
 import { keyedStream, permutation } from '../random/stream.ts';
-import { jackknifeGroupsMax } from './evaluation-sums.ts';
-import { newTally, type Tally } from './totals.ts';
 
 /** A larger split estimates its variance from a random subset, which bounds the time and the message size. */
 export const jackknifeUnitsMax = 1500;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ignoreIndex, tagSet } from '../objectives/label.ts';
 import { keyedStream } from '../random/stream.ts';
 import { type Annotations, classesIn, packAnnotations, relabeled, unpackAnnotations } from './annotations.ts';
+import { ignoreIndex, tagSet } from './label.ts';
 
 const boxes: Annotations = {
   kind: 'boxes',

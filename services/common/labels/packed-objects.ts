@@ -1,7 +1,7 @@
 // Serializes bounding boxes with their optional keypoints or instance masks. Coordinates are float32.
 
-import type { Keypoint, LabeledBox } from '../objectives/label.ts';
 import { type InstanceMask, maskFromRleCounts, rleCountsOf } from './instance-mask.ts';
+import type { Keypoint, LabeledBox } from './label.ts';
 import { PackedReader, pushVarint } from './varint.ts';
 
 /** The kind of annotation that all objects of a sample have: boxes only, keypoints or instance masks. */

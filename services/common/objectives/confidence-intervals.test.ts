@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Label, tagSet } from '../objectives/label.ts';
+import { sumEvaluated } from '../evaluation/evaluation-sums.ts';
+import { type Label, tagSet } from '../labels/label.ts';
+import { unscaled } from '../model/output-spec.ts';
 import { multiLabel } from '../objectives/multi-label/multi-label.ts';
-import { type Objective, unscaled } from '../objectives/objective.ts';
+import type { Objective } from '../objectives/objective.ts';
 import { regression } from '../objectives/regression/regression.ts';
 import { evaluated } from '../objectives/testing/evaluated.ts';
 import { keyedStream } from '../random/stream.ts';
 import { uncertaintyOf, wilsonInterval } from './confidence-intervals.ts';
-import { sumEvaluated } from './evaluation-sums.ts';
 import { jackknifeTally } from './jackknife.ts';
 
 const model = { outputs: 1, scale: unscaled, thresholds: [0.5] };

@@ -2,7 +2,7 @@
 // that the custom resource definition made from it is structural.
 
 import { z } from 'zod';
-import { byteQuantityPattern } from '../../text/byte-quantity.ts';
+import { byteQuantityPattern } from '../text/byte-quantity.ts';
 import { fieldsWithAliases, standardName, withStoredKeys } from './aliases.ts';
 
 /**

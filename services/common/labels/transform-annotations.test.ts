@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { maskWithinBox } from '../data/instance-mask.ts';
 import { identityAffine } from './affine.ts';
+import { maskWithinBox } from './instance-mask.ts';
 import { boxToOriginal, transformBoxes, transformMask } from './transform-annotations.ts';
 
 const skeleton = { names: ['nose', 'left', 'right'], mirrored: [0, 2, 1], sigmas: [1, 1, 1], links: [] };

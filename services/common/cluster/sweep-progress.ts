@@ -2,11 +2,11 @@
 
 import type { FineTuneSweepStatus } from '../cluster/fine-tune-sweep.ts';
 import { metricText, metricTitle } from '../results/metric-text.ts';
-import type { SweepPlan, SweepState } from './advance.ts';
-import { ranked, type Trial } from './compare-trials.ts';
-import { trialName } from './parse-sweep.ts';
-import { settingsText } from './settings-text.ts';
-import { testedSummary } from './tested-metrics.ts';
+import type { SweepPlan, SweepState } from '../sweep/advance.ts';
+import { ranked, type Trial } from '../sweep/compare-trials.ts';
+import { trialName } from '../sweep/parse-sweep.ts';
+import { settingsText } from '../sweep/settings-text.ts';
+import { testedSummary } from '../sweep/tested-metrics.ts';
 
 /**
  * Returns the number of scored or failed trials (`tried`, such as "3/20"), the winner or else the best trial so far,

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { ownSweepFiles, sweepFiles } from '../results/sweep-files.ts';
-import { settingsText, settingText, shortNames } from './settings-text.ts';
+import { settingsText, settingText, shortNames } from '../sweep/settings-text.ts';
+import { progressOf } from '../sweep/trial-progress.ts';
 import { sweepProgress } from './sweep-progress.ts';
-import { progressOf } from './trial-progress.ts';
 
 test('fields have the shortest names that tell them apart', () => {
   const fields = ['train.optimizer.adam.learningRate', 'train.schedule.stages[0].epochs', 'data.epochs', 'epochs'];

@@ -1,9 +1,9 @@
 // Statistics of a dataset's loss masks, for objectives that compute the loss on only some token positions.
 
+import { type DataManifest, splitNames } from '../data/manifest.ts';
+import { unpackAnnotations } from '../labels/annotations.ts';
 import type { TaskName } from '../task-names.ts';
 import { objectiveOf } from '../tasks.ts';
-import { unpackAnnotations } from './annotations.ts';
-import { type DataManifest, splitNames } from './manifest.ts';
 
 export interface LossMaskStats {
   /** Mean loss weight of a training sample. */

@@ -1,9 +1,10 @@
 // 95 % confidence intervals of test metrics. They describe the sampling of the test set, not the variation between
 // training seeds. Deterministic, and independent of the task.
 
-import type { Metric, Objective, OutputSpec } from '../objectives/objective.ts';
-import type { Interval, Uncertainty } from '../results/report.ts';
-import { type EvaluationSums, sumsOfAll } from './evaluation-sums.ts';
+import { type EvaluationSums, sumsOfAll } from '../evaluation/evaluation-sums.ts';
+import type { Interval, Uncertainty } from '../evaluation/test-details.ts';
+import type { OutputSpec } from '../model/output-spec.ts';
+import type { Metric, Objective } from '../objectives/objective.ts';
 import { jackknifeUnitsMax } from './jackknife.ts';
 
 const z = 1.959964;

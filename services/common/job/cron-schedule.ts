@@ -1,7 +1,7 @@
 // Evaluates and validates the cron schedule of a recurring job. Never reads the clock.
 
 import { Cron } from 'croner';
-import type { Problem } from '../job/problem.ts';
+import type { Problem } from '../schema/problem.ts';
 
 export interface CronSchedule {
   /** A five-field cron expression, or a macro such as @daily or `@every 6h`. */

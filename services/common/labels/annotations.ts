@@ -2,8 +2,8 @@
 // pixel coordinates, masks are run-length encoded row by row, and tags apply to the whole sample.
 
 import { invariant } from '../errors/thaw-error.ts';
-import type { SampleSize } from '../modalities/affine.ts';
-import { type AnswerSpan, ignoreIndex, type LabeledBox, type Mask, type Tags, tagSet } from '../objectives/label.ts';
+import type { SampleSize } from './affine.ts';
+import { type AnswerSpan, ignoreIndex, type LabeledBox, type Mask, type Tags, tagSet } from './label.ts';
 import { packAnswer, unpackAnswer } from './packed-answer.ts';
 import { formOf, packObjects, unpackObjects } from './packed-objects.ts';
 import { PackedReader, pushVarint } from './varint.ts';

@@ -1,0 +1,55 @@
+// A stage of the training schedule, with all defaults filled in.
+
+export interface ResolvedStage {
+  readonly name: string;
+  /** Globs and last(n) as written; select.ts finds the tensors they match. */
+  readonly select: readonly string[];
+  readonly length:
+    | { readonly kind: 'epochs'; readonly epochs: number }
+    | { readonly kind: 'steps'; readonly steps: number };
+  readonly advanceOn: AdvanceRule | null;
+  readonly optimizer: Optimizer;
+  readonly learningRate: number;
+  /** Steps in which the learning rate rises linearly from 0. */
+  readonly warmupSteps: number;
+  readonly curve: LearningRateSchedule;
+  /** Factor on the learning rate for each block further from the output; 1 = off. */
+  readonly layerDecay: number;
+  /** How batch normalization statistics are updated in this stage; see model/stages/batch-statistics.ts. */
+  readonly batchNorm: 'frozen' | 'adapt' | 'train';
+  readonly optimizerState: 'keep' | 'reset';
+  readonly onEnter: 'continue' | 'restoreBest';
+  /** Set where the stage is undone if its best epoch is worse than that of the stage before. */
+  readonly onWorse?: 'rollback';
+  /** Strength α of L2-SP, α/2·‖w−w₀‖² with w₀ the pretrained value; 0 = off. */
+  readonly l2sp: number;
+  readonly microBatch: number;
+  /** Decay of the moving average of the weights; null = none. */
+  readonly emaDecay: number | null;
+}
+
+/** Ends the stage once `metric` on the validation set has not improved by minDelta for `patience` epochs. */
+export interface AdvanceRule {
+  /** Name of the metric: loss, or one of the task's objective. */
+  readonly metric: string;
+  readonly mode: 'min' | 'max';
+  readonly patience: number;
+  readonly minDelta: number;
+  /** The first epoch, counted from 1, that can remain the best. Default: 1. */
+  readonly minEpochs?: number | undefined;
+}
+
+export type Optimizer =
+  | { readonly kind: 'sgd' }
+  | { readonly kind: 'momentum'; readonly momentum: number; readonly nesterov: boolean }
+  | { readonly kind: 'adam'; readonly beta1: number; readonly beta2: number; readonly epsilon: number }
+  | {
+      readonly kind: 'adamw';
+      readonly beta1: number;
+      readonly beta2: number;
+      readonly epsilon: number;
+      readonly weightDecay: number;
+    }
+  | { readonly kind: 'rmsprop'; readonly rho: number; readonly epsilon: number; readonly momentum: number };
+
+export type LearningRateSchedule = 'constant' | 'cosine' | 'linear' | 'oneCycle' | 'slantedTriangular';
