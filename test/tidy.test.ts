@@ -13,6 +13,7 @@ import {
   environmentReaders,
   impureCode,
   impureImports,
+  labelComparisons,
   rawOutput,
   upwardImports,
 } from './tidy/seam-rules.ts';
@@ -128,6 +129,12 @@ const rules: readonly Rule[] = [
       'services/common/b/two.ts': "import type { A } from '../a/two.ts';",
     },
     expected: /^a → b → a$/,
+  },
+  {
+    name: 'only objectives compare label kinds',
+    check: labelComparisons,
+    broken: { 'services/cli/a.ts': "labels === 'tags';", 'services/common/objectives/a.ts': "labels === 'tags';" },
+    expected: /^services\/cli\/a\.ts:1: use labelRules\(\)$/,
   },
   {
     name: 'cores import cores, common and types',

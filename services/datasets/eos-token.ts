@@ -2,11 +2,11 @@
 
 import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf } from '@thaw/common/tasks.ts';
 
 /** Returns undefined for tasks other than language modeling. */
 export async function eosTokenFor(task: TaskName, tokenizer: TokenizerFiles | undefined): Promise<string | undefined> {
-  if (objectiveOf(task).labels !== 'none' || !tokenizer) return undefined;
+  if (labelRulesOf(task).textLayout !== 'corpus' || !tokenizer) return undefined;
   const { openTokenizer } = await import('@thaw/common/modalities/texts/tokenize.ts');
   return (await openTokenizer(tokenizer)).endToken?.name;
 }

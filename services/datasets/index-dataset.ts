@@ -8,6 +8,7 @@ import type { DataManifest, SplitName } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DataFormat } from '@thaw/common/job/resolved-job.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
@@ -112,7 +113,7 @@ export async function indexFound(
   { dataRules }: Pick<IndexOptions, 'dataRules'>,
 ): Promise<IndexedDataset> {
   const { split, labels = 'classes' } = spec;
-  const hasClasses = labels === 'classes';
+  const hasClasses = labelRules(labels).stored === 'class';
   const skipWarnings = [...missingWarnings(listed), ...misplacedWarnings(listed, spec)];
   const labelClasses = hasClasses ? listed.labels.toSorted(compareNames) : [];
   if (hasClasses) requireClasses(labelClasses, listed, place);
@@ -120,7 +121,7 @@ export async function indexFound(
     const assigned = assignSplits(listed, { ...spec, dataRules, duplicates });
     const { sets, dividedBy } = assigned;
     requireSamples(listed, { sets, split, dividedBy });
-    const tags = labels === 'tags' ? collectTags(listed, sets, place) : null;
+    const tags = labelRules(labels).stored === 'classSet' ? collectTags(listed, sets, place) : null;
     const classWarnings = hasClasses ? requireTrainSamples(listed, sets) : (tags?.warnings ?? []);
     const classes = hasClasses ? labelClasses : (tags?.classes ?? annotatedClasses(listed, sets, { labels, place }));
     const labelsRead = readLabels(listed, { labels, classes, parsesIndependently: isReadBy(2, dataRules) });

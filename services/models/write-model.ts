@@ -10,7 +10,7 @@ import { headInput } from '@thaw/common/model/head.ts';
 import { kerasName } from '@thaw/common/model/keras-name.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeAtomicWith, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf } from '@thaw/common/tasks.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
 import type { ExportableModel } from './exportable-model.ts';
 import { writeGguf } from './gguf/gguf-files.ts';
@@ -39,7 +39,7 @@ export async function writeModel(out: string, model: ExportableModel, options: E
   await writeJsonAtomic(files.graph, graph, doing);
   if (tokenizer) {
     await copyFile(tokenizer.tokenizer, files.tokenizer);
-    await writeTokenizerConfig(tokenizer, files.tokenizerConfig, objectiveOf(task).labels === 'replies');
+    await writeTokenizerConfig(tokenizer, files.tokenizerConfig, labelRulesOf(task).textLayout === 'conversation');
   }
   const { chat } = model.preprocessing as Partial<TextSettings>;
   // Omit the source's sampling settings, which would make other runtimes generate different text than Thaw.

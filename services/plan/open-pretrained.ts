@@ -5,6 +5,7 @@ import { sampleSettingsOf } from '@thaw/common/job/cross-checks.ts';
 import { allowsLinearProbe } from '@thaw/common/job/linear-probe.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { ResolvedSamples } from '@thaw/common/modalities/modality.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
@@ -45,10 +46,10 @@ export async function openPretrained(
   const openOptions = {
     ...options,
     commit: begunWith?.source === name ? begunWith.commit : undefined,
-    arePairs: arePairs || (labels === 'answers' && !isReadBy(3, dataRules)),
+    arePairs: arePairs || (labelRules(labels).textLayout === 'question' && !isReadBy(3, dataRules)),
     poolsMean: !grid && (spec.model.cut?.endsWith('mean_tokens') ?? allowsLinearProbe(spec)),
     dataRules,
-    isChat: labels === 'replies',
+    isChat: labelRules(labels).textLayout === 'conversation',
     inputShape: modality.wantedShape(input),
     frames: (input as { readonly frames?: number }).frames,
     weights,

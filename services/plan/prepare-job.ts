@@ -15,6 +15,7 @@ import { type JobFacts, type Overrides, resolveJob } from '@thaw/common/job/reso
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { defaultAdaptedLayers } from '@thaw/common/model/adapters/adapted-layers.ts';
 import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { microBatchMaxOf } from '@thaw/common/model/block-size.ts';
@@ -93,7 +94,7 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   // Some tasks need the dataset before the model. For dense prediction, image sizes determine the input size. For
   // labeled texts, the data shows whether samples are sentence pairs, which need token type IDs in some models.
   const { grid, labels } = objectiveOf(parsed.job.spec.task);
-  const needsDataFirst = grid || (modalityOf(parsed.job.spec.task).canBeInline && labels !== 'none');
+  const needsDataFirst = grid || (modalityOf(parsed.job.spec.task).canBeInline && !labelRules(labels).isUnlabeled);
   const earlyDataset = needsDataFirst ? await index() : null;
   const spec = earlyDataset ? withGridInput(parsed.job.spec, earlyDataset.manifest) : parsed.job.spec;
   const pretrained = await openPretrained(

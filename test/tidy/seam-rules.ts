@@ -1,5 +1,6 @@
 // Architecture rules: purity of cores, package layering, environment access and unreachable files.
 
+import { labelKindNames } from '@thaw/common/labels/label-kinds.ts';
 import {
   isIdentifier,
   isNewExpression,
@@ -180,4 +181,13 @@ function reached(sources: readonly Source[], from: readonly string[]): Set<strin
     waiting.push(...referencedFiles(source));
   }
   return found;
+}
+
+/** Only objectives compare label kinds. Other code reads label-kinds.ts, or has a table or switch over all kinds. */
+export function labelComparisons(sources: readonly Source[]): string[] {
+  const comparison = new RegExp(`labels [!=]== '(${labelKindNames.join('|')})'|\\.includes\\(([\\w.()]+\\.)?labels\\)`);
+  return sources.flatMap(({ name, text }) => {
+    if (!name.startsWith('services/') || isTest(name) || name.includes('/objectives/')) return [];
+    return text.split('\n').flatMap((line, i) => (comparison.test(line) ? [`${name}:${i + 1}: use labelRules()`] : []));
+  });
 }

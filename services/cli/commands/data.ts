@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { nounOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf, nounOf } from '@thaw/common/tasks.ts';
 import { csvText } from '@thaw/common/text/csv-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type CheckedData, checkData, type FoundSample } from '@thaw/datasets/check-data.ts';
@@ -49,7 +49,7 @@ async function check(world: World, job: string, options: CheckOptions): Promise<
   const { cacheDirectory, s3, hub } = world;
   const locations = { baseDirectory: path.dirname(file), cacheDirectory, s3, fetching: downloadReporter(world) };
   // Checking a conversation's length and format requires the model's tokenizer and chat template.
-  const isChat = objectiveOf(spec.task).labels === 'replies';
+  const isChat = labelRulesOf(spec.task).textLayout === 'conversation';
   const model = isChat ? await openPretrained({ parsed, spec }, { ...locations, hub }) : undefined;
   const line = progressLine(world.stderr, systemClock);
   const onProgress = (done: number, total: number): void => line.show('read', done, total);

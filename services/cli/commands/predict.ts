@@ -11,7 +11,7 @@ import type { CutText, Modality } from '@thaw/common/modalities/modality.ts';
 import { readText } from '@thaw/common/modalities/texts/read-text.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { inferenceCommand, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { inferenceCommand, labelRulesOf, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
 import { positiveInteger, scoreNumber } from '../arguments/options.ts';
@@ -114,7 +114,7 @@ async function predict(world: World, { out, names: typed, options }: Request): P
 
 /** Whether the task is question answering. Throws ModelInvalid if --question or --context is given for another task. */
 function hasQuestions(task: TaskName, { question, context }: QuestionOptions): boolean {
-  const isQuestionAnswering = objectiveOf(task).labels === 'answers';
+  const isQuestionAnswering = labelRulesOf(task).textLayout === 'question';
   if (isQuestionAnswering || (question === undefined && context === undefined)) return isQuestionAnswering;
   throw new ThawError('ModelInvalid', `--question: found a model trained for ${task}; expected questionAnswering`);
 }

@@ -3,7 +3,8 @@
 
 import path from 'node:path';
 import { type ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { Command } from 'commander';
 import { listenAddress, origins, positiveInteger } from '../arguments/options.ts';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
@@ -148,7 +149,10 @@ async function openRoute(model: ModelQueueOptions, bodyMegabytes: number): Promi
   const { predictions, labels } = objectiveOf(task);
   if (predictions.isGenerative) {
     const queue = await openGenerationQueue(model);
-    return { ...generateRoute(queue), others: labels === 'replies' ? chatEndpoints(queue, name) : [] };
+    return {
+      ...generateRoute(queue),
+      others: labelRules(labels).textLayout === 'conversation' ? chatEndpoints(queue, name) : [],
+    };
   }
   return predictRoute({
     task,
@@ -161,7 +165,7 @@ async function openRoute(model: ModelQueueOptions, bodyMegabytes: number): Promi
 /** Describes the model's input and gives an example curl command. */
 export function requestExample(result: TrainedModel, url: string): string {
   const { task } = result;
-  if (objectiveOf(task).labels === 'replies') {
+  if (labelRulesOf(task).textLayout === 'conversation') {
     const request = `'{"messages": [{"role": "user", "content": "Who…?"}]}'`;
     return `for chat; OpenAI-compatible base URL: ${url}v1\n  curl -d ${request} ${url}v1/chat/completions`;
   }
@@ -171,7 +175,7 @@ export function requestExample(result: TrainedModel, url: string): string {
   }
   const { noun, canBeInline } = modalityOf(task);
   if (canBeInline) {
-    const isQuestionAnswering = objectiveOf(task).labels === 'answers';
+    const isQuestionAnswering = labelRulesOf(task).textLayout === 'question';
     const exampleBody = readsPairs(result)
       ? '{"text": "It rains.", "text_pair": "It is wet."}'
       : '{"text": "your text"}';

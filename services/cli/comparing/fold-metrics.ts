@@ -4,7 +4,7 @@ import { sparseOfMap } from '@thaw/common/evaluation/sparse-counts.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
 import { confusionMetrics } from '@thaw/common/objectives/classification/metrics.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf } from '@thaw/common/tasks.ts';
 import { outOfFoldPredictions } from './linear-probe.ts';
 
 export type ComparedMetric = 'accuracy' | 'balancedAccuracy' | 'macroF1' | 'mae';
@@ -26,9 +26,9 @@ export interface ScoringOptions {
 
 /** Returns the metric for comparing models, or null if a linear probe does not support the task. */
 export function comparedMetric({ task, output: { metric } }: Pick<JobSpec, 'task' | 'output'>): ComparedMetric | null {
-  const { labels } = objectiveOf(task);
-  if (labels === 'numbers') return 'mae';
-  if (labels !== 'classes') return null;
+  const { stored } = labelRulesOf(task);
+  if (stored === 'number') return 'mae';
+  if (stored !== 'class') return null;
   return metric === 'balancedAccuracy' || metric === 'macroF1' ? metric : 'accuracy';
 }
 

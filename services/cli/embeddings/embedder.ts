@@ -7,6 +7,7 @@ import path from 'node:path';
 import { type Digest, digestOf, digestOfJson } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { classifierInput, embeddingDimension, upToEmbedding } from '@thaw/common/model/embedding-output.ts';
 import { headInput } from '@thaw/common/model/head.ts';
@@ -75,7 +76,12 @@ async function openTrainedEmbedder(
   const result = await openTrainedModel(out, world);
   const { task, graph, weights, preprocessing, loss, columns } = result;
   const { predictions, labels, grid } = objectiveOf(task);
-  if (predictions.isGenerative || labels === 'answers' || modalityOf(task).windows || readsPairs(result)) {
+  if (
+    predictions.isGenerative ||
+    labelRules(labels).textLayout === 'question' ||
+    modalityOf(task).windows ||
+    readsPairs(result)
+  ) {
     const found = `found a model for ${task}${readsPairs(result) ? ' on text pairs' : ''}`;
     const expected = 'expected one that predicts labels for a single image, clip or text, or the pretrained base model';
     throw new ThawError('NotSupported', `${model}: ${found}; ${expected}`);

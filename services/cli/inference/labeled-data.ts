@@ -3,8 +3,9 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
-import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { typesIn } from '@thaw/common/objectives/token-classification/bio-tags.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
@@ -68,7 +69,7 @@ export async function readLabeledData(data: string, options: DataOptions): Promi
   const { samples, column, warnings, areParts } = await listPieces(location, 'DATA', sampleOptions);
   const labelWarnings = [...missingWarnings(column), ...misplacedWarnings(column, { missingMax: 1, labels: kind })];
   for (const warning of [...warnings, ...labelWarnings]) warn?.(warning);
-  if (kind === 'classes') requireKnownClasses(new Set(column.labels), labels, location);
+  if (labelRules(kind).stored === 'class') requireKnownClasses(new Set(column.labels), labels, location);
   if (column.skeleton && options.skeleton)
     requireSameKeypoints(column.skeleton, options.skeleton, { place: `DATA: ${location}`, of: 'the model' });
   const sorted = [...samples].sort((a, b) => compareNames(a.id, b.id));
@@ -90,7 +91,7 @@ export async function readLabeledData(data: string, options: DataOptions): Promi
 }
 
 interface ModelClasses {
-  readonly kind: Objective['labels'];
+  readonly kind: LabelKind;
   /** The model's classes. */
   readonly labels: readonly string[];
   readonly location: string;
@@ -105,7 +106,8 @@ function annotationClassMapper(
   { kind, labels, location }: ModelClasses,
 ): (label: number, id: string) => number {
   // The classes of an NER model are B- and I- tags, two per entity type.
-  const known = kind === 'answers' ? names : kind === 'entities' ? typesIn(labels) : labels;
+  const { textLayout } = labelRules(kind);
+  const known = textLayout === 'question' ? names : textLayout === 'words' ? typesIn(labels) : labels;
   const numbers = names.map(indexByName(known));
   return (label, id) => {
     const number = numbers[label] as number;
@@ -118,10 +120,10 @@ function annotationClassMapper(
 /** Returns `numberOf`, which converts a label to its class index or regression target, and any parsing warnings. */
 function numbersOf(
   column: LabelColumn,
-  { kind, labels }: { readonly kind: string; readonly labels: readonly string[] },
+  { kind, labels }: { readonly kind: LabelKind; readonly labels: readonly string[] },
 ) {
-  if (kind === 'numbers') return readNumbers(column, 'DATA');
-  return { numberOf: kind === 'classes' ? indexByName(labels) : () => 0, warnings: [] };
+  if (labelRules(kind).stored === 'number') return readNumbers(column, 'DATA');
+  return { numberOf: labelRules(kind).stored === 'class' ? indexByName(labels) : () => 0, warnings: [] };
 }
 
 /** Throws for classes that the model does not know. Classes without samples are allowed. */

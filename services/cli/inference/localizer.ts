@@ -4,11 +4,12 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { LabelRules } from '@thaw/common/labels/label-kinds.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
 import { instanceIdMap } from '@thaw/common/objectives/instance-segmentation/instance-id-map.ts';
-import type { Objective, PredictionContext } from '@thaw/common/objectives/objective.ts';
+import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { NamedFile } from './list-files.ts';
 import type { TrainedModel } from './open-trained-model.ts';
 import { timeContext } from './time-context.ts';
@@ -88,16 +89,15 @@ export async function createLocalizer(
   };
 }
 
-/** The label kinds to which each option applies. */
-const applicableLabels: Readonly<Record<keyof LocalizationOptions, readonly Objective['labels'][]>> = {
-  draw: ['boxes', 'points', 'outlines', 'masks', 'moments'],
-  masks: ['masks', 'outlines'],
-  score: ['boxes', 'points', 'outlines', 'moments'],
+const appliesTo: Readonly<Record<keyof LocalizationOptions, (rules: LabelRules) => boolean>> = {
+  draw: ({ region }) => region !== undefined,
+  masks: ({ hasMasks }) => hasMasks === true,
+  score: ({ region }) => region === 'objects' || region === 'segments',
 };
 
 /** Whether an option applies to this task. */
 export function optionApplies(option: keyof LocalizationOptions, task: TaskName): boolean {
-  return applicableLabels[option].includes(objectiveOf(task).labels);
+  return appliesTo[option](labelRulesOf(task));
 }
 
 function requireApplicable(options: LocalizationOptions, task: TaskName): void {

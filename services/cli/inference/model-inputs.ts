@@ -7,7 +7,7 @@ import type { CutText } from '@thaw/common/modalities/modality.ts';
 import { blockSize } from '@thaw/common/model/block-size.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
 import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf } from '@thaw/common/tasks.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
 import type { SampleInput } from '@thaw/trainer/inference/messages.ts';
 import type { NamedFile } from './list-files.ts';
@@ -31,7 +31,7 @@ export interface ModelInputs {
 
 /** Returns the preprocessing settings for inputs prepared by prepareInputs. */
 export function inputPreprocessing(result: Pick<TrainedModel, 'task' | 'preprocessing'>): object {
-  return objectiveOf(result.task).labels === 'answers' ? pretokenizedSettings(result) : result.preprocessing;
+  return labelRulesOf(result.task).textLayout === 'question' ? pretokenizedSettings(result) : result.preprocessing;
 }
 
 /** Prepares the inputs, writing tokenized sequences to `folder`. */
@@ -40,7 +40,7 @@ export async function prepareInputs(
   result: TrainedModel,
   folder: string,
 ): Promise<ModelInputs> {
-  if (objectiveOf(result.task).labels !== 'answers') {
+  if (labelRulesOf(result.task).textLayout !== 'question') {
     const samples = files.map((one) => ({ ...one, rows: [one.piece ? { file: one.file, ...one.piece } : one.file] }));
     return { samples, preprocessing: result.preprocessing, unreadable: [] };
   }

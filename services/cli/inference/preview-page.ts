@@ -8,7 +8,7 @@ import type { Modality, Overlay } from '@thaw/common/modalities/modality.ts';
 import { noAnswer } from '@thaw/common/modalities/texts/question-text.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { background } from '@thaw/datasets/formats/annotations/classes/reserved-classes.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
@@ -66,7 +66,7 @@ async function cardsOf(prepared: Previewed, set: keyof typeof shown, decoder: Ch
   const settings = { ...job.model.preprocessing, tokenizer: prepared.tokenizer };
   const modality = modalityOf(job.task);
   const { augment } = job.data;
-  const isLabelled = objectiveOf(job.task).labels !== 'none';
+  const isLabelled = !labelRulesOf(job.task).isUnlabeled;
   const reader = await modality.open({ settings: job.model.preprocessing, augment });
   const refs = refsOf(set, {
     samples: columnsOf(manifest, set).ids.length,

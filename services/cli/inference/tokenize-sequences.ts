@@ -7,6 +7,7 @@ import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
@@ -68,7 +69,7 @@ export async function tokenizeSequences(
     labels,
     classes: [],
     areParts: data.areParts === true,
-    dataRules: labels === 'none' ? await rulesOf(tokenizer) : undefined,
+    dataRules: labelRules(labels).textLayout === 'corpus' ? await rulesOf(tokenizer) : undefined,
     some: async function* () {},
   });
   const file = path.join(folder, 'rows');

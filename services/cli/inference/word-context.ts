@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
 import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
 import type { NamedFile } from './list-files.ts';
 import type { TrainedModel } from './open-trained-model.ts';
 
@@ -16,7 +16,7 @@ export async function wordContext(
   { task, graph, preprocessing }: Pick<TrainedModel, 'task' | 'graph' | 'preprocessing'>,
   { file, piece }: NamedFile,
 ): Promise<PredictionContext | undefined> {
-  if (objectiveOf(task).labels !== 'entities') return undefined;
+  if (labelRulesOf(task).textLayout !== 'words') return undefined;
   const bytes = piece ? await readSampleFile({ file, content: undefined, ...piece }) : await readFile(file);
   const words = (await modalityOf(task).wordsOf?.(bytes, preprocessing, graph)) ?? [];
   return { ...modelOutput(graph), size: identityPlacement, placement: identityPlacement, words };

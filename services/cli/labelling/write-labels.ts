@@ -12,7 +12,7 @@ import { readOriginalText } from '@thaw/common/modalities/texts/read-text.ts';
 import type { Suggestion } from '@thaw/common/objectives/suggestion.ts';
 import { typesIn } from '@thaw/common/objectives/token-classification/bio-tags.ts';
 import { temporaryName, writeFileAtomic } from '@thaw/common/system/write-file.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
 import type { LabelWriter, ModelLabelInfo, SuggestedSample } from '@thaw/datasets/formats/label-writer.ts';
 import type { NamedFile } from '../inference/list-files.ts';
 import { readsPairs, type TrainedModel } from '../inference/open-trained-model.ts';
@@ -70,7 +70,7 @@ export async function writeLabels(
 
 function modelInfoOf({ name: model, task, labels, columns }: TrainedModel): ModelLabelInfo {
   // The classes of an NER model are B- and I- tags, two per entity type.
-  return { model, classes: objectiveOf(task).labels === 'entities' ? typesIn(labels) : labels, columns };
+  return { model, classes: labelRulesOf(task).textLayout === 'words' ? typesIn(labels) : labels, columns };
 }
 
 /** Returns a sample's text or text pair; undefined for other modalities. */

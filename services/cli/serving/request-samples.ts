@@ -4,7 +4,7 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
 import { z } from 'zod';
 import { type RequestBody, readBody, type SentFile } from './request-body.ts';
 
@@ -48,14 +48,15 @@ async function read(body: Uint8Array, contentType: string, model: ModelInputKind
   if (sent.kind === 'json') return samplesFromJson(sent.value, model);
   if (sent.kind === 'form') return samplesFromForm(sent, model);
   if (body.length === 0) throw new ThawError('DataInvalid', `found an empty body; expected ${expectedBody(model)}`);
-  if (objectiveOf(model.task).labels === 'answers')
+  if (labelRulesOf(model.task).textLayout === 'question')
     throw new ThawError('DataInvalid', `found a raw file or plain text; expected ${expectedBody(model)}`);
   return { samples: [{ name: 'sample', bytes: sent.bytes }], isList: false };
 }
 
 /** Describes the request body that this task expects. */
 export function expectedBody({ task, hasPairs }: ModelInputKind): string {
-  if (objectiveOf(task).labels === 'answers') return 'JSON: {"question": "…", "context": "…"}, or an array of them';
+  if (labelRulesOf(task).textLayout === 'question')
+    return 'JSON: {"question": "…", "context": "…"}, or an array of them';
   const { noun, canBeInline } = modalityOf(task);
   const fields = hasPairs ? '{"text": "…", "text_pair": "…"}' : '{"text": "…"}';
   const json = canBeInline ? `, or JSON: ${fields}, or an array of them` : '';
@@ -71,7 +72,7 @@ function samplesFromForm(
   const names = [...new Set(fields.map(([name]) => name))];
   const isText = modalityOf(task).canBeInline === true && (files.length === 0 || names.includes('text'));
   const found = `found a form${fieldsOf(Object.fromEntries(fields))}`;
-  if (files.length > 0 && (isText || objectiveOf(task).labels === 'answers'))
+  if (files.length > 0 && (isText || labelRulesOf(task).textLayout === 'question'))
     throw new ThawError('DataInvalid', `${found} and files; expected ${expectedBody(model)}`);
   if (!isText || fields.length === 0) return { samples: files, isList: true };
   const isList = names.length === 1 && fields.length > 1;
@@ -99,7 +100,7 @@ function fieldsOf(value: unknown): string {
 }
 
 function textOf(value: unknown, { task, hasPairs }: ModelInputKind): string | null {
-  if (objectiveOf(task).labels === 'answers') {
+  if (labelRulesOf(task).textLayout === 'question') {
     const { data } = questionSchema.safeParse(value);
     return data ? joinQuestion(data.question, data.context) : null;
   }

@@ -1,6 +1,6 @@
 // The demo page of `thaw serve`: drop a file or type a text to see the model's prediction.
 
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { contentPolicy } from '@thaw/pages/content-policy.ts';
 import { markup } from '@thaw/pages/markup.ts';
 import { pageStyle } from '@thaw/pages/page-style.ts';
@@ -94,7 +94,7 @@ export function servingPage(result: ServedModel): ServedPage {
 function predictionPage(result: ServedModel): PageParts {
   const { name, task } = result;
   const { noun, canBeInline } = modalityOf(task);
-  const hasQuestion = objectiveOf(task).labels === 'answers';
+  const hasQuestion = labelRulesOf(task).textLayout === 'question';
   const first = readsPairs(result)
     ? markup`<p><label>First text<br><textarea id="first" rows="4" cols="70" required></textarea></label></p>`
     : null;

@@ -1,5 +1,6 @@
 // Rejects, by name, job file fields that do not apply to the job's task, so that none is silently ignored.
 
+import { labelRules } from '../labels/label-kinds.ts';
 import type { JobFields } from '../modalities/modality.ts';
 import { standardName } from '../schema/aliases.ts';
 import type { Problem } from '../schema/problem.ts';
@@ -33,8 +34,13 @@ export function taskProblems({ task, model, data, train, output }: JobFile['spec
   for (const [index, { advanceOn }] of (train.schedule?.stages ?? []).entries()) {
     checkMetric(['train', 'schedule', 'stages', index, 'advanceOn', 'metric'], advanceOn?.metric);
   }
+  const rules = labelRules(labels);
   for (const key of ['labels', 'separator'] as const) {
-    if (data.columns?.[key] !== undefined && labels !== 'tags' && !(key === 'separator' && labels === 'moments'))
+    if (
+      data.columns?.[key] !== undefined &&
+      rules.stored !== 'classSet' &&
+      !(key === 'separator' && rules.region === 'segments')
+    )
       addProblem(['data', 'columns', key], `found ${key}; expected none`);
   }
   for (const { path, message } of inapplicableViews({ task, data })) addProblem(path, message);
@@ -47,9 +53,10 @@ export function taskProblems({ task, model, data, train, output }: JobFile['spec
         `found ${kind} at pixels, which does not apply to text; expected mixup: {at: boundary}`,
       );
   }
-  if (labels === 'classes') return problems;
+  if (rules.stored === 'class') return problems;
   if (train.cutmix && !isMixable) addProblem(['train', 'cutmix'], 'found cutmix; expected none');
-  if (train.mixup && !isMixable && labels !== 'masks') addProblem(['train', 'mixup'], 'found mixup; expected none');
+  if (train.mixup && !isMixable && rules.region !== 'pixels')
+    addProblem(['train', 'mixup'], 'found mixup; expected none');
   if (train.classWeights) addProblem(['train', 'classWeights'], 'found class weights; expected none');
   if (output.calibrate !== 'none') addProblem(['output', 'calibrate'], `found ${output.calibrate}; expected none`);
   return problems;

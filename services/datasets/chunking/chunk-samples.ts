@@ -11,6 +11,7 @@ import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { Chunker, Modality, ResolvedSamples, TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import { type HeldOutQuestion, questionsMax } from '@thaw/common/modalities/texts/held-out-questions.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
@@ -59,7 +60,7 @@ export async function chunkSamples(
   const { maxBadSamples: badMax } = spec.data;
   const keyParts = [chunker.key, manifest.digest, manifest.looksDigest ?? null, badMax];
   // Regression has its own cache key, because older cache entries store labels as unsigned integers.
-  const digest = digestOfJson(labels === 'numbers' ? [...keyParts, 'any numbers'] : keyParts);
+  const digest = digestOfJson(labelRules(labels).stored === 'number' ? [...keyParts, 'any numbers'] : keyParts);
   const folder = path.join(cacheDirectory, cutFolder);
   const cached = await findCachedChunks(folder, digest);
   const cut = cached ?? (await chunkAll(data, { modality, chunker, read, digest, folder, badMax, cutting }));

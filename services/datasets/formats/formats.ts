@@ -4,7 +4,8 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Objective } from '@thaw/common/objectives/objective.ts';
+import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { SampleListing } from '../sample-list.ts';
 import { InputLedger } from './accounting/input-ledger.ts';
 import { withInvalidRows } from './accounting/invalid-rows.ts';
@@ -46,32 +47,32 @@ export const formats = {
   answers: [answers],
   entities: [entities],
   none: [tarShards, tableFolder, plainTexts, sampleTable],
-} as const satisfies Readonly<Record<Objective['labels'], readonly SampleFormat[]>>;
+} as const satisfies Readonly<Record<LabelKind, readonly SampleFormat[]>>;
 
 /**
  * The formats that can be detected from the first object of a JSON file, with their label types. The first match wins:
  * a question and answer without a context is a conversation, although the question-answering format matches too.
  */
-export const detectableFormats = (Object.entries(formats) as [Objective['labels'], readonly SampleFormat[]][]).flatMap(
+export const detectableFormats = (Object.entries(formats) as [LabelKind, readonly SampleFormat[]][]).flatMap(
   ([labels, known]) => known.flatMap(({ title, begins }) => (begins ? [{ labels, title, begins }] : [])),
 );
 
 /** Whether this label type can be stored in a table column, as remote sources require. */
-export function supportsTables(labels: Objective['labels'] = 'classes'): boolean {
+export function supportsTables(labels: LabelKind = 'classes'): boolean {
   return formats[labels].some((format) => format === sampleTable);
 }
 
 /** Returns the writers that export predictions of this label type for manual correction. */
-export function writersOf(labels: Objective['labels']): readonly LabelWriter[] {
+export function writersOf(labels: LabelKind): readonly LabelWriter[] {
   return writersIn(formats[labels], labels);
 }
 
-function writersIn(known: readonly SampleFormat[], labels: Objective['labels'] = 'classes'): readonly LabelWriter[] {
+function writersIn(known: readonly SampleFormat[], labels: LabelKind = 'classes'): readonly LabelWriter[] {
   return known.flatMap(({ writers = [] }) => writers).filter((writer) => writer.of === labels);
 }
 
 /** Whether this label type can be stored in tar shards next to the samples. */
-export function supportsTars(labels: Objective['labels'] = 'classes'): boolean {
+export function supportsTars(labels: LabelKind = 'classes'): boolean {
   return formats[labels].some((format) => format === tarShards);
 }
 
@@ -101,7 +102,7 @@ export async function findData(given: DataPath, options: SampleReadOptions): Pro
     ? [path.dirname(dataPath.location), path.basename(dataPath.location)]
     : [dataPath.location, fileKinds((await dataPath.listing()).files) || 'nothing'];
   const titles = new Intl.ListFormat('en', { type: 'disjunction' }).format(known.map(({ title }) => title));
-  const kind = options.labels === 'points' ? 'keypoint annotations' : 'annotations';
+  const kind = labelRules(options.labels).title;
   const expected =
     known.length > 1 && !supportsTables(options.labels) ? `${kind} in one of these formats: ${titles}` : titles;
   throw new ThawError('DataInvalid', `${dataPath.field}: ${folder}: found ${found}; expected ${expected}`);

@@ -4,8 +4,8 @@
 import type { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import type { Modality, SampleFiles } from '@thaw/common/modalities/modality.ts';
-import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { ExtractedSamples } from '../extracted-samples.ts';
 import type { SampleListing } from '../sample-list.ts';
 import type { InputLedger } from './accounting/input-ledger.ts';
@@ -48,7 +48,7 @@ export interface FoundData {
 /** Options for reading samples in any format. */
 export interface SampleReadOptions {
   /** The label type. Default: classes. */
-  readonly labels?: Objective['labels'] | undefined;
+  readonly labels?: LabelKind | undefined;
   /** The modality's file extensions and other rules for sample files. */
   readonly of: SampleFiles & Pick<Partial<Modality>, 'sizeOf'>;
   /** The column names that the job specifies. */

@@ -3,10 +3,11 @@
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resolveSplit } from '@thaw/common/job/resolve.ts';
+import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import { defaultSequenceLength } from '@thaw/common/modalities/texts/text-settings.ts';
-import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
@@ -65,7 +66,7 @@ export async function guessJob(location: string, given?: TaskName): Promise<Gues
       samples.missing.length > 0 ? 'SourceNotFound' : 'DataInvalid',
       `${location}: ${missingText(samples)}`,
     );
-  if (labels === 'classes' && isComplete) requireClasses(samples.labels, samples, location);
+  if (labelRules(labels).stored === 'class' && isComplete) requireClasses(samples.labels, samples, location);
   const splits = assignSplits(samples, { split: resolveSplit({}), of, labels });
   // A job that names the column would skip samples that have no value in it.
   const isGrouped =
@@ -98,7 +99,8 @@ export async function guessJob(location: string, given?: TaskName): Promise<Gues
 async function withColumns(dataPath: DataPath, task: TaskName): Promise<DetectedTask> {
   const { labels } = objectiveOf(task);
   const of = modalityOf(task);
-  const isPlain = (labels === 'none' && isSampleFile(of, dataPath.location)) || (await tarsAt(dataPath, of));
+  const isPlain =
+    (labelRules(labels).isUnlabeled && isSampleFile(of, dataPath.location)) || (await tarsAt(dataPath, of));
   if (isPlain || !supportsTables(labels)) return { task };
   const table = dataPath.isFile ? dataPath : mainFile(await tablesIn(dataPath, { labels, of }), dataPath);
   return (table && (await guessTable(table.location, table.field, task).catch(nullIfInvalid))) ?? { task };
@@ -113,7 +115,7 @@ const annotated: Description = ({ length }, { format }) =>
   `${plural(length, 'image')} with ${format === boxTable.title ? format : `${format} annotations`}`;
 
 /** Phrases to follow "found", by label type. */
-const descriptions: Readonly<Record<Objective['labels'], Description>> = {
+const descriptions: Readonly<Record<LabelKind, Description>> = {
   classes: ({ length, labels }, { noun }) => `${plural(length, noun)} in ${labels.length} classes`,
   tags: ({ length, annotationClasses }, { noun }) =>
     `${plural(length, noun)} with any of ${plural(annotationClasses.length, 'label')}`,

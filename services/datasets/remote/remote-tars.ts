@@ -3,6 +3,7 @@
 
 import { etagStamp } from '@thaw/common/data/etag-stamp.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { ListedObject } from '@thaw/fetching/list-objects.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
@@ -48,9 +49,11 @@ export async function listRemoteTars(spec: DataSpec, options: RemoteOptions): Pr
   const tars = [...files].flatMap((file) => byName.get(file) ?? []);
   const { shown } = root;
   options.fetching?.(`the headers of ${tars.length} tars in ${shown}`);
-  const hasLabels = labels !== 'none';
+  const hasLabels = !labelRules(labels).isUnlabeled;
   const hasClassList =
-    labels !== 'numbers' && classList !== undefined && ledger.ignore.patternOf(classList) === undefined;
+    labelRules(labels).stored !== 'number' &&
+    classList !== undefined &&
+    ledger.ignore.patternOf(classList) === undefined;
   const { samples, warnings } = await listTars({
     field,
     root: shown,

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
+import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { type ListedSample, SampleList } from '../sample-list.ts';
 import { assertMessages } from '../testing/assert-messages.ts';
@@ -207,7 +207,7 @@ test('rare objects are spread over the folds, and only multi-label classes may b
     list.annotationClasses = ['usual', 'rare'];
     return list;
   };
-  const setsOf = (count: number, labels: Objective['labels'], number = 1) =>
+  const setsOf = (count: number, labels: LabelKind, number = 1) =>
     assignSplits(withRare(count), { split: inFold(number, 4), of: anySample, labels }).sets;
   for (const number of [1, 2, 3, 4]) assert.equal(countsOf(setsOf(4, 'boxes', number).slice(0, 4))[2], 1);
   for (const labels of ['boxes', 'points', 'outlines', 'masks', 'entities', 'moments'] as const)

@@ -8,7 +8,8 @@ import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts'
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { classesIn } from '@thaw/common/labels/annotations.ts';
-import type { Objective } from '@thaw/common/objectives/objective.ts';
+import type { LabelKind, LabelRules } from '@thaw/common/labels/label-kinds.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { DataSpec } from '../list-samples.ts';
 import type { ListedSample, SampleList } from '../sample-list.ts';
@@ -37,13 +38,14 @@ export function assignSplits(
   listed: SampleList,
   { split, of, labels = 'classes', dataRules, duplicates }: SplitOptions,
 ): AssignedSplits {
+  const rules = labelRules(labels);
   const groups = inferredGroups(listed, { split, of, dataRules });
   if (split.kind === 'explicit' || arePresplit(listed)) {
     if (split.kind === 'hash' && split.fold) throw presplitFoldsError(listed);
     const given = Array.from(listed, ({ set = 'train' }) => set);
     const complete = withMissingSplit(listed, given, { split, groups, labels, dataRules, duplicates });
     const { sets, warnings } =
-      labels === 'answers' ? withIntactContexts(listed, complete.sets) : { ...complete, warnings: [] };
+      rules.textLayout === 'question' ? withIntactContexts(listed, complete.sets) : { ...complete, warnings: [] };
     return {
       sets,
       dividedBy: split.kind === 'explicit' ? 'folders' : 'column',
@@ -51,15 +53,19 @@ export function assignSplits(
       warnings: [...warnings, ...groupLeakageWarnings(listed, sets, groups)],
     };
   }
-  const hasClasses = labels === 'classes';
+  const hasClasses = rules.stored === 'class';
   const { fold } = split;
   const method = fold
     ? 'cross-validation folds, by hash'
     : `${splitNames.map((set) => `${allowedText(split[set])} ${set}`).join(', ')}, by hash`;
   const stratified = (samples: Column<ListedSample>): Column<SplitSample> =>
-    stratificationView(samples, { labels, names: listed.annotationClasses, isForFolds: fold !== undefined });
+    stratificationView(samples, {
+      by: rules.stratified,
+      names: listed.annotationClasses,
+      isForFolds: fold !== undefined,
+    });
   // In multi-label data, rare labels may be missing from the training set.
-  const mayLack = labels === 'tags';
+  const mayLack = rules.stored === 'classSet';
   const divide = (samples: Column<SplitSample>): SplitName[] =>
     fold
       ? splitByFold(groupedForFolds(samples, { fold, mayLack }, duplicates), { ...split, fold, mayLack }, dataRules)
@@ -118,7 +124,7 @@ const takenFrom = {
 
 interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'dataRules' | 'duplicates'> {
   readonly groups: LikelyGroups | null;
-  readonly labels: Objective['labels'];
+  readonly labels: LabelKind;
 }
 
 /** Creates the missing split of a dataset that has only two of the three, as many do. */
@@ -134,7 +140,7 @@ function withMissingSplit(
   const grouped = groups ? regrouped(listed, groups) : listed;
   const indices = [...given.keys()].filter((index) => given[index] === from);
   const divided = stratificationView(grouped, {
-    labels: stratifiedAs(labels, from, dataRules),
+    by: stratifiedAs(labels, from, dataRules),
     names: listed.annotationClasses,
   });
   const part = indices.map((index) => divided.at(index) as SplitSample);
@@ -150,13 +156,13 @@ function withMissingSplit(
 }
 
 /**
- * Returns the label type to stratify by when creating a missing split. Multi-class validation samples are not
+ * Returns what to stratify by when creating a missing split. Multi-class validation samples are not
  * stratified, because covering the classes would move some of them into the training set.
  */
-function stratifiedAs(labels: Objective['labels'], from: SplitName, dataRules?: EarlierRules): Objective['labels'] {
-  if (isReadBy(3, dataRules)) return labels === 'moments' ? labels : 'classes';
-  if (labels === 'moments' || labels === 'tags') return from === 'train' ? labels : 'numbers';
-  return labels === 'numbers' ? labels : 'classes';
+function stratifiedAs(labels: LabelKind, from: SplitName, dataRules?: EarlierRules): LabelRules['stratified'] {
+  const { stratified, stored } = labelRules(labels);
+  if (isReadBy(3, dataRules) && stored !== 'annotations') return 'class';
+  return stratified === 'classes' && from !== 'train' && !isReadBy(3, dataRules) ? 'nothing' : stratified;
 }
 
 /** Prevents leakage by moving all questions about a context into the first split that contains one of them. */
@@ -205,30 +211,23 @@ function arePresplit(samples: SampleList): boolean {
   return true;
 }
 
-/** Label types whose classes are stratified only for cross-validation. */
-const objects = ['boxes', 'points', 'outlines', 'masks', 'entities'] as const;
-
 interface Labeled {
-  readonly labels: Objective['labels'];
+  readonly by: LabelRules['stratified'];
   /** Class names of the annotations, by class index. */
   readonly names: readonly string[];
   readonly isForFolds?: boolean;
 }
 
-/**
- * Returns the view of the samples that stratification uses. Regression targets and spatial annotations are not
- * stratified. A long video or a multi-label sample has several classes, which every split should cover. For
- * cross-validation, object classes are stratified too, because every fold must train on every class.
- */
+/** Returns the view of the samples that stratification uses. */
 function stratificationView(
   samples: Column<ListedSample>,
-  { labels, names, isForFolds = false }: Labeled,
+  { by, names, isForFolds = false }: Labeled,
 ): Column<SplitSample> {
-  if (labels === 'classes') return samples;
-  const stratifiedTypes: readonly Objective['labels'][] = ['moments', 'tags', ...(isForFolds ? objects : [])];
+  if (by === 'class') return samples;
+  const coversClasses = by === 'classes' || (by === 'classesInFolds' && isForFolds);
   const at = (index: number): SplitSample | undefined => {
     const sample = samples.at(index);
-    if (!stratifiedTypes.includes(labels) || !sample) return sample && { ...sample, label: '' };
+    if (!coversClasses || !sample) return sample && { ...sample, label: '' };
     const shows = Array.from(classesIn(sample.regions as Uint8Array), (label) => names[label] as string);
     return { ...sample, label: '', shows };
   };

@@ -1,7 +1,7 @@
 // Plausibility checks that reveal a wrong label column or task: labels that are all alike, all different, or
 // measurements instead of classes.
 
-import type { Objective } from '@thaw/common/objectives/objective.ts';
+import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import type { SampleList } from '../sample-list.ts';
 
 /** Fewer samples say nothing about their labels. */
@@ -10,7 +10,7 @@ const samplesMin = 10;
 const measurementsMin = 10;
 
 /** `source` says where the labels come from. */
-export function labelWarnings(listed: SampleList, labels: Objective['labels'], source = 'the dataset'): string[] {
+export function labelWarnings(listed: SampleList, labels: LabelKind, source = 'the dataset'): string[] {
   if (listed.length < samplesMin) return [];
   const problem = problems[labels]?.(listed);
   return problem ? [`the labels from ${source} ${problem}`] : [];
@@ -18,7 +18,7 @@ export function labelWarnings(listed: SampleList, labels: Objective['labels'], s
 
 const otherColumn = 'if these are not the labels, set data.columns: {label: NAME}';
 
-const problems: Partial<Record<Objective['labels'], (listed: SampleList) => string | false>> = {
+const problems: Partial<Record<LabelKind, (listed: SampleList) => string | false>> = {
   classes: ({ labels, length }) => classProblem(labels, length),
   numbers: ({ labels }) => labels.length === 1 && `are all ${labels[0]}; ${otherColumn}`,
   tags(listed) {

@@ -1,12 +1,13 @@
 // Writes model.onnx and the config files that transformers libraries expect next to it: image preprocessing and class
 // names.
 
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeAtomicWith, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { ExportableModel } from '../exportable-model.ts';
 import { imageProcessor } from '../image-processor.ts';
 import { protobufBytesMax, writePieces } from '../large-fields.ts';
@@ -61,7 +62,7 @@ function processorOf({ graph, task, preprocessing }: ExportableModel): object | 
   const { length } = inputShapeOf(graph);
   if (length < 3) return null;
   const kind = length > 3 ? 'VideoMAEImageProcessor' : undefined;
-  const isSegmentation = objectiveOf(task).labels === 'masks';
+  const isSegmentation = labelRulesOf(task).region === 'pixels';
   return imageProcessor(preprocessing as ImageSettings, isSegmentation ? 'SegformerImageProcessor' : kind);
 }
 
@@ -77,7 +78,12 @@ function browserConfig({ graph, task, classes }: ExportableModel): object | null
   const { labels } = objectiveOf(task);
   const { name = 'pixel_values', areChannelsLast = false } = sourceInput(graph) ?? {};
   if (name !== 'pixel_values' || areChannelsLast) return null;
-  if (!isImageModel || !(labels === 'classes' || labels === 'masks') || endsInSigmoid(graph)) return null;
+  if (
+    !isImageModel ||
+    !(labelRules(labels).stored === 'class' || labelRules(labels).region === 'pixels') ||
+    endsInSigmoid(graph)
+  )
+    return null;
   return {
     model_type: browserModelType,
     id2label: Object.fromEntries(classes.entries()),

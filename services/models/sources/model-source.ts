@@ -6,9 +6,9 @@ import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import type { JobFacts } from '@thaw/common/job/resolve.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
-import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { PretrainedFiles } from '@thaw/common/results/report.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
@@ -94,7 +94,7 @@ export interface HubOptions {
 
 export interface PretrainedHead {
   /** The label type of the head's task: `entities` for NER, or `answers` for question answering. */
-  readonly kind: Objective['labels'];
+  readonly kind: LabelKind;
   /** Names of the head's outputs; empty for a task whose heads all have the same outputs. */
   readonly labels: readonly string[];
   /** Weights of shape [width, outputs]. */

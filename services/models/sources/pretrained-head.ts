@@ -2,15 +2,15 @@
 // question answering, or object detection.
 
 import { digestOf, digestOfJson } from '@thaw/common/data/digest.ts';
+import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
-import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { withDetectorHeads } from '../detr/detector-heads.ts';
 import type { ModelSource } from './model-source.ts';
 
 interface HeadTask {
   /** The label type of the job's task, such as `entities` or `answers`. */
-  readonly labels: Objective['labels'];
+  readonly labels: LabelKind;
   /** Names of the job's classes, in the order of its outputs. */
   readonly classes: readonly string[];
   /** True if the job has layers of its own between the backbone and the output. */

@@ -10,7 +10,14 @@ import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undef
 import { mainMetric, namedMetricsIn, namedMetricText, operatingPointText } from '@thaw/common/results/metric-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
-import { inferenceCommand, modalityOf, modelDescription, nounOf, objectiveOf } from '@thaw/common/tasks.ts';
+import {
+  inferenceCommand,
+  labelRulesOf,
+  modalityOf,
+  modelDescription,
+  nounOf,
+  objectiveOf,
+} from '@thaw/common/tasks.ts';
 import { markdownCode, markdownText } from '@thaw/common/text/markdown-text.ts';
 import { none, plural } from '@thaw/common/text/number-text.ts';
 import { measuredText, percentText, scoreText } from '../number-text.ts';
@@ -186,7 +193,7 @@ function useLines({ task, model, output }: ResolvedJob, isForPeft: boolean): str
 /** Returns inference examples for other frameworks. Only image classifiers have them. */
 function codeLines({ task, model, output, train }: ResolvedJob, possible: readonly Format[]): string[] {
   const isImageModel = modalityOf(task).inputShape(model.preprocessing).length === 3;
-  if (!isImageModel || objectiveOf(task).labels !== 'classes') return [];
+  if (!isImageModel || labelRulesOf(task).stored !== 'class') return [];
   const ending = train.loss.kind === 'binaryCrossEntropy' ? 'sigmoid' : 'softmax';
   return imageCode(model.preprocessing as ImageSettings, { written: output.formats, possible, ending });
 }

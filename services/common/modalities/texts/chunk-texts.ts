@@ -7,6 +7,7 @@ import { isReadBy } from '../../data/earlier-rules.ts';
 import { viewBytes } from '../../data/view-bytes.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import { type Annotations, packAnnotations, unpackAnnotations } from '../../labels/annotations.ts';
+import { labelRules } from '../../labels/label-kinds.ts';
 import type { Graph } from '../../model/graph.ts';
 import { contextLengthOf } from '../../model/sequence-length.ts';
 import { tagsOf } from '../../objectives/token-classification/bio-tags.ts';
@@ -38,9 +39,11 @@ const tokensStep = 16;
 type Options = ChunkerOptions<TextSettings, { readonly tokens?: number | undefined }>;
 
 export async function openTextChunker(requested: Options): Promise<Chunker<TextSettings>> {
-  if (requested.labels === 'replies') return openConversationChunker(requested);
+  if (labelRules(requested.labels).textLayout === 'conversation') return openConversationChunker(requested);
   const { labels, areParts, arePairs, encoding, dataRules } = requested;
-  const [isConcatenated, hasEntities, hasQuestions] = [labels === 'none', labels === 'entities', labels === 'answers'];
+  const { textLayout } = labelRules(labels);
+  const isConcatenated = textLayout === 'corpus';
+  const [hasEntities, hasQuestions] = [textLayout === 'words', textLayout === 'question'];
   const tokenizer = await openTokenizer(requested.tokenizer, dataRules);
   if (hasQuestions || arePairs) requirePairs(tokenizer);
   const read = (bytes: Uint8Array): string => readText(bytes, encoding);
@@ -205,7 +208,7 @@ const conversationRules = 'conversations 3';
 
 /** Returns whether words are tokenized in context. Models and runs that tokenized each word separately continue to. */
 function hasWordTokens({ settings, labels, dataRules }: Options): true | undefined {
-  if (labels !== 'entities' && labels !== 'answers') return undefined;
+  if (labelRules(labels).textLayout !== 'words' && labelRules(labels).textLayout !== 'question') return undefined;
   const isLearned = settings.hasWords || settings.questions;
   return (isLearned ? settings.keepsTokens : !isReadBy(3, dataRules)) || undefined;
 }
@@ -225,8 +228,11 @@ async function chooseSequenceLength(
   lengthOf: (bytes: Uint8Array) => number,
 ): Promise<number> {
   if (input.tokens !== undefined) return input.tokens;
-  const most = Math.min(sequenceLengthLimit(graph), labels === 'answers' ? questionTokensMax : sequenceLengthMax);
-  if (labels === 'none') return Math.min(defaultSequenceLength, most);
+  const most = Math.min(
+    sequenceLengthLimit(graph),
+    labelRules(labels).textLayout === 'question' ? questionTokensMax : sequenceLengthMax,
+  );
+  if (labelRules(labels).textLayout === 'corpus') return Math.min(defaultSequenceLength, most);
   const lengths: number[] = [];
   for await (const bytes of some()) {
     try {
@@ -237,7 +243,8 @@ async function chooseSequenceLength(
   }
   lengths.sort((a, b) => a - b);
   const typicalLength = lengths[Math.ceil(untruncatedFraction * lengths.length) - 1] ?? defaultSequenceLength;
-  const requested = labels === 'replies' ? Math.max(typicalLength, defaultSequenceLength) : typicalLength;
+  const requested =
+    labelRules(labels).textLayout === 'conversation' ? Math.max(typicalLength, defaultSequenceLength) : typicalLength;
   return Math.min(tokensStep * Math.ceil(requested / tokensStep), most);
 }
 

@@ -4,6 +4,7 @@
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { type DataPath, isSampleFile } from '../data-path.ts';
 import type { LabelWriter } from '../label-writer.ts';
 import type { FoundData, ReaderOptions, SampleFormat } from '../sample-format.ts';
@@ -81,7 +82,7 @@ async function sourceAt(
 ): Promise<AnnotationSource & Pick<FoundData, 'folder'>> {
   const { labels, of, dataRules } = given;
   const { field, location, isFile } = dataPath;
-  const wanted = labels === 'masks' || labels === 'points' || labels === 'outlines' ? labels : 'boxes';
+  const wanted = labelRules(labels).imageAnnotation ?? 'boxes';
   const options = { ...given, field, wanted, isAsBefore: isReadBy(3, dataRules) } as const;
   if (isFile && !representsFolder(location))
     return { ...options, root: path.dirname(location), only: path.basename(location), files: [], pictures: [] };

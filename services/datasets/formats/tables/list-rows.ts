@@ -7,6 +7,7 @@ import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
 import type { ListedSample } from '../../sample-list.ts';
 import { SampleList } from '../../sample-list.ts';
@@ -119,8 +120,8 @@ function requireLabel(
   const refuse = (problem: string): never => {
     throw new ThawError('DataInvalid', `${file}:${row.line}: found the label "${label}"${problem}`);
   };
-  if (labels === 'numbers' && !parseNumber(label)) refuse(notANumberText(label));
-  const why = labels === 'classes' && whyNoValue(label);
+  if (labelRules(labels).stored === 'number' && !parseNumber(label)) refuse(notANumberText(label));
+  const why = labelRules(labels).stored === 'class' && whyNoValue(label);
   if (why) refuse(`, ${why}; expected a class in every row: fix the cell, or delete the row`);
 }
 

@@ -3,7 +3,7 @@
 
 import { allowedText, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Objective } from '@thaw/common/objectives/objective.ts';
+import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { IncompleteRow, SampleList } from '../../sample-list.ts';
@@ -109,13 +109,23 @@ function limitText(fraction: number, found: number): string {
   return `${limit}; skip them with \`--set ${maxBadSamplesSetting(found)}\`, or list them with \`thaw data check\``;
 }
 
-/** Message parts per label type: the noun after "3 of 40", the problem, and the items that are skipped. */
-const misplacedWords = {
-  entities: ['text', 'has an entity with wrong offsets', 'texts'],
-  moments: ['segment', 'cannot be used', 'segments'],
-  answers: ['question', 'has an answer with a wrong offset', 'answers'],
-  replies: ['conversation', 'has no answer', 'conversations'],
-} as const;
+interface MisplacedWords {
+  /** The noun after "3 of 40". */
+  readonly noun: string;
+  readonly problem: string;
+  /** The items that are skipped. */
+  readonly skipped: string;
+  /** Set if a sample with a bad label may remain, because it has other labels. */
+  readonly mayRemain?: true;
+}
+
+const misplacedWords: Partial<Record<LabelKind, MisplacedWords>> = {
+  entities: { noun: 'text', problem: 'has an entity with wrong offsets', skipped: 'texts' },
+  moments: { noun: 'segment', problem: 'cannot be used', skipped: 'segments' },
+  answers: { noun: 'question', problem: 'has an answer with a wrong offset', skipped: 'answers', mayRemain: true },
+  replies: { noun: 'conversation', problem: 'has no answer', skipped: 'conversations' },
+};
+const otherWords: MisplacedWords = { noun: 'sample', problem: 'has an invalid label', skipped: 'samples' };
 
 /**
  * Warns about misaligned answers, entities or action segments, and conversations without an answer. Throws DataInvalid
@@ -123,25 +133,17 @@ const misplacedWords = {
  */
 export function misplacedWarnings(
   samples: Pick<SampleList, 'length' | 'misplaced'> & Partial<Pick<SampleList, 'segmentCount'>>,
-  { missingMax = 0, labels }: Limit & { readonly labels?: Objective['labels'] | undefined },
+  { missingMax = 0, labels = 'answers' }: Limit & { readonly labels?: LabelKind | undefined },
 ): string[] {
   const { length, misplaced, segmentCount = 0 } = samples;
   if (misplaced.length === 0) return [];
-  const kind = labels === 'entities' || labels === 'moments' || labels === 'replies' ? labels : 'answers';
-  const [noun, what, skipped] = misplacedWords[kind];
-  // A question with a bad answer may still be among the samples; a text with a bad entity never is.
-  const all = {
-    entities: length + misplaced.length,
-    replies: length + misplaced.length,
-    moments: segmentCount,
-    answers: Math.max(length, misplaced.length),
-  };
+  const { noun, problem: what, skipped, mayRemain } = misplacedWords[labels] ?? otherWords;
+  const all = segmentCount || (mayRemain ? Math.max(length, misplaced.length) : length + misplaced.length);
   const named = previewList(misplaced.map(({ id, reason }) => (reason === what ? id : `${id} ${reason}`)));
   const wrong = misplaced.length === 1 ? what : what.replace(/^has/, 'have');
-  const found = `${misplaced.length} of ${plural(all[kind], noun)} ${wrong}`;
-  if (misplaced.length <= badSamplesAllowed(missingMax, all[kind]))
-    return [`${found}; skipping these ${skipped}: ${named}`];
-  const fraction = misplaced.length / all[kind];
+  const found = `${misplaced.length} of ${plural(all, noun)} ${wrong}`;
+  if (misplaced.length <= badSamplesAllowed(missingMax, all)) return [`${found}; skipping these ${skipped}: ${named}`];
+  const fraction = misplaced.length / all;
   throw new ThawError('DataInvalid', `spec.data.source: ${found}: ${named}; ${limitText(missingMax, fraction)}`);
 }
 

@@ -6,6 +6,7 @@ import type { CountList } from '@thaw/common/data/columns.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { mayRepeat } from '@thaw/common/text/text-key.ts';
 import type { SampleList, SampleListing } from '../../sample-list.ts';
@@ -42,7 +43,7 @@ export async function readSampleTable(file: string, field: string, given: TableR
   };
   const files = remote || known.hasInlineSamples ? null : listedFiles(file, paths, reading);
   const mayGroup = field === 'spec.data.source' && group === undefined && known.likelyGroup === undefined;
-  const hasClasses = labels === undefined || labels === 'classes';
+  const hasClasses = labelRules(labels).stored === 'class';
   const found = mayGroup && !isByEarlierRules ? withSources(known, completeTable, { of, hasClasses }) : known;
   const { columns, warnings: columnWarnings } = await ignoreSourceVideoTimes(found, completeTable, async (location) => {
     if (!files) return null;
@@ -87,10 +88,11 @@ export async function openTable(file: string, field: string, reading: TableReadO
   const given = await readRows({ file, field, of, encoding, bytes: remote?.bytes, dataRules, ledger, mayLackHeader });
   const named = { ...positionalColumns(given, of), ...reading.columns };
   const { areConversations, warnings = [] } = given;
-  const options = { mayLackNamed, dataRules, hasPairs, areConversations, hasLabels: labels !== 'none' };
+  const options = { mayLackNamed, dataRules, hasPairs, areConversations, hasLabels: !labelRules(labels).isUnlabeled };
   const find = (list: CsvRows, columns: ColumnNames = named) =>
     findColumns(list, { file, field, of, group, named: columns, ...options });
-  if (labels !== 'tags') return { list: given, known: find(given), tags: null, notices: warnings };
+  if (labelRules(labels).stored !== 'classSet')
+    return { list: given, known: find(given), tags: null, notices: warnings };
   const { columns, ...list } = withLabelColumn(given, { file, columns: named, group, mayLackNamed, ledger });
   const known = find(list, columns);
   const { rows, notices } = taggedRows(list, known, { file, separator: named.separator, ledger, dataRules });

@@ -3,6 +3,7 @@
 
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import { nullIfInvalid } from '../accounting/invalid-rows.ts';
@@ -48,9 +49,9 @@ export const tableFolder: SampleFormat = {
 /** Returns the tables of a folder; none if its sample files are a dataset by themselves. Throws DataInvalid. */
 export async function tablesIn(dataPath: DataPath, { of, labels }: SampleReadOptions): Promise<SplitFile[]> {
   const { files } = await dataPath.listing();
-  if (labels === 'none') {
+  if (labelRules(labels).isUnlabeled) {
     for (const file of files) if (isSampleFile(of, file) && !isMetadataFile(file)) return [];
-  } else if (labels !== 'tags' && hasClassFolders(files, of)) return [];
+  } else if (labelRules(labels).stored !== 'classSet' && hasClassFolders(files, of)) return [];
   const tables = await splitFilesAt(dataPath, recordFileNames);
   // A .txt file is a table only if it is named after a split, such as train.txt.
   return tables.length > 0 ? tables : (await splitFilesAt(dataPath, [/^[^/]*\.txt$/i])).filter(({ set }) => set);

@@ -3,6 +3,7 @@
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { withReader } from '@thaw/common/modalities/read-content.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
@@ -83,10 +84,9 @@ async function readTars(
   options: ReaderOptions,
 ): Promise<SampleListing> {
   const { labels } = options;
-  const hasLabels = labels !== 'none';
+  const hasLabels = !labelRules(labels).isUnlabeled;
   const open = (name: string) => tarAt(path.join(root, name), field);
-  const classes =
-    labels === 'classes' || labels === undefined ? await findClassList({ root, files: otherFiles }) : null;
+  const classes = labelRules(labels).stored === 'class' ? await findClassList({ root, files: otherFiles }) : null;
   return listTars({ ...options, field, root, names: tars, otherFiles, hasLabels, classes, concurrency, open });
 }
 

@@ -8,7 +8,7 @@ import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { transformBoxes, transformMask } from '@thaw/common/labels/transform-annotations.ts';
 import type { Overlay } from '@thaw/common/modalities/modality.ts';
 import { decodeRetainedAnnotations } from '@thaw/common/objectives/retained-annotations.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
 
 interface Tested {
   readonly job: Pick<ResolvedJob, 'task' | 'model'>;
@@ -20,7 +20,7 @@ export function mistakeOverlays(samples: readonly KeptSample[], { job, manifest 
   const { regions } = columnsOf(manifest, 'test');
   const { skeleton } = manifest;
   const transformFor = modalityOf(job.task).coordinateTransformer?.({ settings: job.model.preprocessing, augment: [] });
-  if (!regions || !transformFor || objectiveOf(job.task).labels === 'tags') return [];
+  if (!regions || !transformFor || labelRulesOf(job.task).stored === 'classSet') return [];
   return samples.map(({ sample, about }) => {
     const truth = unpackAnnotations(regions.at(sample) as Uint8Array);
     const predicted = decodeRetainedAnnotations(about);

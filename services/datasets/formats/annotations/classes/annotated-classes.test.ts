@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
-import type { Objective } from '@thaw/common/objectives/objective.ts';
+import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import { SampleList } from '../../../sample-list.ts';
 import { annotatedClasses } from './annotated-classes.ts';
 
@@ -43,8 +43,7 @@ test('the error names five classes missing from training, and the kind of sample
 });
 
 test('the error for a dataset without annotations names what the task needs', () => {
-  const classesOf = (labels: Objective['labels']) =>
-    annotatedClasses(listed([], [[]]), ['train'], { ...asked, labels });
+  const classesOf = (labels: LabelKind) => annotatedClasses(listed([], [[]]), ['train'], { ...asked, labels });
   for (const [labels, expected] of [
     ['boxes', 'bounding boxes'],
     ['masks', 'two classes'],

@@ -3,13 +3,14 @@
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { classesIn } from '@thaw/common/labels/annotations.ts';
-import type { Objective } from '@thaw/common/objectives/objective.ts';
+import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { SampleList } from '../../../sample-list.ts';
 import { background } from './reserved-classes.ts';
 
 interface ClassOptions {
-  readonly labels: Objective['labels'];
+  readonly labels: LabelKind;
   /** Path of the dataset, for messages. */
   readonly place: string;
 }
@@ -22,7 +23,8 @@ export function annotatedClasses(
   sets: readonly SplitName[],
   { labels, place }: ClassOptions,
 ): string[] {
-  if (['classes', 'numbers', 'replies', 'none'].includes(labels)) return [];
+  const { stored, stratified, region, textLayout } = labelRules(labels);
+  if (stored !== 'annotations') return [];
   const [present, inTraining] = [new Set<string>(), new Set<string>()];
   let row = 0;
   for (const { regions } of listed) {
@@ -34,10 +36,10 @@ export function annotatedClasses(
     row += 1;
   }
   requireEnoughClasses([...present], { labels, place });
-  if (labels === 'answers') return [...present].sort(compareNames);
+  if (stratified === 'nothing') return [...present].sort(compareNames);
   const missing = [...present].filter((name) => !inTraining.has(name)).sort(compareNames);
   if (missing.length > 0) {
-    const found = `found no ${labels === 'moments' ? 'video' : 'image'} with ${missing.slice(0, 5).join(', ')} in the training set`;
+    const found = `found no ${region === 'segments' ? 'video' : textLayout ? 'text' : 'image'} with ${missing.slice(0, 5).join(', ')} in the training set`;
     throw new ThawError('DataInvalid', `spec.data.split: ${found}; expected every class in the training set`);
   }
   const others = [...present].filter((name) => name !== background).sort(compareNames);
@@ -45,9 +47,10 @@ export function annotatedClasses(
 }
 
 function requireEnoughClasses(present: readonly string[], { labels, place }: ClassOptions): void {
-  if (present.length >= (labels === 'masks' ? 2 : 1)) return;
+  const { region, title } = labelRules(labels);
+  // Every pixel has a class, so one class leaves nothing to learn.
+  if (present.length >= (region === 'pixels' ? 2 : 1)) return;
   const found = present.length === 0 ? 'has no annotations' : `has only one class ("${present[0]}")`;
-  const expectedByType = { masks: 'at least two classes', moments: 'action segments with start, end and class' };
-  const expected = `expected ${labels === 'masks' || labels === 'moments' ? expectedByType[labels] : 'objects with bounding boxes'}`;
+  const expected = `expected ${region === 'pixels' ? 'at least two classes' : title}`;
   throw new ThawError('DataInvalid', `spec.data.source: ${place} ${found}; ${expected}`);
 }
