@@ -77,7 +77,7 @@ test('labels become class indices, regression targets or 0', () => {
   const reading = { classes: ['b', 'a'], parsesIndependently: false };
   assert.equal(readLabels(column('a', 'b'), { ...reading, labels: 'classes' }).numberOf('a'), 1);
   assert.equal(readLabels(column('2,5', '3'), { ...reading, classes: [], labels: 'numbers' }).numberOf('2,5'), 2.5);
-  assert.equal(readLabels(column('a'), { ...reading, labels: 'regions' as never }).numberOf('a'), 0);
+  assert.equal(readLabels(column('a'), { ...reading, labels: 'masks' }).numberOf('a'), 0);
 });
 
 test("each sample of an unhashed file gets the file's stamp", async () => {

@@ -18,13 +18,9 @@ async function listed(context: TestContext, task: Task, files: Readonly<Record<s
 }
 
 const others: readonly (readonly [what: string, name: string, found: RegExp])[] = [
-  ['a folder', 'set', /^spec\.data\.source: .*\/set: found 2 \.jpg, 1 \.xml; expected annotations .*: COCO, /],
-  ['a file', 'set/notes.xml', /^spec\.data\.source: .*\/set: found notes\.xml; expected annotations .*: /],
-  [
-    'a file that stands for its folder',
-    'data.yaml',
-    /^spec\.data\.source: .*: found data\.yaml; expected annotations /,
-  ],
+  ['a folder', 'set', /^spec\.data\.source: .*\/set: found 2 \.jpg, 1 \.xml; expected objects .*: COCO, /],
+  ['a file', 'set/notes.xml', /^spec\.data\.source: .*\/set: found notes\.xml; expected objects .*: /],
+  ['a file that stands for its folder', 'data.yaml', /^spec\.data\.source: .*: found data\.yaml; expected objects /],
 ];
 
 for (const [what, name, message] of others) {
@@ -126,7 +122,7 @@ test('each label type is read from all formats that support it, most informative
     ['classes', inTars, tables, 'one folder per class', list],
     ['numbers', inTars, tables, 'one folder per class', list],
     ['none', inTars, tables, 'texts', list],
-    ['boxes', 'COCO', 'Pascal VOC', 'YOLO', 'LabelMe', 'PNG masks', 'CVAT'],
+    ['boxes', 'COCO', 'Pascal VOC', 'YOLO', 'LabelMe', 'PNG masks', 'CVAT', 'a table of boxes'],
     ['points', 'COCO', 'YOLO'],
     ['outlines', 'COCO', 'LabelMe', 'YOLO', 'CVAT'],
     ['masks', 'COCO', 'PNG masks', 'LabelMe', 'YOLO', 'Pascal VOC', 'CVAT'],

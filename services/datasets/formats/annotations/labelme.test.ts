@@ -170,7 +170,7 @@ test('shapes are rescaled from a complete listed size', async (context) => {
 test('a JSON without shapes has no labels, and of two that name one image the first counts', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'settings.json': '{}', 'a.jpg': image });
-  await assert.rejects(loadImages(root), /expected annotations in/);
+  await assert.rejects(loadImages(root), /bounding boxes in one of/);
   await writeFiles(root, { '1.json': drawn([square('cat', 0, 2)]), '2.json': drawn([square('dog', 0, 2)]) });
   const found = await loadImages(root);
   assert.deepEqual([boxLines(found), found.missing], [['a.jpg cat 0 1 2 3'], []]);

@@ -139,9 +139,9 @@ test('extra whitespace, CRLF, boxes twice the image size and gaps in class indic
 
 test('captions and empty files without a class list are not labels, but label files without images are', async (context) => {
   for (const [files, message] of [
-    [{ 'a.txt': 'A dog.', 'classes.txt': 'dog' }, /expected annotations in/],
-    [{ 'a.txt': '' }, /expected annotations in/],
-    [{ 'a.txt': '', 'b.txt': 'A dog.', 'b.jpg': image, 'classes.txt': 'dog' }, /expected annotations in/],
+    [{ 'a.txt': 'A dog.', 'classes.txt': 'dog' }, /bounding boxes in one of/],
+    [{ 'a.txt': '' }, /bounding boxes in one of/],
+    [{ 'a.txt': '', 'b.txt': 'A dog.', 'b.jpg': image, 'classes.txt': 'dog' }, /bounding boxes in one of/],
     [{ 'a.txt': ' \n', 'classes.txt': 'dog' }, /no object in 1 image/],
     [{ 'b.txt': box, 'classes.txt': 'dog' }, /none of the 1 .*image of b\.txt/],
   ] as const) {

@@ -33,7 +33,11 @@ async function divided(context: TestContext, files: Readonly<Record<string, stri
       sets.set(group, (sets.get(group) ?? new Set()).add(set));
     }
   }
-  return { torn: [...sets.values()].filter(({ size }) => size > 1).length, splits: reading.splits ?? '', warnings: warnings.join() };
+  return {
+    torn: [...sets.values()].filter(({ size }) => size > 1).length,
+    splits: reading.splits ?? '',
+    warnings: warnings.join(),
+  };
 }
 
 test('conversations of one group are in one split, however the group is defined', async (context) => {

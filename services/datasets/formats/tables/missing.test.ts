@@ -53,7 +53,7 @@ test('the suggested limit has two digits, and is never below the actual fraction
 });
 
 test('misaligned labels count against all of their kind, whether or not the sample stays', () => {
-  const samples = { length: 8, segmentCount: 40, misplaced: ['a', 'b'].map((id) => ({ id, reason: 'is off' })) };
+  const samples = { length: 8, misplaced: ['a', 'b'].map((id) => ({ id, reason: 'is off' })) };
   for (const [labels, found, limit] of [
     ['entities', '2 of 10 texts have an entity .*: a is off, b is off', 0.2],
     ['answers', '2 of 8 questions have an answer .*: a is off, b is off', 0.25],
@@ -61,7 +61,8 @@ test('misaligned labels count against all of their kind, whether or not the samp
     ['moments', '2 of 40 segments cannot be used: a is off, b is off', 0.05],
   ] as const) {
     const message = new RegExp(`^spec.data.source: ${found}; .*at most 1 ?%.*maxBadSamples=${limit}\``);
-    assert.throws(() => misplacedWarnings(samples, { labels, missingMax: 0.01 }), { message });
+    const segmentCount = labels === 'moments' ? 40 : 0;
+    assert.throws(() => misplacedWarnings({ ...samples, segmentCount }, { labels, missingMax: 0.01 }), { message });
   }
 });
 

@@ -58,7 +58,7 @@ test('an error keeps its code, and identifies an unnamed node by its output', ()
   for (const [model, code, message] of [
     [modelOf(['y', 'Floor', 'x']), 'NotSupported', /^the node "y" \(Floor\): /],
     [modelOf(['y', 'Add', 'x channels']), 'ModelInvalid', /^the node "y" \(Add\): /],
-    [endless, 'ModelInvalid', /^the node "y" \(Tile\): /],
+    [endless, 'NotSupported', /^the node "y" \(Tile\): /],
     [{ ...modelOf(['y', 'Relu', 'x']), output: 'z' }, 'ModelInvalid', /\bz does not depend/],
   ] as const) {
     assert.throws(() => networkOf(nameless(model)), { code, message });

@@ -238,5 +238,5 @@ test('masks are identified by a word in their names or in those of their folders
 test('if all images are named like masks, none is a mask', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'masks/a.png': numbers });
-  await assert.rejects(loadImages(root, 'masks'), /found 1 \.png; expected annotations in/);
+  await assert.rejects(loadImages(root, 'masks'), /found 1 \.png; expected masks in/);
 });
