@@ -73,11 +73,13 @@ for (const [what, train, message] of [
   });
 }
 
-it('rejects a non-numeric label, and quotes it', async () => {
+it('quotes a non-numeric label, and rejects it if no sample may be skipped', async () => {
   const csv = await readFile(path.join(folder, 'discs.csv'), 'utf8');
   await writeFile(path.join(folder, 'words.csv'), csv.replace(/0003\.png,.*/, '0003.png,large'));
   await writeFile(path.join(folder, 'words.yaml'), job().replace('discs.csv', 'words.csv'));
-  const { status, stderr } = await runThaw(['validate', 'words.yaml'], { cwd: folder });
+  const { status, stderr } = await runThaw(['validate', 'words.yaml', '--set', 'data.maxBadSamples=0'], {
+    cwd: folder,
+  });
   assert.equal(status, 1);
   assert.match(stderr, /words\.csv:5: found the label "large"; expected a number/);
 });
