@@ -23,7 +23,7 @@ import { readGraph } from '@thaw/common/results/read-graph.ts';
 import { readJsonFile, readVersionedFile } from '@thaw/common/results/read-json-file.ts';
 import { type ResultFiles, resultFiles } from '@thaw/common/results/result-files.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
-import { modalityOf, objectiveOf, withTargets } from '@thaw/common/tasks.ts';
+import { labelRulesOf, modalityOf, objectiveOf, withTargets } from '@thaw/common/tasks.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { weightsDigest } from '@thaw/coordinator/output/final-weights.ts';
@@ -190,7 +190,7 @@ interface Fit {
 
 function requireMatchingShapes({ files, graph, labels, task, inputShape }: Fit): void {
   const shapeOf = (path: string): string => `[${graph.layers.find((layer) => layer.path === path)?.outputShape}]`;
-  const hasOutputPerClass = ['classes', 'tags'].includes(objectiveOf(task).labels);
+  const hasOutputPerClass = ['class', 'classSet'].includes(labelRulesOf(task).stored);
   if (hasOutputPerClass && shapeOf(graph.output) !== `[${labels.length}]`) {
     throw mismatch(
       files.labels,

@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { isSampleLevel } from '@thaw/common/labels/label-kinds.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
 import type { NamedFile } from '../inference/list-files.ts';
@@ -134,7 +135,7 @@ function withScores(regions: Localizer, sent: NamedSamples): Localizer {
  */
 function isReadOnce({ task }: TrainedModel): boolean {
   const { labels } = objectiveOf(task);
-  return ['classes', 'tags', 'numbers'].includes(labels) && !modalityOf(task).opensFiles;
+  return isSampleLevel(labels) && !modalityOf(task).opensFiles;
 }
 
 interface PreparedBatch extends Omit<ModelInputs, 'preprocessing'> {

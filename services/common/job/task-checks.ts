@@ -1,6 +1,6 @@
 // Rejects, by name, job file fields that do not apply to the job's task, so that none is silently ignored.
 
-import { labelRules } from '../labels/label-kinds.ts';
+import { isSampleLevel, labelRules } from '../labels/label-kinds.ts';
 import type { JobFields } from '../modalities/modality.ts';
 import { standardName } from '../schema/aliases.ts';
 import type { Problem } from '../schema/problem.ts';
@@ -45,7 +45,7 @@ export function taskProblems({ task, model, data, train, output }: JobFile['spec
   }
   for (const { path, message } of inapplicableViews({ task, data })) addProblem(path, message);
   // Spatial and per-token targets (masks, boxes, words, answer spans) cannot be mixed by area.
-  const isMixable = ['classes', 'tags', 'numbers', 'none'].includes(labels);
+  const isMixable = isSampleLevel(labels) || rules.isUnlabeled;
   for (const kind of ['mixup', 'cutmix'] as const) {
     if (isMixable && train[kind]?.at === 'pixels' && modalityOf(task).canBeInline)
       addProblem(

@@ -50,3 +50,8 @@ export const labelKindNames = Object.keys(labelKinds) as readonly LabelKind[];
 export function labelRules(kind: LabelKind = 'classes'): LabelRules {
   return labelKinds[kind];
 }
+
+/** Whether a label describes the whole sample instead of its parts. */
+export function isSampleLevel(kind: LabelKind): boolean {
+  return ['class', 'classSet', 'number'].includes(labelRules(kind).stored);
+}

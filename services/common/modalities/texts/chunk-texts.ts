@@ -7,7 +7,7 @@ import { isReadBy } from '../../data/earlier-rules.ts';
 import { viewBytes } from '../../data/view-bytes.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import { type Annotations, packAnnotations, unpackAnnotations } from '../../labels/annotations.ts';
-import { labelRules } from '../../labels/label-kinds.ts';
+import { isSampleLevel, labelRules } from '../../labels/label-kinds.ts';
 import type { Graph } from '../../model/graph.ts';
 import { contextLengthOf } from '../../model/sequence-length.ts';
 import { tagsOf } from '../../objectives/token-classification/bio-tags.ts';
@@ -106,7 +106,7 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
     },
     warnings() {
       if (hasQuestions) return questionWarnings(questions, tokens);
-      return ['classes', 'tags', 'numbers'].includes(labels)
+      return isSampleLevel(labels)
         ? lengthWarnings({ ...counted, tokens, isChosen, most: sequenceLengthLimit(requested.graph) })
         : [];
     },
