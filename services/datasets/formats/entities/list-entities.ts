@@ -109,7 +109,7 @@ async function readAll(
   const { ledger } = options;
   const text = parquetFileNames.test(file) ? null : await textOf(file, options);
   if (text === null || (!isTagged(text) && (jsonFileNames.test(file) || /^\s*[[{]/.test(text)))) {
-    const records = [...(await readRecords(file, { ...options, expected: expectedObject }))];
+    const records = [...(await readRecords(file, { ...options, text, expected: expectedObject }))];
     const found = records.map(({ object, line, place = line }) =>
       ledger.parseRow({ file, line: place }, () => parseEntityObject(object, { file, line }, options)),
     );

@@ -72,7 +72,8 @@ const answerFields: KnownFields = {
 /** Returns one record per question, from a SQuAD file or any file of records. */
 async function questionRecords(file: string, options: RecordOptions) {
   const isCsv = csvFileNames.test(file);
-  const squad = isCsv || parquetFileNames.test(file) ? null : squadIn(await textOf(file, options));
+  const text = isCsv || parquetFileNames.test(file) ? null : await textOf(file, options);
+  const squad = text && squadIn(text);
   if (squad)
     return squad.map((one, i) => ({
       fields: options.ledger.withoutIgnored(one, file),
@@ -84,7 +85,7 @@ async function questionRecords(file: string, options: RecordOptions) {
     /^(question|context|text|answers?|answer_start|is_impossible|split|title)$/.exec(
       nameKey(name).toLowerCase(),
     )?.[0] ?? name;
-  return Array.from(await readRecords(file, options), ({ object, line }) => ({
+  return Array.from(await readRecords(file, { ...options, text }), ({ object, line }) => ({
     fields: isCsv ? lowercase(object) : object,
     place: String(line),
   }));

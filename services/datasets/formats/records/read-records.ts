@@ -16,6 +16,8 @@ export interface RecordOptions extends Pick<ReaderOptions, 'of' | 'encoding' | '
   readonly field: string;
   /** The remedy for a line that is not a record. */
   readonly expected?: string;
+  /** The text of a JSON file, if the caller has already read it. */
+  readonly text?: string | null;
 }
 
 /**
@@ -35,7 +37,7 @@ export async function readRecords(file: string, options: RecordOptions): Promise
 async function recordsOf(file: string, options: RecordOptions): Promise<Iterable<ListedObject>> {
   if (parquetFileNames.test(file))
     return (await readParquet(file)).records.map((object, row) => ({ object, line: row + 1 }));
-  if (!csvFileNames.test(file)) return objectsOf(await textOf(file, options), file, options);
+  if (!csvFileNames.test(file)) return objectsOf(options.text ?? (await textOf(file, options)), file, options);
   const { header, rows } = await readRows({ ...options, file, encoding: options.encoding });
   return (function* () {
     for (const { values, structures, line } of rows) {
