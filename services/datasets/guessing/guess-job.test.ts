@@ -357,3 +357,10 @@ test('a column named label wins, a given task is used, and a second task or a do
   assert.deepEqual([task, reading.labels], ['textRegression', 'the column "stars"']);
   assert.match((await guess('unnamed.csv')).doubt ?? '', /"kind"/);
 });
+
+test('tables of boxes that are joined with a backup are reported', async (context) => {
+  const folder = await temporaryFolder(context);
+  const table = (edge: number) => `filename,class,xmin,ymin,xmax,ymax\n1.png,cat,0,0,${edge},3`;
+  await writeFiles(folder, { '1.png': image, 'boxes.csv': table(3), 'boxes_backup.csv': table(2) });
+  assert.match((await guessJob(folder)).warnings.join(), /2 files are joined/);
+});

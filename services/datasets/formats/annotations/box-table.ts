@@ -4,7 +4,7 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SplitFile } from '../records/split-files.ts';
-import { useSplitFiles } from '../records/split-files.ts';
+import { joinedFileWarnings, useSplitFiles } from '../records/split-files.ts';
 import { FileFinder } from '../shared/find-file.ts';
 import { splitNamed, splitsOfFiles, wordsOf } from '../shared/split-names.ts';
 import { annotationFormat } from './annotation-format.ts';
@@ -64,7 +64,7 @@ export const boxTable = annotationFormat('a table of boxes', [], async (source) 
       },
     }),
   );
-  warnings.push(...predefinedSplitWarnings(images));
+  warnings.push(...joinedFileWarnings(tables), ...predefinedSplitWarnings(images));
   return { pictures, names: [], missing: [...found.missing], searched: found.searched, warnings };
 });
 

@@ -9,6 +9,7 @@ import { jsonFileNames } from '../../records/json-objects.ts';
 import { readRecords } from '../../records/read-records.ts';
 import { headOf, textOf } from '../../records/read-text.ts';
 import { numberIn } from '../../shared/cell-values.ts';
+import { positionalName } from '../../tables/missing-header.ts';
 import { separatedRows } from '../../tables/separated-rows.ts';
 import type { AnnotationSource } from '../listed-image.ts';
 import { boxColumns } from './box-columns.ts';
@@ -49,7 +50,7 @@ export async function boxRecords(file: string, source: AnnotationSource): Promis
   if (!lacksHeader(await headText(file), source)) return readRecords(file, source);
   return Array.from(separatedRows(await textOf(file, source), ','), ({ values, line }) => {
     return {
-      object: Object.fromEntries(values.map((value, i) => [defaultHeader[i] ?? `column ${i + 1}`, value])),
+      object: Object.fromEntries(values.map((value, i) => [defaultHeader[i] ?? positionalName(i), value])),
       line,
     };
   });
