@@ -113,5 +113,9 @@ for (const [what, header, cells, task, columns] of tables) {
     const rows = [...cells, ...cells].map((row, i) => row.replaceAll('#', String(i)));
     const found = await guessed(context, header, ...rows);
     assert.deepEqual([found.task, found.columns], [task, columns]);
+    const folder = await temporaryFolder(context);
+    const files = rows.flatMap((row) => /^\d\.(?:png|mp4)/.exec(row) ?? []).map((name) => [name, '']);
+    await writeFiles(folder, { ...Object.fromEntries(files), 'list.csv': [header, ...rows].join('\n') });
+    assert.match((await guessJob(path.join(folder, 'list.csv'))).found, /^4 \D+ 2 (classes|labels)$/);
   });
 }

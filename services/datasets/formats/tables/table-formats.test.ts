@@ -222,3 +222,20 @@ test("a missing file is not replaced by another split's, and a listed file can b
   });
   assert.deepEqual([missing, counts.reduce((sum, count) => sum + count)], [['train.csv:29.png'], 19]);
 });
+
+test('a split column with another name is reported with the setting that enables it', async (context) => {
+  for (const name of ['set', 'partition', 'usage', 'phase', 'fold']) {
+    const { warnings } = await indexFiles(context, task, {
+      'a.csv': csv(texts(40, (i) => ({ [name]: splitNames[i % 3] }))),
+    });
+    assertMessages(warnings, [new RegExp(`\\{split: "${name}"\\}`)]);
+  }
+});
+
+test('-1 is refused in indicator columns and in multi-hot vectors', async (context) => {
+  const flag = (i: number) => (i === 1 ? -1 : i % 2);
+  const columns = csv(rows(20, (i) => ({ text: `Text ${i}`, mass: flag(i), cyst: 1, node: 1 })));
+  await assert.rejects(indexFiles(context, 'textTagging', { 'a.csv': columns }), /a\.csv:3: found "-1" .*"mass"/);
+  const vectors = jsonl(texts(20, (i) => ({ label: [flag(i), 1, 0] })));
+  await assert.rejects(indexFiles(context, 'textTagging', { 'a.jsonl': vectors }), /a\.jsonl:2: found \[-1,1,0\]/);
+});
