@@ -4,7 +4,7 @@ import path from 'node:path';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
-import { splitNamed } from '../shared/split-names.ts';
+import { commonNamesOnly, splitNamed } from '../shared/split-names.ts';
 
 export interface Pairs {
   readonly pictures: readonly string[];
@@ -73,12 +73,12 @@ export function splitOfPath(file: string, dataRules?: EarlierRules): SplitName |
   const words = wordsOf(path.posix.dirname(file));
   const first = (rules?: EarlierRules) => words.map((word) => splitNamed(word, rules)).find((set) => set !== undefined);
   // In eval_data/train, the less common name is part of the dataset's name.
-  return first(4) ?? first(dataRules);
+  return first(commonNamesOnly) ?? first(dataRules);
 }
 
 /** Like `splitOfPath`, without names such as dev and eval, which may have other meanings. */
 export function commonSplitOfPath(file: string): SplitName | undefined {
-  return splitOfPath(file, 4);
+  return splitOfPath(file, commonNamesOnly);
 }
 
 /**

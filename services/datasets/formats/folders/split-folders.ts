@@ -7,7 +7,7 @@ import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { splitInName, splitNamed, splitsOfFiles } from '../shared/split-names.ts';
+import { commonNamesOnly, splitInName, splitNamed, splitsOfFiles } from '../shared/split-names.ts';
 
 interface FolderLocation {
   readonly root: string;
@@ -17,7 +17,7 @@ interface FolderLocation {
 
 /** Throws DataInvalid with a remedy if the would-be class `folders` are splits. `ids` are their samples. */
 export function rejectSplitFolders(folders: readonly string[], ids: Column<string>, location: FolderLocation): void {
-  const sets = findSplitFolders(folders, ids, 4);
+  const sets = findSplitFolders(folders, ids, commonNamesOnly);
   if (!sets) return;
   const { root } = location;
   const sourceOf = (folder: string) =>
@@ -38,7 +38,7 @@ export function findSplitFolders(
 ): ReadonlyMap<SplitName, string> | null {
   const sets = new Map<SplitName, string>();
   for (const folder of folders) {
-    const set = splitInName(folder, 4);
+    const set = splitInName(folder, commonNamesOnly);
     if (set && !sets.has(set)) sets.set(set, folder);
   }
   // The less common names, such as dev, can be classes. They are splits only next to train and if they contain classes.

@@ -12,6 +12,9 @@ export function splitNamed(name: string, dataRules?: EarlierRules): SplitName | 
   return splits.get(key) ?? (isReadBy(4, dataRules) ? undefined : laterSplits.get(key));
 }
 
+/** Pass this as the data rules to leave out names such as dev and eval, where they may have other meanings. */
+export const commonNamesOnly: EarlierRules = 4;
+
 const byAlias = (aliases: Partial<Record<SplitName, string>>): ReadonlyMap<string, SplitName> =>
   new Map(splitNames.flatMap((set) => aliases[set]?.split(' ').map((alias) => [alias, set] as const) ?? []));
 const splits = byAlias({ train: 'train training', validation: 'val valid validation', test: 'test testing' });
