@@ -94,7 +94,7 @@ export const dataSchema = z
       .optional()
       .describe(
         'Columns, fields and files that are neither read nor reported as unused, as names or globs: `notes`, ' +
-          '`messages.name`, `drafts/**`, `**.xml`. Paths are relative to the dataset folder.',
+          '`messages.name`, `drafts/`. Paths are relative to the dataset folder.',
       ),
     split: splitSchema.default({}),
     shards: z
