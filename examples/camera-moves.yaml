@@ -20,6 +20,7 @@ spec:
       - dense: {units: 256, activation: relu}
   data:
     source: example:camera-moves
+    ignore: [move]   # a finer label that includes the direction
     split: {train: 0.5, validation: 0.1, test: 0.4, group: scene}
     shards: 4
   train:
