@@ -56,7 +56,7 @@ run() {
 }
 
 # shellcheck disable=SC2086
-found=$(find ${paths:-proto services scripts test} -name node_modules -prune -o -name '*.test.ts' -print | sort)
+found=$(find ${paths:-bench proto services scripts test} -name node_modules -prune -o -name '*.test.ts' -print | sort)
 if [ -z "$found" ]; then
   echo "npm test: found no test there" >&2
   exit 1

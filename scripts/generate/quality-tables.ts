@@ -1,8 +1,8 @@
 // Tables of the quality benchmark.
 
 import path from 'node:path';
-import { datasets } from '../../test/bench/quality/datasets.ts';
-import type { QualityResult } from '../../test/bench/quality/quality.ts';
+import { datasets } from '../../bench/quality/datasets.ts';
+import type { QualityResult } from '../../bench/quality/quality.ts';
 import { tableOf } from './markdown-table.ts';
 
 /** The mean of each metric over the seeds, in percent. */

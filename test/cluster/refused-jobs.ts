@@ -1,5 +1,5 @@
 // Jobs that the API server rejects, each with the expected message, which names the field and its valid values. Each
-// case modifies a valid job. test/proof/cluster/lifecycle.ts submits them.
+// case modifies a valid job. test/cluster/scenarios/lifecycle.ts submits them.
 
 export interface RefusedJob {
   readonly what: string;

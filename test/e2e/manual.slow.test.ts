@@ -1,5 +1,5 @@
 // Runs the manual's code blocks verbatim in a shell. test/cluster/manual.cluster.ts runs the Kubernetes commands, and
-// test/proof/manual/downloads.ts those with large downloads. test/integration/manual.test.ts fails for a command that
+// test/e2e/manual-downloads.check.ts those with large downloads. test/integration/manual.test.ts fails for a command that
 // is neither in a scene nor listed as not run.
 
 import { describe, it } from 'node:test';

@@ -8,8 +8,8 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { repositoryRoot } from '../../services/setup/locations.mjs';
-import { allPanels, type Dashboard } from '../proof/watch/dashboard-data.ts';
 import { temporaryFolder, writeFiles } from '../support/fixtures/temporary-folder.ts';
+import { allPanels, type Dashboard } from './dashboard-data.ts';
 
 const read = (name: string): Promise<string> => readFile(path.join(repositoryRoot, name), 'utf8');
 const names = (await readdir(path.join(repositoryRoot, 'grafana'))).filter((name) => name.endsWith('.json'));

@@ -1,5 +1,5 @@
 // Models of the Hugging Face hub have the logits that timm and transformers give for the same pixels. hub.golden.json
-// is what test/proof/hub/logits.ts recorded from them.
+// is what test/parity/hub.check.ts recorded from them.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';

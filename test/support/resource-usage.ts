@@ -3,7 +3,7 @@
 
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { cpuSeconds } from '../bench/cpu-seconds.ts';
+import { cpuSeconds } from './cpu-seconds.ts';
 import type { Relative, ThawProcess } from './thaw-process.ts';
 
 export interface ResourceUsage {

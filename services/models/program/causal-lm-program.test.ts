@@ -1,5 +1,5 @@
 // Incremental decoding with the exported KV cache matches Thaw's outputs on the whole sequence. A reference interpreter
-// runs the ONNX file; test/proof/chat/random-decoders.ts uses the real runtime.
+// runs the ONNX file; test/parity/exports/decoders.check.ts uses the real runtime.
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';

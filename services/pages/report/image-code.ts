@@ -1,5 +1,5 @@
 // Model card examples that run an image classifier in Keras, PyTorch and TensorFlow.js, from a file to probabilities.
-// test/proof/exports/model-card.ts runs them verbatim.
+// test/parity/exports/model-card.check.ts runs them verbatim.
 
 import { resizeSnippets } from '@thaw/common/modalities/images/resizing-text.ts';
 import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';

@@ -1,4 +1,4 @@
-// DETR matches transformers. test/proof/detection/detr-parity.ts records detr.golden.json.
+// DETR matches transformers. test/parity/torch/detr.check.ts records detr.golden.json.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';

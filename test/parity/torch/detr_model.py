@@ -1,6 +1,6 @@
 """Prints the outputs of a DETR model in transformers, and its losses while all layers train with SGD.
 
-Usage: detr_model.py FOLDER CASE_JSON. test/proof/detection/detr-parity.ts runs it.
+Usage: detr_model.py FOLDER CASE_JSON. test/parity/torch/detr.check.ts runs it.
 """
 
 import json

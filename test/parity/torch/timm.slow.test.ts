@@ -1,5 +1,5 @@
 // timm and transformers image models match the original libraries, given weights with their names. This test covers one
-// model per design; test/proof/models/every-name.ts compares all.
+// model per design; test/parity/torch/timm.check.ts compares all.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

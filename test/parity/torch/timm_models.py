@@ -1,5 +1,5 @@
 """Records the outputs of timm models, and of the same families in transformers, with synthetic weights. Only this
-script needs torch, timm and transformers. test/proof/models/every-name.ts runs it with the names.
+script needs torch, timm and transformers. test/parity/torch/timm.check.ts runs it with the names.
 
 Usage: timm_models.py NAME... > timm.golden.json
 """

@@ -1,0 +1,123 @@
+// One trainer of the all-reduce benchmark: a process with a compute thread and a comms thread, as in a real run. On its
+// parent's command it exchanges float gradients and converts the sums back to floats.
+
+import { createHash } from 'node:crypto';
+import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import { dequantize } from '@thaw/trainer/collective/core/gradient-sum.ts';
+import { startCollectiveThread } from '../../test/support/collective-thread.ts';
+
+export interface MemberOptions {
+  readonly natsUrl: string;
+  readonly uid: string;
+  readonly self: number;
+  readonly members: number;
+  /** False simulates trainers on separate machines. */
+  readonly isMemoryShared: boolean;
+  /** Bit width of the summed integers. */
+  readonly bits: 16 | 32;
+  /** Each member's node. Without nodes, members use only the broker. */
+  readonly nodes?: readonly string[];
+}
+
+export type Order =
+  | { readonly kind: 'open'; readonly generation: number; readonly elements: number }
+  | { readonly kind: 'rounds'; readonly firstStep: number; readonly rounds: number }
+  | { readonly kind: 'digest' }
+  | { readonly kind: 'end' };
+
+export interface Answer {
+  /** Duration of each round, from float gradients to float sums. */
+  readonly milliseconds: readonly number[];
+  /** SHA-256 of the float sums, if requested. */
+  readonly digest: string;
+}
+
+const ready: Answer = { milliseconds: [], digest: '' };
+
+const { natsUrl, uid, self, members, isMemoryShared, bits, nodes } = JSON.parse(
+  process.argv[2] as string,
+) as MemberOptions;
+const incarnationOf = (member: number): string => (member + 1).toString(16).padStart(16, '0');
+const thread = startCollectiveThread({
+  natsUrl,
+  uid,
+  runToken: '00000000000000b0',
+  incarnation: incarnationOf(self),
+  name: `member-${self}`,
+  isMemoryShared,
+  mesh: { port: 0, certificateFolder: null, isWithinNode: false, isPlaintextAllowed: true, env: { ...process.env } },
+});
+const { collective } = thread;
+/** About as many tensors as in the last blocks of a small model. */
+const tensors = 22;
+let layout = tensorLayout([]);
+let gradient: Float32Array = new Float32Array(0);
+/** The float sums go into the second gradient buffer, since Gloo also reduces in place. */
+let floats: Float32Array = new Float32Array(0);
+
+async function open(generation: number, elements: number): Promise<void> {
+  const each = Math.floor(elements / tensors);
+  const shapes = Array.from({ length: tensors }, (_, i) => ({
+    name: `tensor-${String(i).padStart(2, '0')}`,
+    shape: [i === 0 ? elements - each * (tensors - 1) : each],
+  }));
+  layout = tensorLayout(shapes);
+  await collective.open({
+    stage: 0,
+    generation: {
+      number: generation,
+      firstStep: 1,
+      members: Array.from({ length: members }, (_, i) => ({
+        incarnation: incarnationOf(i),
+        name: `member-${i}`,
+        node: nodes?.[i],
+      })),
+      shardOwners: Array.from({ length: members }, (_, shard) => shard),
+    },
+    self,
+    layout,
+    tensorSet: generation.toString(16).padStart(64, '0'),
+    shards: members,
+    bits,
+  });
+  gradient = collective.gradientAt(0);
+  floats = collective.gradientAt(1);
+  for (let i = 0; i < elements; i++) gradient[i] = Math.sin(i) / (self + 1);
+}
+
+/** Gradients are written once: filling them belongs to the backward pass, not to the reduction. */
+async function rounds(firstStep: number, count: number): Promise<Answer> {
+  const milliseconds: number[] = [];
+  for (let step = firstStep; step < firstStep + count; step++) {
+    const start = performance.now();
+    const result = await collective.exchange({
+      step,
+      acknowledgedPlan: 0,
+      shards: [{ shard: self, gradient, count: 1, weight: 1, loss: 1 }],
+    });
+    dequantize(layout, result.exponents, result.sums, floats);
+    milliseconds.push(performance.now() - start);
+  }
+  return { milliseconds, digest: '' };
+}
+
+process.on('message', async (order: Order) => {
+  if (order.kind === 'open') {
+    await open(order.generation, order.elements);
+    process.send?.(ready);
+  } else if (order.kind === 'digest') {
+    process.send?.({
+      milliseconds: [],
+      digest: createHash('sha256')
+        .update(new Uint8Array(floats.buffer, floats.byteOffset, floats.byteLength))
+        .digest('hex'),
+    });
+  } else if (order.kind === 'rounds') {
+    process.send?.(await rounds(order.firstStep, order.rounds));
+  } else {
+    await collective.close();
+    await thread.close();
+    process.disconnect();
+  }
+});
+process.send?.(ready);

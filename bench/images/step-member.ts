@@ -1,0 +1,114 @@
+// One trainer of the step benchmark: engine, collective and update rule of a real one, fed with random pixels or tokens. All members
+// begin each step together, as training does after an exchange.
+
+import { randomFillSync, randomInt } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
+import type { WeightRole } from '@thaw/common/layers/layer.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import { prepareJob } from '@thaw/plan/prepare-job.ts';
+import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import { enterStage, type TrainState } from '@thaw/trainer/train/state/train-state.ts';
+import { applyUpdate, type UpdateRule } from '@thaw/trainer/train/state/update-rule.ts';
+import { startCollectiveThread } from '../../test/support/collective-thread.ts';
+
+export interface StepMemberOptions {
+  readonly natsUrl: string;
+  readonly self: number;
+  readonly members: number;
+  /** Holds job.yaml. */
+  readonly folder: string;
+  readonly warmSteps: number;
+  readonly steps: number;
+  /** CPU time of this process, which is more reliable on a busy machine. */
+  readonly time: 'wall' | 'processor';
+}
+
+/** Milliseconds of each step. The frozen prefix's time is prorated to one micro-batch. */
+export interface StepTimes {
+  readonly prefix: number[];
+  readonly rest: number[];
+}
+
+/** Token IDs that are in every language model's vocabulary. */
+const tokensMax = 50_000;
+
+const { natsUrl, self, members, folder, warmSteps, steps, time } = JSON.parse(
+  process.argv[2] as string,
+) as StepMemberOptions;
+const jobText = await readFile(path.join(folder, 'job.yaml'), 'utf8');
+const cache = cacheDirectory(process.env);
+const prepared = await prepareJob({ jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: cache });
+const { job, graph, weights, manifest } = prepared;
+const [prepared0] = prepared.stages;
+if (!prepared0) throw new Error('the job has no stage');
+const { stage, trainable } = prepared0;
+
+const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
+const modality = modalityOf(job.task);
+const settings = job.model.preprocessing;
+const model = engine.loadModel(graph, weights, modality.toInput(settings));
+const classes = Math.max(1, manifest.classes.length);
+const program = model.stageProgram({
+  ...{ trainable: trainable.map(({ name }) => name), seed: job.train.seed, blockSize },
+  ...{ microBatch: stage.microBatch, task: job.task, loss: job.train.loss },
+});
+const { layout } = program;
+const state: TrainState = new Map();
+enterStage(state, trainable, { optimizer: stage.optimizer, reset: false, source: weights });
+const roles = new Map(trainable.map(({ name, role }) => [name, role]));
+const rule: UpdateRule = {
+  optimizer: stage.optimizer,
+  rateFactors: layout.entries.map(() => 1),
+  roles: layout.entries.map(({ name }) => roles.get(name) as WeightRole),
+  ...{ l2: 0, l2sp: 0, pretrained: new Map(), clipNorm: null, emaDecay: null, stage: { index: 0, name: stage.name } },
+};
+
+const incarnationOf = (member: number): string => (member + 1).toString(16).padStart(16, '0');
+const thread = startCollectiveThread({
+  ...{ natsUrl, uid: 'bench', runToken: '00000000000000b1', incarnation: incarnationOf(self), name: `member-${self}` },
+});
+const { collective } = thread;
+await collective.open({
+  generation: {
+    number: 1,
+    firstStep: 1,
+    members: Array.from({ length: members }, (_, i) => ({ incarnation: incarnationOf(i), name: `member-${i}` })),
+    shardOwners: Array.from({ length: members }, (_, shard) => shard),
+  },
+  ...{ stage: 0, self, layout, tensorSet: '1'.padStart(64, '0'), shards: members },
+});
+
+const inputs = blockSize * modality.inputShape(settings).reduce((product, size) => product * size, 1);
+const rows =
+  modality.noun === 'text'
+    ? new Uint8Array(Int32Array.from({ length: inputs }, () => randomInt(tokensMax)).buffer)
+    : randomFillSync(new Uint8Array(inputs));
+const labels = Float32Array.from({ length: stage.microBatch }, (_, i) => i % classes);
+const present = new Float32Array(stage.microBatch).fill(1);
+const sampleIds = Array.from(labels, (_, i) => `sample-${self}-${i}`);
+const processorTime = (): number => {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+};
+const now = time === 'wall' ? () => performance.now() : processorTime;
+const times: StepTimes = { prefix: [], rest: [] };
+for (let step = 1; step <= warmSteps + steps; step++) {
+  const start = now();
+  const features = program.features(rows).subarray(0, stage.microBatch * program.partition.boundaryFloats);
+  const middle = now();
+  const batch = { features, labels, weights: present, sampleIds, epoch: 0 };
+  const sums = program.gradients(batch, collective.gradientAt(0));
+  const contribution = { shard: self, count: stage.microBatch, weight: stage.microBatch, ...sums };
+  const reduced = await collective.exchange({ step, acknowledgedPlan: 0, shards: [contribution] });
+  applyUpdate(state, layout, { rule, reduced, learningRate: stage.learningRate });
+  model.writeWeights(new Map([...state].map(([name, { shape, value }]) => [name, { shape, data: value }])));
+  if (step <= warmSteps) continue;
+  times.prefix.push(((middle - start) * stage.microBatch) / blockSize);
+  times.rest.push(now() - middle);
+}
+process.send?.(times);
+await collective.close();
+await thread.close();

@@ -1,0 +1,175 @@
+// Compares published models with timm and transformers: logits on twenty images, losses over 60 SGD steps with the last
+// blocks unfrozen, and single-thread CPU time. Takes 15 minutes.
+// Usage: `node --import tsx bench/models/published.ts [PATTERN]`
+
+import assert from 'node:assert/strict';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
+import { initialHeadWeights, replaceHead } from '@thaw/common/model/head.ts';
+import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { startingWeights } from '@thaw/models/sources/pretrained-head.ts';
+import { readTorchConfig } from '@thaw/models/torch/read-config.ts';
+import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import { ofTimm, writeSyntheticModel } from '../../test/support/fixtures/synthetic-family.ts';
+import {
+  emojiFiles,
+  type HubClassifier,
+  hubFolder,
+  logitsOf,
+  openClassifier,
+  pixelsOf,
+} from '../../test/support/hub-logits.ts';
+import { peftPython } from '../../test/support/torch.ts';
+
+const [logitsApartMax, lossesApartMax] = [1e-3, 1e-3];
+const [steps, microBatch, classes] = [60, 10, 4];
+
+/** Number of unfrozen blocks and learning rate per model. Without them, only logits are compared. */
+const networks: Readonly<Record<string, readonly [blocks: number, rate: number] | null>> = {
+  'timm/mobilenetv3_large_100.ra_in1k': [3, 0.003],
+  'timm/convnext_tiny.in12k_ft_in1k': [1, 0.001],
+  'timm/swin_tiny_patch4_window7_224.ms_in1k': [1, 0.003],
+  'google/siglip-base-patch16-224': [1, 0.0003],
+  'timm/resnext50_32x4d.a1h_in1k': [1, 0.003],
+  'timm/tf_efficientnetv2_b0.in1k': [2, 0.003],
+  'timm/deit_tiny_patch16_224.fb_in1k': [1, 0.001],
+  'timm/mobilenetv3_small_100.lamb_in1k': null,
+  'timm/mobilenetv4_conv_small.e2400_r224_in1k': null,
+  'timm/efficientnet_b2.ra_in1k': null,
+  'timm/resnet34.a1_in1k': null,
+  'timm/densenet121.ra_in1k': null,
+  'timm/vit_tiny_patch16_224.augreg_in21k_ft_in1k': null,
+  'microsoft/resnet-18': null,
+  'microsoft/swin-tiny-patch4-window7-224': null,
+};
+
+/** Families whose weights a Hub mirror may lack are built from their config.json with random weights. */
+const size = 224;
+const made: Readonly<Record<string, object>> = {
+  'random/regnety_016': ofTimm('regnety_016', size),
+  'random/convnextv2_atto': ofTimm('convnextv2_atto', size),
+  'random/vgg11_bn': ofTimm('vgg11_bn', size),
+  'random/vit_base_patch16_siglip_224': ofTimm('vit_base_patch16_siglip_224', size),
+  'random/convnext': { model_type: 'convnext' },
+  'random/convnextv2': { model_type: 'convnextv2' },
+};
+
+interface Trained {
+  readonly losses: readonly number[];
+  /** CPU milliseconds for the frozen prefix on one image, and for one step. */
+  readonly frozenMs: number;
+  readonly stepMs: number;
+}
+
+const python = await peftPython();
+assert.ok(typeof python !== 'string', String(python));
+const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
+const folder = await mkdtemp(path.join(tmpdir(), 'thaw-published-'));
+const files = await emojiFiles();
+const missed: string[] = [];
+try {
+  const names = [...Object.keys(networks), ...Object.keys(made)];
+  for (const name of names.filter((one) => new RegExp(process.argv[2] ?? '').test(one))) {
+    const [config, training] = [made[name], networks[name]];
+    const model = config ? path.join(folder, name) : await hubFolder(name, folder);
+    if (config) await writeSyntheticModel(model, config, size);
+    const classifier = await openClassifier(config ? `file:${model}` : `hf:${name}`);
+    const pixels = await pixelsOf(files, classifier);
+    const own = training && (await trained(classifier, { pixels, model, training }));
+    await writeFile(path.join(model, 'pixels'), Buffer.concat(pixels));
+    await writeFile(
+      path.join(model, 'asked.json'),
+      JSON.stringify({ ...classifier.preprocessing, training: own?.recipe }),
+    );
+    const said = await python.run(path.join(import.meta.dirname, 'published.py'), [model]);
+    const theirs = JSON.parse(said) as Trained & { readonly logits: number[][] };
+    const apart = Math.max(
+      ...logitsOf(classifier, pixels).map((row, i) =>
+        row.reduce((most, value, j) => Math.max(most, Math.abs(value - (theirs.logits[i]?.[j] ?? Number.NaN))), 0),
+      ),
+    );
+    if (!(apart <= logitsApartMax)) missed.push(`logits of ${name}`);
+    console.log(`${name}: logit difference ${apart.toExponential(1)}${own ? besidePyTorch(name, own, theirs) : ''}`);
+  }
+} finally {
+  await rm(folder, { recursive: true });
+}
+assert.deepEqual(missed, []);
+
+function besidePyTorch(name: string, own: Trained, theirs: Trained): string {
+  const apart = Math.max(...own.losses.map((loss, i) => Math.abs(loss / (theirs.losses[i] as number) - 1)));
+  if (!(apart <= lossesApartMax)) missed.push(`losses of ${name}`);
+  const times = (key: 'frozenMs' | 'stepMs'): string =>
+    `${own[key].toFixed(0)} / ${theirs[key].toFixed(0)} ms = ${(own[key] / theirs[key]).toFixed(2)}`;
+  const losses = `${own.losses[0]?.toFixed(3)} to ${own.losses.at(-1)?.toFixed(3)}`;
+  return `; losses ${losses}, ${(100 * apart).toPrecision(1)} % difference; frozen ${times('frozenMs')}; step ${times('stepMs')}`;
+}
+
+interface Training {
+  readonly pixels: readonly Uint8Array[];
+  /** The folder with the model's files. */
+  readonly model: string;
+  readonly training: readonly [blocks: number, rate: number];
+}
+
+/** Trains a new head and the last blocks, alternating between two halves of the images. Python follows `recipe`. */
+async function trained(
+  { model: source, preprocessing }: HubClassifier,
+  { pixels, model, training: [blocks, rate] }: Training,
+) {
+  const { height, width } = preprocessing;
+  const isMap =
+    source.graph.layers.find((layer) => layer.path === `backbone/${source.defaultCut}`)?.outputShape.length === 3;
+  const output = { kind: 'dense', units: classes, activation: 'softmax', useBias: true } as const;
+  const head = isMap ? [{ kind: 'globalAveragePooling' } as const, output] : [output];
+  const graph = replaceHead(source.graph, { cut: source.defaultCut, head, inputShape: [height, width, 3] });
+  const weights = startingWeights(graph, source, initialHeadWeights(graph, 1));
+  const trainable = selectTrainable(graph, [`last(${blocks})`, 'head/**']).tensors.map((tensor) => tensor.name);
+  const loaded = engine.loadModel(graph, weights, imageInput(preprocessing));
+  const task = 'imageClassification';
+  const program = loaded.stageProgram({ trainable, seed: 1, blockSize, microBatch, task, loss: plainCrossEntropy });
+  const block = Buffer.concat(Array.from({ length: blockSize }, (_, i) => pixels[i % pixels.length] as Uint8Array));
+  const features = program.features(block);
+  const frozenMs = millisecondsOf(() => program.features(block)) / blockSize;
+  const values = new Map(trainable.map((one) => [one, Float32Array.from((weights.get(one) as Tensor).data)]));
+  const losses: number[] = [];
+  const times = Array.from({ length: steps }, (_, step) => {
+    const [first, floats] = [(step % 2) * microBatch, program.partition.boundaryFloats];
+    const batch = {
+      features: features.subarray(first * floats, (first + microBatch) * floats),
+      labels: Float32Array.from({ length: microBatch }, (_, i) => (first + i) % classes),
+      ...{ weights: new Float32Array(microBatch).fill(1), sampleIds: Array(microBatch).fill(''), epoch: 0 },
+    };
+    const gradient = new Float32Array(program.layout.length);
+    const time = millisecondsOf(() => losses.push(program.gradients(batch, gradient).loss / microBatch));
+    for (const { name, shape, offset } of program.layout.entries) {
+      const data = values.get(name) as Float32Array;
+      for (let i = 0; i < data.length; i++)
+        data[i] = (data[i] as number) - (rate * (gradient[offset + i] as number)) / microBatch;
+      loaded.writeWeights(new Map([[name, { shape, data }]]));
+    }
+    return time;
+  });
+  program.dispose();
+  loaded.dispose();
+  const { stored } = readTorchConfig(JSON.parse(await readFile(path.join(model, 'config.json'), 'utf8')), model).build({
+    height,
+    width,
+  });
+  const tensors = trainable.flatMap((one) => stored.get(one)?.tensors.map((tensor) => tensor.name) ?? []);
+  const kernel = [...(weights.get('head/output/kernel') as Tensor).data];
+  const stepMs = times.toSorted((a, b) => a - b)[steps / 2] as number;
+  return { losses, frozenMs, stepMs, recipe: { tensors, kernel, rate, steps, microBatch, classes, blockSize } };
+}
+
+function millisecondsOf(work: () => unknown): number {
+  const before = process.cpuUsage();
+  work();
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / 1000;
+}

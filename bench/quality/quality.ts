@@ -1,0 +1,130 @@
+// Measures the test metrics of `thaw run DATA` on real datasets, next to a standard recipe on the same split. A full run
+// takes hours, so each result is saved when it is measured, and results that are not measured again are kept.
+
+import { existsSync } from 'node:fs';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import os from 'node:os';
+import path from 'node:path';
+import { allFolds } from '@thaw/common/job/fold.ts';
+import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { metricsIn } from '@thaw/common/results/metric-text.ts';
+import type { Report } from '@thaw/common/results/report.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { guessJob } from '@thaw/datasets/guessing/guess-job.ts';
+import { ownCache } from '../../test/support/own-cache.ts';
+import type { Python } from '../../test/support/python.ts';
+import { qualityPython } from '../../test/support/torch.ts';
+import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { checkOut } from '../harness/checkout.ts';
+import { runPeer } from '../harness/peer.ts';
+import { readResults, writeResults } from '../harness/result-file.ts';
+import { timedCommand } from '../harness/thaw-run.ts';
+import { type Dataset, datasets, fetchDataset, recipes } from './datasets.ts';
+
+type Scores = Readonly<Record<string, number>>;
+
+interface Measurement {
+  readonly model?: string;
+  /** Test metrics for each seed. */
+  readonly runs: readonly Scores[];
+  /** CPU time with empty caches: of the first run, or of a recipe's feature extraction. */
+  readonly cpuSeconds?: number;
+}
+
+export interface QualityResult extends Measurement {
+  readonly dataset: string;
+  /** `thaw`, `baseline`, `recipe`, or a model whose features logistic regression is fitted on. */
+  readonly method: string;
+}
+
+interface Case {
+  readonly dataset: Dataset;
+  /** The dataset's folder. */
+  readonly folder: string;
+  /** An empty working directory. */
+  readonly cwd: string;
+}
+
+export async function benchQuality(options: BenchmarkOptions, print: Print): Promise<QualityResult[]> {
+  const { baseline, passes = 3, methods = ['thaw', 'recipe', ...(baseline ? ['baseline'] : [])] } = options;
+  const chosen = options.datasets?.map(datasetNamed) ?? datasets;
+  if (methods.includes('baseline') && !baseline) throw new Error('the method "baseline" requires --baseline COMMIT');
+  const python = await qualityPython();
+  if (typeof python === 'string') throw new Error(python);
+  const scratch = await mkdtemp(path.join(os.tmpdir(), 'thaw-quality-'));
+  try {
+    const checkout = baseline && (await checkOut(baseline, scratch)).root;
+    for (const dataset of chosen) {
+      const folder = await fetchDataset(dataset, python);
+      for (const method of methods) {
+        const given = { dataset, folder, cwd: await mkdtemp(path.join(scratch, `${dataset.name}-`)) };
+        const measured = ['thaw', 'baseline'].includes(method)
+          ? await runDefaults(given, passes, method === 'baseline' ? checkout : undefined)
+          : await runRecipe(given, python, method === 'recipe' ? undefined : method);
+        print(`${dataset.name}, ${method}: ${JSON.stringify(measured)}`);
+        await save({ dataset: dataset.name, method, ...measured });
+      }
+    }
+  } finally {
+    await rm(scratch, { recursive: true });
+  }
+  return readResults('quality');
+}
+
+function datasetNamed(wanted: string): Dataset {
+  const dataset = datasets.find(({ name }) => name === wanted);
+  if (dataset) return dataset;
+  throw new Error(`unknown dataset "${wanted}"; expected one of: ${datasets.map(({ name }) => name).join(', ')}`);
+}
+
+async function save(result: QualityResult): Promise<void> {
+  const others = (await readResults<QualityResult>('quality')).filter(
+    ({ dataset, method }) => dataset !== result.dataset || method !== result.method,
+  );
+  await writeResults('quality', { benchmark: 'quality', options: {}, results: [...others, result] });
+}
+
+/** Later seeds and folds reuse the first run's cached features. Folds are averaged by their number of test samples. */
+async function runDefaults({ dataset, folder, cwd }: Case, seeds: number, checkout?: string): Promise<Measurement> {
+  const where = { cwd, env: { THAW_CACHE: await ownCache(path.join(cwd, 'cache')) }, ...(checkout && { checkout }) };
+  const folds = dataset.folds ? allFolds(dataset.folds).map((fold) => [`data.split.fold=${fold}`]) : [[]];
+  const runs: Scores[] = [];
+  const times: number[] = [];
+  for (let seed = 1; seed <= seeds; seed++) {
+    const tests: Report['test'][] = [];
+    for (const fold of folds) {
+      const set = [`train.seed=${seed}`, ...fold];
+      const out = path.join(cwd, `out-${times.length}`);
+      const run = ['run', path.join(folder, dataset.data), '--trainers', '1', '--out', out];
+      times.push((await timedCommand([...run, ...set.flatMap((field) => ['--set', field])], where)).processorSeconds);
+      tests.push((JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report).test);
+    }
+    const total = tests.reduce((sum, { count }) => sum + count, 0);
+    const mean = (name: string) =>
+      tests.reduce((sum, test) => sum + (Number(metricsIn(test)[name]) * test.count) / total, 0);
+    runs.push(Object.fromEntries(dataset.recipe.metrics.map((name) => [name, mean(name)])));
+  }
+  const { job } = parseJobFile(await readFile(path.join(cwd, 'data.yaml'), 'utf8'), 'data.yaml');
+  return { model: job.spec.model.source, runs, cpuSeconds: Math.round(times[0] ?? 0) };
+}
+
+async function runRecipe(given: Case, python: Python, wanted?: string): Promise<Measurement> {
+  const { dataset, folder, cwd } = given;
+  const [script, data] = [`quality/${dataset.recipe.script}`, path.join(folder, dataset.data)];
+  if (dataset.recipe !== recipes.classes) return { runs: [await runPeer<Scores>(python, script, cwd, { data })] };
+  const model = wanted ?? (await guessJob(data)).model;
+  const { embeddings, cpuSeconds } = await embed(given, model);
+  return { model, runs: [await runPeer<Scores>(python, script, cwd, { data, embeddings })], cpuSeconds };
+}
+
+/** Embeddings are cached with the dataset, together with the CPU time that they took. */
+async function embed({ dataset, folder, cwd }: Case, model: string) {
+  const embeddings = path.join(folder, `${path.basename(model)}.npy`);
+  const time = `${embeddings}.seconds`;
+  if (!existsSync(time)) {
+    const input = path.join(folder, existsSync(path.join(folder, 'data')) ? 'data' : dataset.data);
+    const args = ['embed', model, input, '--processes', '1', '--out', embeddings];
+    await writeFile(time, (await timedCommand(args, { cwd })).processorSeconds.toFixed(0));
+  }
+  return { embeddings, cpuSeconds: Number(await readFile(time, 'utf8')) };
+}

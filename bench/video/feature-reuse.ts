@@ -1,0 +1,66 @@
+// Runs a frozen V-JEPA 2 once over 450 clips of 16 x 112 x 112, then measures the cost of a second task on the cached
+// features. Takes 40 minutes on one core. FOLDER keeps the job and its features for feature-grid.ts.
+// Usage: `node --import tsx bench/video/feature-reuse.ts FOLDER`
+
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import type { Report } from '@thaw/common/results/report.ts';
+import { stringify } from 'yaml';
+import { ownCache } from '../../test/support/own-cache.ts';
+import { watchResourceUsage } from '../../test/support/resource-usage.ts';
+import { startThaw } from '../../test/support/thaw-process.ts';
+
+const everything = '{precision: float32}';
+/** The second task has nine directions instead of five kinds of motion. */
+const directions = ['--set', 'data.columns.label=move'];
+const job = {
+  task: 'videoClassification',
+  model: {
+    source: 'hf:facebook/vjepa2-vitl-fpc64-256',
+    input: { frames: 16, framesPerSecond: 15, size: 112 },
+    head: [{ attentivePooling: {} }],
+  },
+  data: { source: 'example:camera-moves', split: { group: 'scene' }, shards: 2 },
+  train: { microBatch: 8, schedule: { preset: 'linear-probe', epochs: 10 } },
+  trainers: { replicas: 1 },
+};
+
+const [, , named] = process.argv;
+assert.ok(named, 'missing argument FOLDER, which needs 2 GB of free space');
+const folder = path.resolve(named);
+const cache = path.join(folder, 'cache');
+const place = { cwd: folder, env: { THAW_CACHE: existsSync(cache) ? cache : await ownCache(cache) } };
+await writeFile(path.join(folder, 'job.yaml'), stringify(job));
+// Every reduced form is derived from the features of this pass.
+const first = await timed('first task', ['--set', `model.features=${everything}`]);
+await timed('first task with default features', []);
+const second = await timed('second task', directions);
+process.stdout.write(
+  `the second task's stages take 1/${(first.stages / second.stages).toFixed(0)} of the first task's CPU time\n`,
+);
+assert.equal(second.computed, 0);
+assert.ok(first.stages >= 50 * second.stages);
+
+/** Runs the job, and prints the CPU time of all its processes before, during and after its stages and test. */
+async function timed(what: string, more: readonly string[]): Promise<{ stages: number; computed: number }> {
+  const run = await startThaw(['run', 'job.yaml', '--out', 'out', '--overwrite', '--json', ...more], place);
+  const marks = new Map<string, number>();
+  const { processorSeconds: total } = watchResourceUsage(run, ({ processorSeconds }) => {
+    for (const kind of ['stageStarted', 'tested']) {
+      if (!marks.has(kind) && run.stdout().includes(`"${kind}"`)) marks.set(kind, processorSeconds());
+    }
+  });
+  const { status, said } = await run.ended;
+  assert.equal(status, 0, said);
+  const [begun = 0, tested = 0] = marks.values();
+  const { test, featureCache } = JSON.parse(await readFile(path.join(folder, 'out/report.json'), 'utf8')) as Report;
+  const [start, stages, end] = [begun, tested - begun, total() - tested].map((seconds) => seconds.toFixed(1));
+  const { computed = 0, writtenBytes = 0 } = featureCache ?? {};
+  process.stdout.write(
+    `${what}: start ${start} s, stages and test ${stages} s, export ${end} s; ${computed} clips computed, ` +
+      `${(writtenBytes / 1e6).toFixed(1)} MB stored; accuracy ${test.accuracy}\n`,
+  );
+  return { stages: tested - begun, computed };
+}
