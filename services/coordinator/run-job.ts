@@ -1,10 +1,12 @@
 // Runs a prepared job: wires the adapters to the coordinator's loop and always closes them afterward.
 
+import { statfs } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { NatsConnection } from '@nats-io/transport-node';
 import type { Certificates } from '@thaw/common/certificates/read-certificates.ts';
 import { localDialAddress } from '@thaw/common/environment/address.ts';
 import type { MlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
+import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
@@ -17,13 +19,13 @@ import { searchInBackground } from '@thaw/datasets/near-duplicates/background-se
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
+import { fullBytes } from '../setup/storage-problem.mjs';
 import { createBlobService } from './adapters/blob-service.ts';
 import { type BlobStore, diskBlobStore } from './adapters/blob-store.ts';
 import { brokerTimeoutMilliseconds, connectBroker, watchBroker } from './adapters/broker.ts';
 import { checkpointStore, findCheckpoint } from './adapters/checkpoint-store.ts';
 import { type OpenEventStream, openEventStream } from './adapters/event-stream.ts';
 import { createFeatureService } from './adapters/feature-service.ts';
-import { isDiskFull, orFullDisk } from './adapters/full-disk.ts';
 import { startGrpcServer, startViewServer } from './adapters/grpc-server.ts';
 import { openJobKey } from './adapters/job-key.ts';
 import { createJobsService } from './adapters/jobs-service.ts';
@@ -409,5 +411,26 @@ async function runTracked(coordinator: Coordinator, { options, prepared }: Servi
     return await coordinator.run();
   } finally {
     await tracking.close();
+  }
+}
+
+/** Detects a full disk as the cause of an otherwise unexplained failure. */
+async function isDiskFull(folder: string): Promise<boolean> {
+  const free = await statfs(folder)
+    .then(({ bavail, bsize }) => bavail * bsize)
+    .catch(() => Number.POSITIVE_INFINITY);
+  return free <= fullBytes;
+}
+
+/**
+ * Runs `work` and replaces its error with StorageFailed if the disk is full. A broker on a full disk just stops
+ * responding.
+ */
+export async function orFullDisk<T>(folder: string, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (thrown) {
+    if (!(await isDiskFull(folder))) throw thrown;
+    throw storageFailed({ code: 'ENOSPC' }, folder, "storing the job's state");
   }
 }

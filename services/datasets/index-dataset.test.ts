@@ -8,7 +8,7 @@ import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { tarFile } from '../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { findSamples, type IndexedDataset, indexDataset } from './index-dataset.ts';
+import { findSamples, type IndexedDataset, indexDataset, readLabels } from './index-dataset.ts';
 import type { DataSpec } from './list-samples.ts';
 import { assertMessages } from './testing/assert-messages.ts';
 
@@ -457,4 +457,22 @@ test('jobs that read a table in different ways do not write its texts into one f
   ] as const)
     files.push(await fileOf(spec));
   assert.deepEqual([new Set(files).size, await fileOf({})], [files.length, files[0]]);
+});
+
+const column = (...labels: readonly string[]) => ({ labels, locationOf: () => 'list.csv:2' });
+
+test('earlier data rules parse each number independently, whatever the other labels suggest', () => {
+  const numberOf = (areByThemselves: boolean): number =>
+    readLabels(column('1.500', '2,5'), {
+      labels: 'numbers',
+      classes: [],
+      parsesIndependently: areByThemselves,
+    }).numberOf('1.500');
+  assert.deepEqual([numberOf(false), numberOf(true)], [1500, 1.5]);
+});
+
+test('classes that differ by their case alone cause a warning', () => {
+  const classes = ['Cat', 'cat'];
+  const { warnings } = readLabels(column(...classes), { labels: 'classes', classes, parsesIndependently: false });
+  assert.match(warnings.join(), /Cat.*cat/);
 });

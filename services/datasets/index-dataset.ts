@@ -2,31 +2,32 @@
 // problems with the dataset, but decodes no sample.
 
 import type { Column } from '@thaw/common/data/columns.ts';
+import { type DigestColumn, TextList } from '@thaw/common/data/columns.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { DataManifest, SplitName } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DataFormat } from '@thaw/common/job/resolved-job.ts';
-import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
-import { digestUpTo, type FileDigestColumn, type StampedFiles } from './digests/digest-files.ts';
+import { digestUpTo, FileDigestColumn, type StampedFiles } from './digests/digest-files.ts';
 import { listWithExtraction } from './extracted-samples.ts';
 import { InputLedger } from './formats/accounting/input-ledger.ts';
 import { unmatchedWarnings, unusedWarnings } from './formats/accounting/unused-warnings.ts';
 import { annotatedClasses } from './formats/annotations/classes/annotated-classes.ts';
+import { classNameWarnings } from './formats/folders/class-names.ts';
 import { supportsTables } from './formats/formats.ts';
 import type { ReaderOptions } from './formats/sample-format.ts';
 import { misplacedWarnings, missingText, missingWarnings, requireFewMissing } from './formats/tables/missing.ts';
+import { type NumberLabels, parsePlainNumber, readNumbers } from './formats/tables/numbers/number-labels.ts';
 import { type DataSpec, listSamples } from './list-samples.ts';
 import { folderOf, type IndexOptions, locate } from './locate-source.ts';
 import { makeManifest } from './make-manifest.ts';
-import { readDistinctFiles } from './read-distinct-files.ts';
-import { readLabels } from './read-labels.ts';
 import { isRemoteData, listRemote } from './remote/remote-source.ts';
-import { type ListedSample, SampleList } from './sample-list.ts';
+import { type LabelColumn, type ListedSample, SampleList } from './sample-list.ts';
 import { type AssignedSplits, assignSplits, completeReading } from './splits/assign-splits.ts';
 import { requireClasses, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
 import { collectTags } from './splits/collect-tags.ts';
@@ -267,4 +268,50 @@ function withoutNewer(samples: SampleList, root: string): SampleList {
   const left = new SampleList(root);
   for (const sample of samples) if (!addedInRules2.test(sample.file)) left.push(sample);
   return left;
+}
+
+/** Calls `read` with each file once, even if it contains several samples. Returns one entry per sample. */
+export async function readDistinctFiles(
+  files: Column<string>,
+  read: (files: Column<string>) => Promise<FileDigestColumn | StampedFiles>,
+): Promise<FileDigestColumn | StampedFiles> {
+  const known = new Map<string, number>();
+  const unique = new TextList();
+  const indices = Uint32Array.from(files, (file) => {
+    const index = known.get(file) ?? unique.length;
+    if (index === unique.length) {
+      known.set(file, index);
+      unique.push(file);
+    }
+    return index;
+  });
+  const found = await read(unique);
+  const bytes = Float64Array.from(indices, (index) => found.bytes[index] as number);
+  const pick = (digests: DigestColumn): DigestColumn => digests.pick(indices, digests.at(0)?.length ?? 0);
+  if ('looks' in found) return { ...found, bytes, looks: pick(found.looks) };
+  return new FileDigestColumn(bytes, pick(found.digests).bytes);
+}
+
+const field = 'spec.data.source';
+
+interface LabelOptions {
+  readonly labels: LabelKind;
+  /** Class names by index; empty unless the labels are classes. */
+  readonly classes: readonly string[];
+  /** True to parse each number independently, as data rules 2 and earlier do. */
+  readonly parsesIndependently: boolean;
+}
+
+/**
+ * Returns a function from labels to manifest values: a class index, a regression target, or 0 for tasks that have
+ * annotations or no labels. Throws DataInvalid.
+ */
+export function readLabels(column: LabelColumn, { labels, classes, parsesIndependently }: LabelOptions): NumberLabels {
+  const { stored } = labelRules(labels);
+  if (stored !== 'class' && stored !== 'number') return { numberOf: () => 0, warnings: [] };
+  if (stored === 'number') {
+    return parsesIndependently ? { numberOf: parsePlainNumber, warnings: [] } : readNumbers(column, field);
+  }
+  const numbers = new Map(classes.map((name, number) => [name, number]));
+  return { numberOf: (label) => numbers.get(label) as number, warnings: classNameWarnings(column, classes) };
 }

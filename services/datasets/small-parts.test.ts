@@ -10,10 +10,9 @@ import { writeModel } from '../../test/support/fixtures/tiny-texts.ts';
 import { dataSpecOf } from './data-spec.ts';
 import { FileDigestColumn } from './digests/digest-files.ts';
 import { eosTokenFor } from './eos-token.ts';
+import { readDistinctFiles, readLabels } from './index-dataset.ts';
 import { locate } from './locate-source.ts';
 import { mapConcurrently } from './map-concurrently.ts';
-import { readDistinctFiles } from './read-distinct-files.ts';
-import { readLabels } from './read-labels.ts';
 import { SampleList } from './sample-list.ts';
 
 test('a file with several samples is read once, and each sample gets its size and digest', async () => {

@@ -6,7 +6,6 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import { requireSecret } from '@thaw/common/network/header-text.ts';
 import { AwsV4Signer } from 'aws4fetch';
-import { awsDomain } from './aws-regions.ts';
 import type { FileServer } from './file-server.ts';
 import { type FoundKeys, keyFinder, type S3Keys } from './s3-keys.ts';
 import { regionIn, s3Refusal } from './s3-refusal.ts';
@@ -172,4 +171,18 @@ async function signature(url: URL, region: string, keys: S3Keys): Promise<Record
 
 function invalidSetting(variable: string, what: string): ThawError {
   return new ThawError('SettingInvalid', `${variable}: ${what}`);
+}
+
+const domains: readonly (readonly [regions: RegExp, domain: string])[] = [
+  [/^cn-/, 'amazonaws.com.cn'],
+  [/^eusc-/, 'amazonaws.eu'],
+  [/^us-iso-/, 'c2s.ic.gov'],
+  [/^us-isob-/, 'sc2s.sgov.gov'],
+  [/^eu-isoe-/, 'cloud.adc-e.uk'],
+  [/^us-isof-/, 'csp.hci.ic.gov'],
+];
+
+/** Maps an AWS region to its partition's domain. The table matches the AWS SDK's. */
+function awsDomain(region: string): string {
+  return domains.find(([regions]) => regions.test(region))?.[1] ?? 'amazonaws.com';
 }

@@ -20,8 +20,8 @@ import {
 import { jobWarnings } from './job-warnings.ts';
 import { mixesInput, mixWarnings, requireCutmixGrid } from './mixing.ts';
 import { modelSummary } from './model-summary.ts';
+import { sharedCacheLocation } from './prepare-job.ts';
 import { withPreviousTask } from './previous-task.ts';
-import { sharedCacheLocation } from './shared-cache-location.ts';
 import { estimateForwardSeconds, hasTypicalSpeed, relativeSpeedOf, typicalMacsPerSecond } from './time-estimates.ts';
 import { totalTestViews } from './total-test-views.ts';
 

@@ -2,6 +2,7 @@
 // stage sizes. It starts no processes and writes no outputs, so `thaw plan` and `thaw validate` use it too. All user
 // errors are detected here and reported with their location in the file.
 
+import path from 'node:path';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
@@ -29,6 +30,8 @@ import { eosTokenFor } from '@thaw/datasets/eos-token.ts';
 import { type IndexedDataset, indexDataset } from '@thaw/datasets/index-dataset.ts';
 import type { IndexOptions } from '@thaw/datasets/locate-source.ts';
 import { inspectUnlessPassed, sampleWarnings } from '@thaw/datasets/sample-warnings.ts';
+import { listObjects } from '@thaw/fetching/list-objects.ts';
+import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { withAdapterWeights } from '@thaw/models/adapted-model.ts';
 import { defaultFormats } from '@thaw/models/require-formats.ts';
 import { pretrainedOutputs } from '@thaw/models/sources/pretrained-head.ts';
@@ -42,7 +45,6 @@ import { planJob, sampleCounts } from './plan-job.ts';
 import { prepareStages } from './prepare-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { openPreviousTask, type PreviousTask, withPreviousTask } from './previous-task.ts';
-import { sharedCacheLocation } from './shared-cache-location.ts';
 
 export interface PrepareOptions {
   readonly jobText: string;
@@ -266,4 +268,22 @@ function inspectSamples(
 function lossPositionsIn({ task }: ResolvedJob, manifest: DataManifest): Pick<PreparedJob, 'askedMax'> {
   const learned = lossMaskStats(task, manifest);
   return learned ? { askedMax: learned.askedMax } : {};
+}
+
+const field = 'spec.trainers.cache.shared';
+
+/**
+ * Resolves the shared feature cache: a folder, or a bucket prefix, which is listed once to check that it is accessible.
+ * Throws JobInvalid, SourceNotFound or SettingInvalid.
+ */
+export async function sharedCacheLocation(
+  { trainers }: ResolvedJob,
+  { baseDir, s3 = {} }: { readonly baseDir: string; readonly s3?: S3Environment | undefined },
+): Promise<Pick<PreparedJob, 'sharedFolder' | 'sharedBucket'>> {
+  const { shared } = trainers.cache ?? {};
+  if (shared === undefined) return {};
+  if (!shared.startsWith('s3:')) return { sharedFolder: path.resolve(baseDir, shared.slice('file:'.length)) };
+  const sharedBucket = bucketRoot(shared, field, s3);
+  await listObjects(sharedBucket, '', { field, isFlat: true }).next();
+  return { sharedFolder: sharedBucket.shown, sharedBucket };
 }

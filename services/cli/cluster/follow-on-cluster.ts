@@ -5,6 +5,7 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { type Condition, conditionOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import { labels, ports } from '@thaw/common/cluster/names.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
@@ -13,9 +14,9 @@ import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import { subscribeToJob } from '../job-control/watch-job.ts';
 import type { Stopping } from '../processes/signals.ts';
 import type { RunView } from '../view/run-view.ts';
+import { oneLineStatus } from '../view/status-lines.ts';
 import { type ObjectRef, terminalCondition } from './cluster-job.ts';
-import { trainerProblemText, waitingText } from './condition-text.ts';
-import { pageOfJob } from './job-facts.ts';
+import { jobFacts, pageOfJob } from './job-facts.ts';
 import type { Kubectl } from './kubectl.ts';
 import { readPods } from './pod-logs.ts';
 import { type WatchedObject, watchObject } from './watch-object.ts';
@@ -139,4 +140,33 @@ async function forwardPort(kubectl: Kubectl, pod: string, port: number): Promise
   });
   if (typeof address === 'string') return { address, stop: () => running.stop() };
   throw address ?? new Error('kubectl port-forward exited unexpectedly');
+}
+
+/**
+ * Explains from its conditions why the job is not training; empty for a finished job. With `isOnlySource`, the object
+ * is the only source of status, so its progress is included.
+ */
+export function waitingText(job: FineTuneJob, isOnlySource = false): string {
+  if (terminalCondition(job)) return '';
+  const running = conditionOf(job, 'Running');
+  if (job.status === undefined) return 'waiting for the operator to pick up the job';
+  const suspended = conditionOf(job, 'Suspended');
+  if (job.spec.suspend && suspended) return formatCondition(suspended);
+  if (running === undefined) return job.status.state.toLowerCase();
+  if (running.status !== 'True') return formatCondition(running);
+  return isOnlySource ? oneLineStatus(jobFacts(job)) : 'connecting to the coordinator';
+}
+
+/** Condition reasons that indicate a normal wait for trainers. */
+const benignReasons = ['TrainersStarting', 'TrainersLeaving', 'Starting', 'Preparing', 'Gathering', 'Suspended'];
+
+/** Explains why trainer pods do not start; empty if nothing is wrong. */
+export function trainerProblemText(job: FineTuneJob): string {
+  const resizing = conditionOf(job, 'Resizing');
+  return resizing?.status === 'True' && !benignReasons.includes(resizing.reason) ? formatCondition(resizing) : '';
+}
+
+/** Formats a condition like kubectl describe: `Unschedulable: 0/3 nodes are available`. */
+function formatCondition({ reason, message }: Condition): string {
+  return message === '' ? reason : `${reason}: ${message}`;
 }

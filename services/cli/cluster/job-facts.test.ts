@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { suggestNames, terminalCondition } from './cluster-job.ts';
-import { trainerProblemText, waitingText } from './condition-text.ts';
+import { trainerProblemText, waitingText } from './follow-on-cluster.ts';
 import { jobFacts, outputLocation, pageOfJob, sweepFacts } from './job-facts.ts';
 
 const condition = (type: string, status: string, reason: string, message = '') =>

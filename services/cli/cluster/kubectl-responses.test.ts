@@ -7,6 +7,7 @@ import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { isOperator, servesAll } from '../commands/k8s/operators.ts';
 import { untilRolledOut } from '../commands/k8s/rollout.ts';
+import { wakeJob } from '../commands/upload.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { fakeKubectl } from '../testing/fake-kubectl.ts';
 import { activeObject, applyJob } from './apply-job.ts';
@@ -14,7 +15,6 @@ import { nameInFile, resource, sweepResource } from './cluster-job.ts';
 import { coordinatorPod } from './follow-on-cluster.ts';
 import type { Kubectl } from './kubectl.ts';
 import { isSelectedPod, podsOf, readPodLogs } from './pod-logs.ts';
-import { wakeJob } from './wake-job.ts';
 import { makeClaim, namespaceOfClaim } from './workspace/claim.ts';
 
 /** Responds by argument prefix and records the calls. */

@@ -8,9 +8,8 @@ import { createStageCache } from '@thaw/coordinator/adapters/stage-cache/stage-c
 import { resultFile, stageFolder } from '@thaw/coordinator/adapters/stage-cache/stage-folder.ts';
 import { aPlan, aStage, JobDriver } from '@thaw/coordinator/testing/builders.ts';
 import { writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { ageText, byteCount, parseAge } from '../cache/amounts.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { cacheCommand } from './cache.ts';
+import { ageText, byteCount, cacheCommand, parseAge } from './cache.ts';
 
 const day = 86_400;
 const levelName = 'backbone/pool (ffffffffffff)';

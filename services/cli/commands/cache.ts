@@ -1,10 +1,10 @@
 // The commands `thaw cache ls` and `thaw cache gc`, which list cache entries and remove the least recently used ones.
 
 import { systemClock } from '@thaw/common/system/clock.ts';
+import { byteQuantityPattern, bytesOfQuantity } from '@thaw/common/text/byte-quantity.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import { stageBytesDefault, stageMillisecondsMax } from '@thaw/coordinator/adapters/stage-cache/stage-cache.ts';
-import { Command, Option } from 'commander';
-import { ageText, byteCount, parseAge } from '../cache/amounts.ts';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import { type CacheEntry, installedFolders, ownedEntries, readCache, toRemove } from '../cache/cache-contents.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
@@ -98,4 +98,25 @@ function entryJson({ kind, name, bytes, usedAt, isRemovable }: CacheEntry) {
 
 function writeJson({ stdout }: World, value: unknown): void {
   writeText(stdout, `${JSON.stringify(value, null, 2)}\n`);
+}
+
+const ages = { m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
+
+/** Parses an age, such as 30d, 12h or 90m, into milliseconds. */
+export function parseAge(text: string): number {
+  const [, number, unit] = /^(\d{1,6})([mhd])$/.exec(text) ?? [];
+  if (unit !== undefined) return Number(number) * ages[unit as keyof typeof ages];
+  throw new InvalidArgumentError(`found "${text}"; expected an integer number of minutes, hours or days, such as 30d`);
+}
+
+export function byteCount(text: string): number {
+  if (byteQuantityPattern.test(text)) return bytesOfQuantity(text);
+  throw new InvalidArgumentError(`found "${text}"; expected bytes, such as 20Gi, 500Mi or 1000`);
+}
+
+/** Formats an age in the largest unit that fits: `3 d`. */
+export function ageText(milliseconds: number): string {
+  const { m, h, d } = ages;
+  const [unit, size] = milliseconds >= d ? ['d', d] : milliseconds >= h ? ['h', h] : ['min', m];
+  return `${Math.max(0, Math.floor(milliseconds / Number(size)))} ${unit}`;
 }

@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { before, describe, it } from 'node:test';
+import { before, describe, it, test } from 'node:test';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { listSamplesAt } from '@thaw/datasets/list-samples.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
-import { labelCommand } from './label.ts';
+import { chosenWriter, labelCommand } from './label.ts';
 import { predictCommand } from './predict.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'thaw-label-'));
@@ -92,5 +92,27 @@ describe('refuses', () => {
     ['a form for other labels', ['--to', 'a', '--as', 'coco'], 'NotSupported', /expected folders, csv/],
   ] as const) {
     it(what, () => assert.rejects(label('job/out', 'job/images', ...args), { code, message }));
+  }
+});
+
+test('uses the requested format, then that of the training data, then CSV', async () => {
+  for (const [task, labelForm, asked, name] of [
+    ['imageClassification', 'folders', 'CSV', 'csv'],
+    ['imageClassification', 'folders', undefined, 'folders'],
+    ['imageClassification', undefined, undefined, 'csv'],
+    ['textClassification', 'doccano', undefined, 'doccano'],
+  ] as const) {
+    assert.equal((await chosenWriter({ task, labelForm }, asked)).name, name);
+  }
+});
+
+test('rejects a text format for images, and suggests a correction for a misspelled one', async () => {
+  const expected = 'for task imageClassification; expected folders, csv';
+  for (const [asked, hint] of [
+    ['doccano', ''],
+    ['folder', '; did you mean folders?'],
+  ]) {
+    const message = `--as: found "${asked}" ${expected}${hint}`;
+    await assert.rejects(chosenWriter({ task: 'imageClassification' }, asked), { code: 'NotSupported', message });
   }
 });

@@ -6,9 +6,12 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
+import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { nearest } from '@thaw/common/text/nearest.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
 import { Command } from 'commander';
 import { positiveInteger, scoreNumber } from '../arguments/options.ts';
@@ -16,15 +19,13 @@ import { typedPath } from '../arguments/paths.ts';
 import { type DeviceChoice, inferenceGpusOption } from '../inference/device-choice.ts';
 import { engineOption } from '../inference/engine-choice.ts';
 import { type InferenceSession, withInferenceSession } from '../inference/inference-session.ts';
-import { listFiles } from '../inference/list-files.ts';
+import { listFiles, type NamedFile } from '../inference/list-files.ts';
 import { createLocalizer } from '../inference/localizer.ts';
 import { openTrainedModel, readsPairs, type TrainedModel } from '../inference/open-trained-model.ts';
 import { predictSamples } from '../inference/predict-samples.ts';
 import { progressLine } from '../inference/progress-line.ts';
 import { chooseSamples } from '../labelling/choose-samples.ts';
-import { chosenWriter } from '../labelling/chosen-writer.ts';
 import { destinationPath, requireNew } from '../labelling/destination.ts';
-import { relativeNames } from '../labelling/relative-names.ts';
 import { writeLabels } from '../labelling/write-labels.ts';
 import { plainText } from '../view/display-width.ts';
 import { writeText } from '../view/write-text.ts';
@@ -128,4 +129,55 @@ async function suggest(world: World, { inference, samples, refuse, result, optio
   const order = chosen.length > 1 ? ', least confident first' : '';
   const labelled = `${plural(chosen.length, modalityOf(result.task).noun)} in ${plainText(to)} as ${writer.name}`;
   writeText(world.stdout, `${labelled}${order}${skippedText}\n`);
+}
+
+/**
+ * Names file copies by their paths relative to the common parent folder. Stems are unique, because a.jpg and a.png
+ * would otherwise share a label file. A text from a table is named after its id.
+ */
+export function relativeNames(files: readonly NamedFile[]): string[] {
+  const fullPaths = files.map(({ file, name, piece }) =>
+    piece ? path.join(path.dirname(file), `${name.replace(/[/\\:]/g, '-')}.txt`) : file,
+  );
+  const common = commonFolder(fullPaths);
+  const usedStems = new Set<string>();
+  return fullPaths.map((file) => {
+    const { dir, name, ext } = path.parse(path.relative(common, file));
+    for (let number = 1; ; number++) {
+      const stem = path.join(dir, number === 1 ? name : `${name}-${number}`);
+      const key = nameKey(stem).toLowerCase();
+      if (usedStems.has(key)) continue;
+      usedStems.add(key);
+      return stem + ext;
+    }
+  });
+}
+
+function commonFolder([first = '', ...others]: readonly string[]): string {
+  let folder = path.dirname(first);
+  for (const file of others) while (escapesFolder(path.relative(folder, file))) folder = path.dirname(folder);
+  return folder;
+}
+
+type Trained = Pick<TrainedModel, 'task' | 'labelForm'>;
+
+/** Fallback if the model does not record its label format. Any spreadsheet program opens CSV. */
+const defaultFormat = 'csv';
+
+/**
+ * Selects the output label format: the one the user names, or that of the model's training data. Throws NotSupported if
+ * the format cannot represent the task's labels.
+ */
+export async function chosenWriter({ task, labelForm = '' }: Trained, name?: string): Promise<LabelWriter> {
+  // Imported lazily, so that other commands start faster.
+  const { writersOf } = await import('@thaw/datasets/formats/formats.ts');
+  const areTexts = modalityOf(task).canBeInline === true;
+  const writers = writersOf(objectiveOf(task).labels).filter(({ isForTexts }) => areTexts || !isForTexts);
+  const named = (wanted: string) => writers.find((one) => one.name === wanted.toLowerCase());
+  const writer = name === undefined ? (named(labelForm) ?? named(defaultFormat) ?? writers[0]) : named(name);
+  if (writer) return writer;
+  const names = writers.map((one) => one.name);
+  const [meant] = nearest(name ?? '', names);
+  const hint = meant === undefined ? '' : `; did you mean ${meant}?`;
+  throw new ThawError('NotSupported', `--as: found "${name}" for task ${task}; expected ${names.join(', ')}${hint}`);
 }

@@ -5,8 +5,11 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
+import { conditionOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import { fileSources, isInClusterFolder } from '@thaw/common/cluster/job-sources.ts';
+import { labels } from '@thaw/common/cluster/names.ts';
 import { claimOf } from '@thaw/common/cluster/result-location.ts';
+import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
 import { isSweep, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
@@ -16,10 +19,9 @@ import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import { InputLedger } from '@thaw/datasets/formats/accounting/input-ledger.ts';
 import { Command } from 'commander';
 import { readJobText } from '../arguments/options.ts';
-import { nameInFile } from '../cluster/cluster-job.ts';
+import { nameInFile, type ObjectRef, readJob } from '../cluster/cluster-job.ts';
 import { addClusterTargetOptions } from '../cluster/cluster-options.ts';
 import type { ClusterTarget } from '../cluster/kubectl.ts';
-import { wakeJob } from '../cluster/wake-job.ts';
 import { examplesOf } from '../cluster/workspace/example-files.ts';
 import { hubModelOf } from '../cluster/workspace/hub-model-files.ts';
 import type { Received } from '../cluster/workspace/serve-workspace.ts';
@@ -187,4 +189,23 @@ function uploadedText({ name, claim, hasStarted }: UploadEnd, uploaded: readonly
 function extraSamplesText({ source, others, otherExample }: Uploaded): string {
   const found = `${source} has ${plural(others, 'sample')} only on the cluster, such as ${otherExample}`;
   return `error [DataInvalid] ${found}; a job would train on them too. --delete removes them\n`;
+}
+
+const notUploaded: ErrorCode = 'NotUploaded';
+
+/**
+ * Wakes a job that is waiting for its files. A waiting coordinator polls the hub infrequently (older versions up to
+ * five minutes apart), so after an upload this deletes its pod. The replacement starts immediately. Returns whether a
+ * waiting job was woken. Without permission to delete pods, the job starts at its next poll.
+ */
+export async function wakeJob(named: ObjectRef): Promise<boolean> {
+  try {
+    const job = await readJob(named);
+    if (!job || conditionOf(job, 'Running')?.reason !== notUploaded) return false;
+    const selector = `--selector=${labels.uid}=${job.metadata.uid},${labels.role}=coordinator`;
+    await named.kubectl.run(['delete', 'pods', selector, '--wait=false']);
+    return true;
+  } catch {
+    return false;
+  }
 }

@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { relativeNames } from '../commands/label.ts';
 import { chooseSamples } from './choose-samples.ts';
-import { relativeNames } from './relative-names.ts';
 
 const label = { kind: 'classes', name: 'a', score: 0.5 } as const;
 

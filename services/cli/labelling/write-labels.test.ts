@@ -4,8 +4,8 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { chosenWriter } from '../commands/label.ts';
 import type { TrainedModel } from '../inference/open-trained-model.ts';
-import { chosenWriter } from './chosen-writer.ts';
 import { type SuggestedFile, writeLabels } from './write-labels.ts';
 
 /** Labels the middle of a file of texts as a cat, in a form. */

@@ -1,6 +1,6 @@
 // Ends the CLI on process-level events: an uncaught error, an unwritable output, or the exit of the parent program.
 
-import { ignoreBrokenPipe } from '../closed-output.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { errorText } from '../error-text.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
@@ -18,4 +18,15 @@ export function watchProcess(nodeProcess: NodeJS.Process, { env, command }: Pick
     nodeProcess.stdin.resume().once('close', () => nodeProcess.kill(nodeProcess.pid, 'SIGINT'));
     (nodeProcess.stdin as typeof nodeProcess.stdin & { unref?(): void }).unref?.();
   }
+}
+
+/**
+ * Handles write errors on stdout and stderr. A closed pipe (`thaw … | head`) is not a failure: the command finishes
+ * without further output and keeps its exit status. Any other write error is fatal.
+ */
+export function ignoreBrokenPipe(output: NodeJS.WriteStream, fail: (error: ThawError) => void): void {
+  output.on('error', (cause: NodeJS.ErrnoException) => {
+    if (cause.code === 'EPIPE') return;
+    fail(new ThawError('StorageFailed', `the output could not be written: ${cause.message}`, { cause }));
+  });
 }

@@ -1,19 +1,21 @@
 // Renders the comparison page for runs or sweep trials: the best run, hyperparameter importance and learning curves.
 // Pure.
 
-import { lossSummary, metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
+import { lossSummary, metricText, metricTitle, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
+import type { PooledTest } from '@thaw/common/results/tested-fold.ts';
 import { settingText, shortNames } from '@thaw/common/sweep/settings-text.ts';
+import { spreadText, type TestedMetric } from '@thaw/common/sweep/tested-metrics.ts';
 import { isLowerBetter } from '@thaw/common/tasks.ts';
-import { plural, secondsText, shareText } from '@thaw/common/text/number-text.ts';
+import { none, plural, secondsText, shareText } from '@thaw/common/text/number-text.ts';
 import { type DotChart, dotChart } from '@thaw/pages/chart/dot-chart.ts';
 import { legend } from '@thaw/pages/chart/legend.ts';
 import { lineChart } from '@thaw/pages/chart/line-chart.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
 import { type Column, factList, note, type Section, sectionMarkup, tableMarkup } from '@thaw/pages/parts.ts';
+import { testTables } from '@thaw/pages/report/page/section/test-results.ts';
 import { sortScript } from '@thaw/pages/sort-script.ts';
 import { standalonePage } from '@thaw/pages/standalone-page.ts';
 import { type ComparedRun, influences } from './compared-run.ts';
-import { type TestedRuns, testedSections } from './tested-sections.ts';
 
 export interface Comparison {
   readonly title: string;
@@ -177,4 +179,35 @@ function nameMarkup({ name, report }: ComparedRun): Markup {
 
 function valueText(value: number | null, metric: string): string {
   return value === null ? '–' : metricText(metric, value);
+}
+
+interface TestedRuns {
+  readonly figures: readonly TestedMetric[];
+  /** Metrics of the pooled out-of-fold predictions; only for cross-validation. */
+  readonly together?: PooledTest | undefined;
+}
+
+/**
+ * Opening sections of a sweep page when every trial is tested: mean and standard deviation of the metrics and, for
+ * cross-validation, the metrics of the pooled out-of-fold predictions. Pure.
+ */
+function testedSections({ figures, together }: TestedRuns): Section[] {
+  const pooledMetrics = new Map(
+    namedMetricsIn(together ?? {}).map(({ name, value }) => [name, metricText(name, value)]),
+  );
+  const table = tableMarkup<TestedMetric>({
+    caption: 'Test metrics',
+    rows: figures,
+    columns: [
+      { title: 'metric', cell: ({ name }) => metricTitle(name) },
+      { title: 'mean ± standard deviation', isNumber: true, cell: spreadText },
+      ...(together
+        ? [{ title: 'pooled folds', isNumber: true, cell: ({ name }: TestedMetric) => pooledMetrics.get(name) ?? none }]
+        : []),
+    ],
+  });
+  const tested: Section = { id: 'tested', title: 'Mean and standard deviation', body: table };
+  if (!together) return [tested];
+  const about = note(`${together.count} samples, each tested once by a model that has not seen it.`);
+  return [tested, { id: 'together', title: 'Out-of-fold predictions', body: [about, ...testTables(together)] }];
 }

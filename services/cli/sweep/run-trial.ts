@@ -6,10 +6,12 @@ import { readFile } from 'node:fs/promises';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
-import { newEvents } from '@thaw/common/results/job-event.ts';
+import { type JobEvent, newEvents } from '@thaw/common/results/job-event.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { type ValidatedEpoch, validatedEpoch } from '@thaw/common/results/validated-epoch.ts';
 import type { SweepShape } from '@thaw/common/sweep/cost.ts';
 import type { TrialProgress } from '@thaw/common/sweep/trial-progress.ts';
+import { progressOf } from '@thaw/common/sweep/trial-progress.ts';
 import { readSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { readJobText } from '../arguments/options.ts';
 import { hasExplicitReplicas } from '../commands/job-to-run.ts';
@@ -20,7 +22,6 @@ import type { Child } from '../processes/child.ts';
 import type { Stopping } from '../processes/signals.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
 import type { World } from '../world.ts';
-import { trialProgress } from './trial-progress.ts';
 
 export interface TrialRun {
   readonly world: World;
@@ -118,3 +119,28 @@ const noOptions: RunOptions = {
   insecurePlaintext: false,
   detach: false,
 };
+
+/** Derives the progress and validation metric of a paused or finished trial from its events. */
+export function trialProgress(events: readonly JobEvent[], { sharedStages, metric }: SweepShape): TrialProgress {
+  // A resumed run reevaluates its last epoch, with the same metrics.
+  const validatedEpochs = new Map<number, ValidatedEpoch>();
+  const ended = new Set<number>();
+  /** Maps each completed epoch to its stage, including epochs reused from another run. */
+  const done = new Map<number, number>();
+  let stages = Number.POSITIVE_INFINITY;
+  for (const event of events) {
+    if (event.kind === 'jobStarted') stages = event.stages.length;
+    if (event.kind === 'stageEnded' || event.kind === 'stageReused') ended.add(event.stage);
+    if (event.kind === 'stageReused' || event.kind === 'stageContinued') {
+      for (let back = 0; back < event.epochs; back++) done.set(event.lastEpoch - back, event.stage);
+    }
+    const validated = validatedEpoch(event);
+    if (validated) {
+      validatedEpochs.set(validated.epoch, validated);
+      done.set(validated.epoch, validated.stage);
+    }
+  }
+  const counted = [...validatedEpochs.values()].filter(({ stage }) => stage >= sharedStages);
+  const epochs = [...done.values()].filter((stage) => stage >= sharedStages).length;
+  return progressOf({ judged: counted, epochs, isTrained: ended.size === stages, metric });
+}

@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
-import { liveBlock } from './live-block.ts';
+import { liveBlock, sparkline, stepBar } from './live-block.ts';
 import { lineWidth, paint } from './styled-line.ts';
 import { overTheWire, type SimulatedUpdate, simulateRun } from './testing/simulated-run.ts';
 import { initialViewState, type ViewState } from './view-state.ts';
@@ -206,3 +206,26 @@ it('names the best metric without its loss where there is no room for both', () 
   const validation = liveBlock(state, 60, now)[4] ?? [];
   assert.equal(paint(validation, false), 'validation  loss 0.1000  accuracy  90.0 %  best 90.0 %');
 });
+
+for (const { done, total, bar } of [
+  { done: 0, total: 4, bar: '────────' },
+  { done: 1, total: 4, bar: '━━──────' },
+  { done: 4, total: 4, bar: '━━━━━━━━' },
+  { done: 9, total: 4, bar: '━━━━━━━━' },
+  { done: 1, total: 0, bar: '────────' },
+]) {
+  it(`draws ${done} of ${total} as ${bar}`, () => assert.equal(stepBar(done, total, 8).join(''), bar));
+}
+
+it('is full only when all is done', () => {
+  assert.equal(stepBar(999, 1000, 8).join(''), '━━━━━━━─');
+});
+
+for (const { values, width, line } of [
+  { values: [], width: 5, line: '' },
+  { values: [2, 2, 2], width: 5, line: '▁▁▁' },
+  { values: [8, 1, 2, 3], width: 3, line: '▁▅█' },
+  { values: [1, 2], width: 0, line: '' },
+]) {
+  it(`draws [${values}] in ${width} cells as "${line}"`, () => assert.equal(sparkline(values, width), line));
+}

@@ -8,7 +8,6 @@ import { epochInStage } from '@thaw/common/results/observed-run.ts';
 import { durationText, rateText } from '@thaw/common/text/number-text.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
-import { sparkline, stepBar } from './charts.ts';
 import { plainText, wrapText } from './display-width.ts';
 import { lossText, mainCell, metricCells, titledCells } from './number-text.ts';
 import { fitLine, type Line, line, lineWidth, type Span, span } from './styled-line.ts';
@@ -129,4 +128,25 @@ function trainersLine(status: JobStatus__Output, elapsed: string): Line[] {
     line(`trainers ${ready}  ${elapsed}${left === '' ? '' : `  ~${left} left`}`, 'dim'),
     line(`${ready} ${elapsed}${left === '' ? '' : ` ~${left}`}`, 'dim'),
   ];
+}
+
+const filled = '━';
+const open = '─';
+const bars = '▁▂▃▄▅▆▇█';
+
+/** Returns the completed and remaining parts of a progress bar that is `width` cells wide. */
+export function stepBar(done: number, total: number, width: number): readonly [string, string] {
+  const ratio = total > 0 ? Math.min(1, Math.max(0, done / total)) : 0;
+  const cells = Math.max(0, width);
+  const full = Math.floor(ratio * cells);
+  return [filled.repeat(full), open.repeat(cells - full)];
+}
+
+/** Plots the latest values, one per cell, scaled from their minimum to their maximum. */
+export function sparkline(values: readonly number[], width: number): string {
+  const shown = width > 0 ? values.slice(-width) : [];
+  const least = Math.min(...shown);
+  const range = Math.max(...shown) - least;
+  const barOf = (value: number): number => (range > 0 ? Math.round(((value - least) / range) * (bars.length - 1)) : 0);
+  return shown.map((value) => bars[barOf(value)] ?? '').join('');
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readYamlFile } from './yaml-file.ts';
+import { normalizeWhitespace, readYamlFile } from './yaml-file.ts';
 
 const read = (text: string) => readYamlFile(text, 'job.yaml', 'a job');
 
@@ -49,3 +49,24 @@ test('aliases resolve to their anchor, up to a limit of 1000', () => {
   const many = (count: number) => `a: &x 1\nb: [${Array(count).fill('*x').join(', ')}]\n`;
   assert.throws(() => read(many(1001)), /more than 1000 aliases/);
 });
+
+const cases: readonly (readonly [what: string, typed: string, plain: string])[] = [
+  ['indentation and the space of a value', '\u00A0 a:\u00A0b\n', '  a: b\n'],
+  ['between the braces of one line', '{a:\u00A01,\u3000b:\u00A0[2]}', '{a: 1, b: [2]}'],
+  ['at the end of a line', 'a: b\u00A0\nc: d', 'a: b \nc: d'],
+  ['within a name', 'a: file:my\u00A0pictures', 'a: file:my\u00A0pictures'],
+  ['within quotes', "a: ' \u00A0'\u00A0# b", "a: ' \u00A0'\u00A0# b"],
+  ['behind quotes', "['a',\u00A0'b']", "['a', 'b']"],
+  ['within quotes around other quotes', 'a: "it\'s \u00A0b"', 'a: "it\'s \u00A0b"'],
+  ['behind an apostrophe', "[it's,\u00A0b]", "[it's, b]"],
+  ['thin and wide spaces of an office program', '-\u2000\u200A\u202F\u205Fa', '-    a'],
+  ['beside lines that have none', 'a: b\t\r\nc:\u00A0d', 'a: b\t\r\nc: d'],
+  ['line ends of an old Mac', 'a: b\rc: d\r\ne: f\n', 'a: b\nc: d\r\ne: f\n'],
+];
+
+for (const [what, typed, plain] of cases) {
+  test(what, () => {
+    assert.equal(normalizeWhitespace(typed), plain);
+    assert.equal(typed.length, plain.length);
+  });
+}

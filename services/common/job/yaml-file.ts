@@ -14,7 +14,6 @@ import {
 } from 'yaml';
 import { ThawError } from '../errors/thaw-error.ts';
 import type { FieldPath } from '../schema/problem.ts';
-import { normalizeWhitespace } from './normalize-whitespace.ts';
 import { keyText, nodeProblem } from './yaml-nodes.ts';
 import { yamlProblem } from './yaml-problem.ts';
 
@@ -129,4 +128,31 @@ function pairOf(map: YAMLMap, key: string): { key: unknown; value: unknown } | u
 
 function startOf(node: unknown): number | undefined {
   return isNode(node) ? node.range?.[0] : undefined;
+}
+
+/** Unicode spaces other than U+0020, which YAML does not treat as separators or indentation. */
+const unicodeSpace = /[\u00A0\u2000-\u200A\u202F\u205F\u3000]/;
+
+/**
+ * Repairs pasted text: converts lone CRs to LF, and Unicode spaces to ASCII spaces except inside a value. The length is
+ * unchanged, so error locations stay correct.
+ */
+export function normalizeWhitespace(text: string): string {
+  const withLf = text.replace(/\r(?!\n)/g, '\n');
+  return unicodeSpace.test(withLf) ? withLf.split('\n').map(normalizeLine).join('\n') : withLf;
+}
+
+function normalizeLine(line: string): string {
+  if (!unicodeSpace.test(line)) return line;
+  const characters = [...line.trimEnd().padEnd(line.length)];
+  let quote: string | null = null;
+  let before = ' ';
+  for (const [at, character] of characters.entries()) {
+    const followsSeparator = /[\s:,[\]{}-]/.test(before);
+    if (quote !== null) quote = character === quote ? null : quote;
+    else if (followsSeparator && /['"]/.test(character)) quote = character;
+    else if (followsSeparator && unicodeSpace.test(character)) characters[at] = ' ';
+    before = characters[at] as string;
+  }
+  return characters.join('');
 }

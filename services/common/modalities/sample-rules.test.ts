@@ -5,7 +5,7 @@ import { sampleClipCrop } from './clips/augment-clip.ts';
 import { resizeFilters } from './clips/frame-size.ts';
 import { firstErrorOf, loggedTimestamps, videoSeconds, videoStreamsOf } from './ffmpeg/ffmpeg-cli.ts';
 import { identityWarp, rotation, warped } from './images/augmentation/warp.ts';
-import { tiffTag } from './images/decoding/tiff-tag.ts';
+import { tiffTag } from './images/decoding/open-image.ts';
 import { colorOf } from './images/draw-annotations.ts';
 import { imageFingerprints } from './images/fingerprint.ts';
 import { gridInput } from './images/grid-input.ts';

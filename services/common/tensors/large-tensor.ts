@@ -4,7 +4,6 @@
 
 import { viewBytes } from '../data/view-bytes.ts';
 import { fromBfloat16, fromFloat16, toBfloat16, toFloat16 } from './half-precision.ts';
-import { withScratch } from './scratch.ts';
 import { elementsOf, type Tensor } from './tensor.ts';
 
 /** Types of floating-point numbers, by their names in safetensors. */
@@ -156,4 +155,25 @@ export function floatsOfBytes(bytes: Uint8Array, type: FloatType): Float32Array 
 export function bytesOfFloats(values: Float32Array, type: FloatType): Uint8Array {
   if (type === 'F32') return viewBytes(values);
   return viewBytes(type === 'F16' ? toFloat16(values) : toBfloat16(values));
+}
+
+/** Minimum buffer capacity, so that buffers are rarely outgrown. Only pages that have been written use memory. */
+const floatsMin = 2 ** 22;
+
+/** Idle buffers, held weakly so that they can be garbage-collected. */
+const spare: WeakRef<ArrayBuffer>[] = [];
+
+/**
+ * Runs the generator `use` with exclusive access to `length` uninitialized values from a pool. V8 frees buffers late,
+ * so allocating one per tensor while iterating over a model would retain about 100 MB.
+ */
+function* withScratch<T>(length: number, use: (scratch: Float32Array) => Iterable<T>): Iterable<T> {
+  const last = spare.pop()?.deref();
+  const isReusable = last !== undefined && last.byteLength >= 4 * length;
+  const buffer = isReusable ? last : Buffer.allocUnsafeSlow(4 * Math.max(length, floatsMin)).buffer;
+  try {
+    yield* use(new Float32Array(buffer, 0, length));
+  } finally {
+    spare.push(new WeakRef(buffer));
+  }
 }

@@ -7,12 +7,12 @@ import { aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts'
 import { describeDivergence } from './checkpoints/divergence.ts';
 import { changeText, departingNames, stopText } from './membership/change-text.ts';
 import { compareNumbered } from './membership/choose-members.ts';
-import { failureOf } from './membership/trainer-failure.ts';
+import { failureOf } from './membership/members.ts';
 import { welcomeMessage } from './membership/welcome.ts';
-import { withoutDowntime } from './stages/downtime.ts';
 import { epochRecordsPerStageMax, retainedEpochs } from './stages/epoch-history.ts';
 import { evaluatedModel } from './stages/evaluated-model.ts';
 import { likelySteps } from './stages/likely-end.ts';
+import { withoutDowntime } from './stages/progression.ts';
 import { chosenWeights, entryOf, lastEpochOf } from './state/accepted-stages.ts';
 import { statesAfter, statesOf } from './state/cached-stage.ts';
 import { continueLog, eventLine, record } from './state/event-log.ts';

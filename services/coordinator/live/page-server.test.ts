@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { after, before, it } from 'node:test';
-import { pageListen } from './page-listen.ts';
+import { pageListen } from '../program/environment.ts';
 import { type PageServer, startPageServer } from './page-server.ts';
 
 let server: PageServer;

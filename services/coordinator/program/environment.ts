@@ -1,7 +1,9 @@
 // Reads the coordinator's settings from the environment variables that a launcher or the operator sets.
 
 import path from 'node:path';
+import { hostOf, isLoopback } from '@thaw/common/environment/address.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
+import { listenAddress } from '@thaw/common/environment/http-listen.ts';
 import { type HubEnvironment, hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { withIpv4Fallback } from '@thaw/common/environment/ipv4-fallback.ts';
 import { type MlflowEnvironment, mlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
@@ -12,7 +14,6 @@ import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
 import { type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
 import { stageBytesDefault } from '../adapters/stage-cache/stage-cache.ts';
-import { pageListen } from '../live/page-listen.ts';
 import type { NatsUrls } from '../run-job.ts';
 
 export interface Environment {
@@ -107,4 +108,15 @@ function parseTrainerSlots(text = ''): number | undefined {
   if (text === '') return undefined;
   if (/^[1-9]\d*$/.test(text)) return Number(text);
   throw new ThawError('SettingInvalid', `THAW_TRAINER_PLACES: found "${text}"; expected a positive integer`);
+}
+
+/**
+ * Returns the live page's host:port from THAW_PAGE_LISTEN. The page has no encryption or authentication, so it is
+ * restricted to the loopback interface unless the user opts out. Throws SettingInvalid or AccessDenied.
+ */
+export function pageListen({ THAW_PAGE_LISTEN: text, THAW_INSECURE_PLAINTEXT: allowed }: NodeJS.ProcessEnv): string {
+  const listen = listenAddress('THAW_PAGE_LISTEN', text, '127.0.0.1:7003');
+  if (isLoopback(hostOf(listen)) || allowed === '1') return listen;
+  const found = `THAW_PAGE_LISTEN: found ${listen}, which exposes the page to the network without authentication`;
+  throw new ThawError('AccessDenied', `${found}; expected a loopback address, or --insecure-plaintext`);
 }

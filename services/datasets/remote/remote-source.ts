@@ -2,7 +2,7 @@
 // content is neither written to local disk nor downloaded before training.
 
 import { createHash } from 'node:crypto';
-import { DigestColumn, textColumn } from '@thaw/common/data/columns.ts';
+import { CountList, DigestColumn, textColumn } from '@thaw/common/data/columns.ts';
 import { etagStamp } from '@thaw/common/data/etag-stamp.ts';
 import { contentDigits } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -15,11 +15,11 @@ import { parquetFileNames } from '../formats/records/parquet-file.ts';
 import { readSampleTable } from '../formats/tables/sample-table.ts';
 import { isTar } from '../formats/tars/tar-names.ts';
 import type { DataSpec } from '../list-samples.ts';
+import { SampleList } from '../sample-list.ts';
 import { noGrouping } from '../splits/likely-groups.ts';
 import { readBucketFolder, siblingObjects } from './bucket-folder.ts';
 import { digestsOf, filesOf, type RemoteListing, type RemoteOptions } from './remote-listing.ts';
 import { listRemoteTars } from './remote-tars.ts';
-import { withoutMissing } from './without-missing.ts';
 
 const field = 'spec.data.source';
 /** Extensions that identify an object key as a table instead of a folder. */
@@ -112,4 +112,36 @@ async function samplesOf(list: RemoteFile, { root, spec, dataRules, fetching, le
     readSampleTable(list.shown, field, { ...options, remote, ledger }),
   );
   return { ...listed, digest: createHash('sha256').update(bytes).digest('hex').slice(0, contentDigits) };
+}
+
+interface RemoteLookup {
+  /** Base URL of most files. */
+  readonly root: string;
+  isThere(file: string): boolean;
+}
+
+/** Moves samples whose remote files do not exist to `missing`, so that they are reported like missing local files. */
+export function withoutMissing(listed: SampleList, { root, isThere }: RemoteLookup): SampleList {
+  const indices = Uint32Array.from({ length: listed.length }, (_, index) => index);
+  const missing = new Set(indices.filter((index) => !isThere(listed.files.at(index) as string)));
+  if (missing.size === 0) return listed;
+  const remaining = new SampleList(root);
+  remaining.groupColumn = listed.groupColumn;
+  remaining.annotationClasses = listed.annotationClasses;
+  remaining.searched = root;
+  remaining.labelForm = listed.labelForm;
+  remaining.lacking.push(...listed.lacking);
+  const [list] = listed.lists;
+  const lines = new CountList();
+  let index = 0;
+  for (const sample of listed) {
+    if (missing.has(index)) remaining.missing.push(sample.id);
+    else {
+      remaining.push(sample);
+      lines.push(list?.lines.at(index) ?? 0);
+    }
+    index += 1;
+  }
+  if (list) remaining.lists.push({ ...list, lines });
+  return remaining;
 }

@@ -1,11 +1,12 @@
 // The Hugging Face hub, or a mirror of it, as a server of files: adds the account's token to requests and explains
 // refusals.
 
+import { readFile } from 'node:fs/promises';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { requireSecret } from '@thaw/common/network/header-text.ts';
 import { type FileServer, type Refusal, refusalOf } from '../file-server.ts';
 import { webServer } from '../web-server.ts';
-import { type HubAccount, hubAccount } from './hub-account.ts';
 import type { HubName } from './hub-name.ts';
 
 export interface Hub extends FileServer {
@@ -94,4 +95,27 @@ function explainRefusal(response: Response, { repository, revision }: HubName, a
 
 export function noRevision(repository: string, revision: string): string {
   return `${repository} has no revision "${revision}"; expected a branch, a tag or a commit, such as main`;
+}
+
+interface HubAccount {
+  readonly token: string;
+  /** Where the token comes from, for messages. */
+  readonly from: string;
+  /** True if the token comes from `hf auth login`. If the Hub rejects it, public models are downloaded anonymously. */
+  readonly isOfLogin: boolean;
+}
+
+/**
+ * Returns the account of HF_TOKEN, or else that of `hf auth login`; null if there is none. Throws SettingInvalid for a
+ * token that cannot be sent.
+ */
+export async function hubAccount({ token, tokenFile }: HubEnvironment): Promise<HubAccount | null> {
+  if (token !== undefined) {
+    requireSecret('HF_TOKEN', token);
+    return { token, from: 'HF_TOKEN', isOfLogin: false };
+  }
+  const stored = tokenFile === undefined ? '' : await readFile(tokenFile, 'utf8').catch(() => '');
+  if (stored.trim() === '') return null;
+  requireSecret(`${tokenFile} (from \`hf auth login\`)`, stored.trim());
+  return { token: stored.trim(), from: '`hf auth login`', isOfLogin: true };
 }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { markUploadComplete, markUploadStarted } from '../upload-markers.ts';
-import { ensureExample } from './ensure-example.ts';
+import { buildOnce, ensureExample } from './ensure-example.ts';
 
 test('an example that is being uploaded is not taken before all of it is there', async (context) => {
   const cache = await temporaryFolder(context);
@@ -13,4 +13,39 @@ test('an example that is being uploaded is not taken before all of it is there',
   await assert.rejects(ensureExample('letters-v1', cache, make), { code: 'NotUploaded' });
   await markUploadComplete(cache, 'cache/examples/letters-v1');
   assert.equal(await ensureExample('letters-v1', cache, make), path.join(cache, 'examples', 'letters-v1'));
+});
+
+test('two that make it at once both get a whole folder, and the third makes nothing', async (context) => {
+  const parent = await temporaryFolder(context);
+  const folder = path.join(parent, 'pictures');
+  let made = 0;
+  const make = async (work: string): Promise<void> => {
+    made += 1;
+    await writeFile(path.join(work, 'one'), 'picture');
+  };
+  const places = await Promise.all([buildOnce(folder, make), buildOnce(folder, make)]);
+  assert.deepEqual(places, [folder, folder]);
+  assert.equal(made, 2);
+  await buildOnce(folder, make);
+  assert.equal(made, 2);
+  assert.equal(await readFile(path.join(folder, 'one'), 'utf8'), 'picture');
+  assert.deepEqual(await readdir(parent), ['pictures']);
+});
+
+test('one that fails leaves nothing behind', async (context) => {
+  const parent = await temporaryFolder(context);
+  const failing = buildOnce(path.join(parent, 'pictures'), async (work) => {
+    await writeFile(path.join(work, 'half'), '');
+    throw new Error('disk full');
+  });
+  await assert.rejects(failing, /disk full/);
+  assert.deepEqual(await readdir(parent), []);
+});
+
+test('a failed rename is an error', async (context) => {
+  const folder = path.join(await temporaryFolder(context), 'pictures');
+  await assert.rejects(
+    buildOnce(folder, (work) => rm(work, { recursive: true })),
+    { code: 'ENOENT' },
+  );
 });

@@ -1,11 +1,12 @@
 // Finds the folder of a finished example: in the container image if it has one, otherwise in the cache folder.
 
+import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
+import { mkdir, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { workspaceCache } from '@thaw/common/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isUploading } from '../upload-markers.ts';
-import { buildOnce } from './build-once.ts';
 import { shippedFolder } from './shipped.ts';
 
 /** Returns the folder of the example `name`. On first use, `make` fills an empty folder. */
@@ -20,4 +21,27 @@ export async function ensureExample(
     throw new ThawError('NotUploaded', `${name} is not fully uploaded to the workspace yet; the job starts when it is`);
   }
   return buildOnce(path.join(cacheDirectory, 'examples', name), make);
+}
+
+/**
+ * Returns a folder, which `make` fills if it does not exist yet. It is built under a temporary name and renamed
+ * atomically, so concurrent builds are safe.
+ */
+export async function buildOnce(folder: string, make: (work: string) => Promise<void>): Promise<string> {
+  if (await exists(folder)) return folder;
+  const work = `${folder}.${randomBytes(6).toString('hex')}.part`;
+  try {
+    await mkdir(work, { recursive: true });
+    await make(work);
+    await rename(work, folder).catch(async (error: NodeJS.ErrnoException) => {
+      if (!(await exists(folder))) throw error; // else another process was first
+    });
+  } finally {
+    await rm(work, { recursive: true, force: true });
+  }
+  return folder;
+}
+
+async function exists(folder: string): Promise<boolean> {
+  return (await stat(folder).catch(() => null)) !== null;
 }

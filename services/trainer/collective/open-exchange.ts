@@ -12,7 +12,6 @@ import type { Transport } from './links.ts';
 import type { MachineMemory } from './machine-memory.ts';
 import type { FromHost, Opening, ToHost } from './messages.ts';
 import { type Neighbors, neighborsOf } from './neighbors.ts';
-import { refusalCounter } from './refusal-counter.ts';
 import { buffers, bufferWords, gradientVector, stepBuffers } from './shared-buffers.ts';
 
 export interface OpenExchangeOptions {
@@ -201,6 +200,32 @@ export function openExchange(transport: Transport, options: OpenExchangeOptions)
       neighbors.close();
       if (waiting !== '') options.onWaiting('');
       refusals.tick(Number.POSITIVE_INFINITY);
+    },
+  };
+}
+
+const reportMilliseconds = 1000;
+
+interface RefusalCounter {
+  add(reason: RefusalReason): void;
+  /** Reports the counts when it is time. `now`: monotonic milliseconds. */
+  tick(now: number): void;
+}
+
+/**
+ * Counts dropped frames and reports the totals about once a second, so a flood of invalid frames costs no more than
+ * reading them.
+ */
+export function refusalCounter(report: (reason: RefusalReason, count: number) => void): RefusalCounter {
+  const counts = new Map<RefusalReason, number>();
+  let reportAt = 0;
+  return {
+    add: (reason) => void counts.set(reason, (counts.get(reason) ?? 0) + 1),
+    tick(now) {
+      if (now < reportAt) return;
+      reportAt = now + reportMilliseconds;
+      for (const [reason, count] of counts) report(reason, count);
+      counts.clear();
     },
   };
 }

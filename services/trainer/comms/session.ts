@@ -11,7 +11,6 @@ import type { Refusal__Output } from '@thaw/proto/gen/thaw/v1/Refusal.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
-import { unready } from './readiness.ts';
 
 /** One open stream to the coordinator; session-stream.ts implements it over gRPC. */
 export interface SessionStream {
@@ -148,4 +147,32 @@ function refusalError({ code, message }: Refusal__Output): ThawError {
   const refused = 'the coordinator refused this trainer';
   if (Object.hasOwn(errorCatalogue, code)) return new ThawError(code as ErrorCode, `${refused}: ${message}`);
   return new ThawError('ProtocolViolation', `${refused}: ${code}: ${message}`);
+}
+
+interface ReadinessState {
+  readonly incarnation: string;
+  /** Whether the coordinator has admitted the trainer. */
+  readonly isWelcome: boolean;
+  /** Whether the trainer has reported that it loaded the job and ran the determinism check. */
+  readonly isReady: boolean;
+  /** The newest directive; null before the first one. */
+  readonly directive: Directive__Output | null;
+}
+
+/**
+ * Returns why the trainer is not a member of the active generation, or null if it is. This decides /ready, so a rolling
+ * update or an eviction waits until the new trainer is a member.
+ */
+function unready({ incarnation, isWelcome, isReady, directive }: ReadinessState): string | null {
+  if (!isWelcome) return 'waiting to be admitted by the coordinator';
+  if (!isReady) return 'loading the job and running the determinism check';
+  if (!directive) return 'waiting to join the trainer group';
+  if (directive.finish) {
+    const { outcome, reason } = directive.finish;
+    return outcome === 'Released' ? `released: ${reason}` : `the job has ended: ${outcome}: ${reason}`;
+  }
+  // `isDealt` marks the first pass over the data. All trainers take part in it, so it does not count as preparing.
+  if (directive.prepare && !directive.prepare.isDealt) return 'preparing to join the trainer group';
+  const isMember = directive.generation?.members.some((member) => member.incarnation === incarnation);
+  return isMember ? null : 'waiting to join the trainer group';
 }

@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { ChatSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import fc from 'fast-check';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';
 import type { EngineModel } from '../engine/engine.ts';
-import { textGenerator } from './generate-text.ts';
+import { streamableText, textGenerator } from './generate-text.ts';
 import type { Notice, TextRequest } from './messages.ts';
 
 const [end, places] = [256, 24];
@@ -119,4 +120,28 @@ test('an empty reasoning block is neither streamed nor returned', async (context
     const { text, pieces } = await (await saying(context, words, { end }))('q', { tokens: 20 });
     assert.deepEqual([text, pieces.join('')], [reply, reply]);
   }
+});
+
+test('holds back an incomplete character and a partial stop sequence', () => {
+  assert.deepEqual(streamableText('a\ufffd', []), { text: 'a', isAtStop: false });
+  assert.deepEqual(streamableText('one EN', ['END']), { text: 'one ', isAtStop: false });
+  assert.deepEqual(streamableText('one ENT', ['END']), { text: 'one ENT', isAtStop: false });
+  assert.deepEqual(streamableText('one ND', ['END']), { text: 'one ND', isAtStop: false });
+  assert.deepEqual(streamableText('one END. two', ['.', 'END']), { text: 'one ', isAtStop: true });
+});
+
+test('never retracts streamed text, and never streams a stop sequence', () => {
+  const letters = (minLength: number, maxLength: number) =>
+    fc.string({ unit: fc.constantFrom('a', 'b', 'c'), minLength, maxLength });
+  fc.assert(
+    fc.property(letters(0, 30), fc.array(letters(1, 4), { maxLength: 3 }), (written, stops) => {
+      let shown = '';
+      for (let end = 1; end <= written.length; end++) {
+        const { text, isAtStop } = streamableText(written.slice(0, end), stops);
+        assert.ok(text.startsWith(shown) && !stops.some((stop) => text.includes(stop)));
+        if (isAtStop) return;
+        shown = text;
+      }
+    }),
+  );
 });

@@ -11,7 +11,6 @@ import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { EngineModel } from '../engine/engine.ts';
 import { generateTokens } from '../generation/generate-tokens.ts';
 import { withKvCache } from '../generation/kv-cache.ts';
-import { streamableText } from '../generation/streamable-text.ts';
 import type { GeneratedText, Notice, TextRequest } from './messages.ts';
 
 type Notify = (notice: Notice) => void;
@@ -111,4 +110,24 @@ async function openCodec({ tokenizer: files, chat }: Partial<TextSettings>, cont
       return { given, tokens };
     },
   };
+}
+
+interface StreamableText {
+  readonly text: string;
+  /** Whether a stop sequence was found; `text` ends before it. */
+  readonly isAtStop: boolean;
+}
+
+/**
+ * Determines how much generated text is safe to stream. It holds back incomplete characters and any suffix that could
+ * become a stop sequence. The stop sequences in `stops` must not be empty.
+ */
+export function streamableText(generated: string, stops: readonly string[]): StreamableText {
+  // A character may span several tokens, and decodes as U+FFFD until its last token arrives.
+  const whole = generated.replace(/\ufffd+$/, '');
+  const found = stops.map((stop) => whole.indexOf(stop)).filter((offset) => offset >= 0);
+  if (found.length > 0) return { text: whole.slice(0, Math.min(...found)), isAtStop: true };
+  let end = Math.max(0, whole.length - Math.max(0, ...stops.map(({ length }) => length)));
+  while (end < whole.length && !stops.some((stop) => stop.startsWith(whole.slice(end)))) end += 1;
+  return { text: whole.slice(0, end), isAtStop: false };
 }

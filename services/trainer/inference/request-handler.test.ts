@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import path from 'node:path';
 import { test } from 'node:test';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { upToEmbedding } from '@thaw/common/model/embedding-output.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { withTargets } from '@thaw/common/tasks.ts';
@@ -17,7 +18,7 @@ import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';
 import { randomWeights, smallGraph, smallPreprocessing } from '../testing/small-model.ts';
 import { heldWeights } from './held-weights.ts';
 import type { Notice, Request } from './messages.ts';
-import { requestHandler } from './request-handler.ts';
+import { requestHandler, withInferenceRemedy } from './request-handler.ts';
 import { asSent } from './sent-weights.ts';
 
 const channel = new EventEmitter();
@@ -99,4 +100,16 @@ test('a stop cancels the current generation, but not the next one', async (conte
     likeliest.flat().map(([token]: number[]) => token),
     answer,
   );
+});
+
+test('GPU errors name --gpus instead of job settings, and other errors are unchanged', () => {
+  for (const [error, expected] of [
+    [new ThawError('GpuOutOfMemory', 'train.microBatch'), /nvidia-smi.*--gpus 0/],
+    [new ThawError('EngineUnavailable', 'trainers.gpus', { data: { reason: 'no cuDNN' } }), /no cuDNN.*--gpus 0/],
+    [new ThawError('EngineUnavailable', 'trainers.gpus', { data: { reason: undefined } }), /no GPU; .*--gpus 0/],
+    [new ThawError('EngineUnavailable', 'other'), /^other$/],
+  ] as const) {
+    assert.equal(withInferenceRemedy(error).code, error.code);
+    assert.match(withInferenceRemedy(error).message, expected);
+  }
 });

@@ -1,10 +1,9 @@
 // Handles the requests that the inference process receives from its parent. The process holds one model.
 
-import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { describeEngine } from './describe-engine.ts';
 import { type EmbeddingRunner, openEmbedder } from './embedding-runner.ts';
 import { frozenFeatures } from './frozen-features.ts';
-import { withInferenceRemedy } from './gpu-remedies.ts';
 import { heldWeights } from './held-weights.ts';
 import { measureTimes } from './measure-times.ts';
 import type { FromInference, Notice, Reply, Request, ToInference } from './messages.ts';
@@ -95,4 +94,20 @@ export function requestHandler({ send, lost }: Parent, held = heldWeights()): (m
       },
     );
   };
+}
+
+const onCpu = 'use --gpus 0 to run on the CPU';
+
+/** Rewords GPU errors for inference commands. The engine's own messages name settings of a training job. */
+export function withInferenceRemedy(error: ThawError): ThawError {
+  const { code, data } = error;
+  if (code === 'GpuOutOfMemory') {
+    return new ThawError(
+      code,
+      `the GPU ran out of memory; stop other processes that use it (see nvidia-smi), or ${onCpu}`,
+    );
+  }
+  if (code !== 'EngineUnavailable' || !('reason' in data)) return error;
+  const reason = data.reason ? ` (${data.reason})` : '';
+  return new ThawError(code, `TensorFlow sees no GPU${reason}; see \`thaw doctor\`, or ${onCpu}`);
 }

@@ -7,11 +7,11 @@ import { imageProblems } from '../images/input-problems.ts';
 import { rescaledTwice } from '../images/rescales-itself.ts';
 import { type DeclaredSettings, likelySettings } from '../images/settings.ts';
 import { storedSettingsSchema } from '../images/stored-settings.ts';
-import type { Modality } from '../modality.ts';
+import { pixelInput } from '../images/to-input.ts';
+import type { Modality, ToInput } from '../modality.ts';
 import type { ClipAugmentation } from './augment-clip.ts';
 import { type ChosenClipAugmentation, type ClipInput, clipAugmentations, clipInputSchema } from './input-fields.ts';
 import { type ClipSettings, clipDefaults, clipRules, clipSettings, clipSettingsText, clipSizeOf } from './settings.ts';
-import { clipInput } from './to-input.ts';
 import { videoOfClip } from './video-of-clip.ts';
 
 export interface ClipTypes {
@@ -62,3 +62,8 @@ export const clipModality = {
   preview: async (row, settings) => (await import('./previews.ts')).clipPreview(row, settings),
   openFingerprints: async () => (await import('./previews.ts')).clipFingerprints,
 } satisfies Modality<ClipTypes>;
+
+/** Builds the model's input from samples of [frames, height, width, 3] RGB bytes, treating each frame as an image. */
+function clipInput(settings: ClipSettings): ToInput {
+  return pixelInput(settings, [settings.frames, settings.height, settings.width, 3]);
+}

@@ -3,15 +3,15 @@
 // in inference mode, so its dropout layers are inactive (EfficientNet has nine). Layers that would only enlarge the
 // cache boundary move to the suffix.
 
-import { invariant } from '../../errors/thaw-error.ts';
+import { invariant, ThawError } from '../../errors/thaw-error.ts';
 import type { Layer } from '../../layers/layer.ts';
+import { sizesOf } from '../../layers/layer-config.ts';
 import { kindOf } from '../../layers/layers.ts';
 import { adapterKernels } from '../adapters/adapters.ts';
 import type { Graph, Partition } from '../graph.ts';
 import { standardizationPath } from '../standardization.ts';
 import { storesFeatures } from '../stored-features.ts';
 import { cutPointsOf } from './blocks.ts';
-import { requireGradients } from './differentiable.ts';
 
 /**
  * Partitions the model for a non-empty list of trainable weights. Throws NotSupported if the backward pass reaches a
@@ -103,4 +103,30 @@ function deferEnlargingLayers(graph: Graph, suffix: Set<string>): void {
 
 export function floatsOf({ outputShape }: Layer): number {
   return outputShape.reduce((product, size) => product * size, 1);
+}
+
+/**
+ * Some layers can run frozen but have no gradient. Throws NotSupported naming the first such layer that the backward
+ * pass would reach. `trainable` lists the names of the trainable weights.
+ */
+function requireGradients(graph: Graph, trainable: readonly string[]): void {
+  const names = new Set(trainable);
+  const reached = new Set<string>();
+  for (const layer of graph.layers) {
+    const trains = layer.weights.some(({ name }) => names.has(name));
+    if (!trains && !layer.inputs.some((input) => reached.has(input))) continue;
+    reached.add(layer.path);
+    if (hasGradient(layer)) continue;
+    const what = trains ? 'its weights' : 'layers before it';
+    throw new ThawError(
+      'NotSupported',
+      `${layer.path} (${layer.kind}): found dilation_rate ${JSON.stringify(layer.config.dilation_rate)}, which has no ` +
+        `gradient; expected 1 when ${what} are trained. Train only layers after it`,
+      { data: { layer: layer.path } },
+    );
+  }
+}
+
+function hasGradient(layer: Layer): boolean {
+  return sizesOf(layer, 'dilation_rate', 1).every((rate) => rate === 1);
 }

@@ -5,6 +5,7 @@ import type { GridSize } from '../../model/output-spec.ts';
 import { spatialHeadLayers, threeConvolutions } from '../convolutional-head.ts';
 import { gridOf } from '../grid-of.ts';
 import type { Objective, PredictionContext } from '../objective.ts';
+import { maxUncertainty, type Suggestion } from '../suggestion.ts';
 import { boxMetrics } from './average-precision.ts';
 import { decodeDetections } from './decode-detections.ts';
 import { boxIouMatching } from './detection-task.ts';
@@ -15,7 +16,6 @@ import { iouThresholds } from './match-boxes.ts';
 import { decodeBoxes, defaultConfidenceThreshold, objectPredictions } from './predictions.ts';
 import { boxPythonCode, queryPythonCode, votingPythonCode } from './python-code.ts';
 import { setLosses, setPrediction, writeSetTargets } from './set-prediction/set-loss.ts';
-import { suggestBoxes } from './suggest-boxes.ts';
 
 export const objectDetection: Objective<Boxes> = {
   labels: 'boxes',
@@ -69,3 +69,19 @@ export const objectDetection: Objective<Boxes> = {
     suggest: (outputs, names, context) => suggestBoxes(outputs, names, context as PredictionContext),
   },
 };
+
+/**
+ * Pre-annotates bounding boxes for active learning. A box is most uncertain at the confidence threshold, so an image's
+ * uncertainty is that of the box closest to the threshold.
+ */
+function suggestBoxes(outputs: Float32Array, names: readonly string[], context: PredictionContext): Suggestion {
+  const threshold = context.scoreMin ?? defaultConfidenceThreshold;
+  const all = decodeBoxes(outputs, context, 0);
+  const boxes = all
+    .filter(({ score }) => score >= threshold)
+    .map(({ label, score, edges }) => ({ name: names[label] as string, score, edges }));
+  const uncertainties = all.map(({ score }) =>
+    score < threshold ? score / threshold : (1 - score) / Math.max(1 - threshold, Number.EPSILON),
+  );
+  return { doubt: maxUncertainty(uncertainties), label: { kind: 'boxes', ...context.size, boxes } };
+}

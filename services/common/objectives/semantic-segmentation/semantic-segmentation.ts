@@ -3,18 +3,19 @@
 // upsampled to pixels.
 
 import { ThawError } from '../../errors/thaw-error.ts';
-import { packAnnotations } from '../../labels/annotations.ts';
+import { inverse } from '../../labels/affine.ts';
+import { type Annotations, packAnnotations } from '../../labels/annotations.ts';
 import type { Mask } from '../../labels/label.ts';
 import { ignoreIndex } from '../../labels/label.ts';
+import { transformMask } from '../../labels/transform-annotations.ts';
 import type { GridSize } from '../../model/output-spec.ts';
 import { classLosses, lossesOfClasses, plainCrossEntropy } from '../classification/losses.ts';
 import { spatialHeadLayers, threeConvolutions } from '../convolutional-head.ts';
 import { gridOf } from '../grid-of.ts';
 import type { Objective, PredictionContext } from '../objective.ts';
 import { marginUncertainty } from '../suggestion.ts';
-import { decodeMask } from './decode-mask.ts';
 import { maskAccumulator, maskDetails, maskMetrics, maskProblem, uniformMaskBaseline } from './mean-iou.ts';
-import { upsampleTensor } from './upsample.ts';
+import { upsampledArgmax, upsampleTensor } from './upsample.ts';
 
 /** The loss upsamples the output grid by this factor, which gains 2 points of mean IoU. */
 const lossUpscale = 4;
@@ -112,4 +113,17 @@ function meanUncertainty(outputs: Float32Array, classes: number): number {
   let sum = 0;
   for (let at = 0; at < outputs.length; at += classes) sum += marginUncertainty(outputs.subarray(at, at + classes));
   return (sum * classes) / outputs.length;
+}
+
+/**
+ * Returns the class of each pixel at the original resolution, or the ignore index for pixels that were cropped away.
+ */
+function decodeMask(
+  probabilities: Float32Array,
+  { placement, outputs: classes, grid, size }: PredictionContext,
+): Annotations {
+  const inputSize = { width: placement.width, height: placement.height };
+  const found = upsampledArgmax(probabilities, { ...gridOf(grid), classes }, inputSize);
+  const mask = transformMask({ kind: 'mask', ...inputSize, classes: found }, { ...size, map: inverse(placement.map) });
+  return { kind: 'mask', ...size, mask };
 }

@@ -3,7 +3,8 @@
 // does not compute bitwise identical results.
 
 import { canonicalJson } from '@thaw/common/data/digest.ts';
-import { disconnectedCodes, type ErrorCode } from '@thaw/common/errors/catalogue.ts';
+import { disconnectedCodes, type ErrorCode, errorCodeOf } from '@thaw/common/errors/catalogue.ts';
+import type { JobFailure } from '@thaw/common/results/phase.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type { Failure__Output } from '@thaw/proto/gen/thaw/v1/Failure.ts';
@@ -17,7 +18,6 @@ import { isTraining } from './choose-members.ts';
 import { revisionsToSend } from './directive.ts';
 import { fail } from './failing.ts';
 import { recomputesFeatures } from './first-pass.ts';
-import { failureOf } from './trainer-failure.ts';
 
 export function onHello(state: JobState, now: number, hello: Hello__Output): Decision {
   const { incarnation, name, pid, isGuest, node } = hello;
@@ -197,4 +197,11 @@ function noEffects(state: JobState): Decision {
 
 export function memberOf(state: JobState, incarnation: string): Member | undefined {
   return state.members.find((member) => member.incarnation === incarnation);
+}
+
+/** Converts a trainer's failure report into a job failure with error code, stage, step and tensor. */
+export function failureOf({ name }: Member, failure: Failure__Output): JobFailure {
+  const { message, stage, step, tensor } = failure;
+  const location = step > 0 || tensor !== '' ? { stage, step, ...(tensor !== '' && { tensor }) } : {};
+  return { code: errorCodeOf(failure.code), message: `${name}: ${message}`, trainer: name, ...location };
 }

@@ -35,7 +35,6 @@ import {
   type TrainWork,
   type Work,
 } from '../state/state.ts';
-import { withoutDowntime } from './downtime.ts';
 import { epochStart } from './progress.ts';
 
 /** Forms a generation from the ready trainers and enters the first untrained stage. */
@@ -415,4 +414,18 @@ export function stagePlan(state: JobState, stage: number): StagePlan {
   const plan = state.plan.stages[stage];
   invariant(plan !== undefined, `stage ${stage} of ${state.plan.stages.length}`);
   return plan;
+}
+
+/** Shifts the start times of the job, stage and epoch, so that durations exclude the time until a resume. */
+export function withoutDowntime(state: JobState, now: number): JobState {
+  const { at } = state.resumed;
+  if (!at) return state;
+  const pause = Math.max(0, now - at.stoppedAt);
+  const { cursor, stages, startedAt } = state;
+  return {
+    ...state,
+    startedAt: startedAt + pause,
+    cursor: { ...cursor, epochStartedAt: cursor.epochStartedAt + pause },
+    stages: stages.map((stage) => (stage.endedAt === null ? { ...stage, startedAt: stage.startedAt + pause } : stage)),
+  };
 }

@@ -4,6 +4,7 @@
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { structureIn } from '../shared/cell-values.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import { accountForColumns } from '../tables/account-columns.ts';
 import {
@@ -20,9 +21,9 @@ import { whyNoValue } from '../tables/missing-values.ts';
 import { withSources } from '../tables/source-columns.ts';
 import { findColumns } from '../tables/table-columns.ts';
 import type { CsvRows, Row } from '../tables/table-rows.ts';
+import { findSeparator, readTags, tagsInList } from '../tags/read-tags.ts';
 import type { ListedVideo, ListedVideos, SegmentSource } from './listed-video.ts';
 import { segmentFormat } from './segment-format.ts';
-import { segmentLabels } from './segment-labels.ts';
 import { secondsIn } from './segment-times.ts';
 
 /** Column names for the duration of the whole video. */
@@ -158,4 +159,28 @@ function videoOf(row: Row, { columns, seconds: durationColumn, header, file, lab
 
 function locationOf({ place, line }: Row, file: string): string {
   return `${path.basename(file)}:${place ?? line}`;
+}
+
+/**
+ * Returns a function that gives a row's class names, or null for a cell with other content. Class names may contain
+ * commas and semicolons, so these separate only names that also occur alone. Throws DataInvalid for mixed separators.
+ */
+function segmentLabels(
+  { header, rows }: CsvRows,
+  place: number,
+  { file, columns }: SegmentSource,
+): (row: Row) => readonly string[] | null {
+  const cellOf = ({ values }: Row): string => (values[place] ?? '').trim();
+  const cells = new Set(Array.from(rows, cellOf));
+  const isCombined = (cell: string): boolean =>
+    cell.includes('|') || (/[;,\n]/.test(cell) && cell.split(/[;,\n]/).every((part) => cells.has(part.trim())));
+  const combined = [...cells].filter(isCombined).map((cell) => ({ values: [cell], line: 0 }));
+  const separator =
+    columns?.separator ?? findSeparator({ rows: combined, place: 0, column: `${file}: column "${header[place]}"` });
+  return (row) => {
+    const cell = cellOf(row);
+    const list = row.structures?.get(place) ?? structureIn(cell);
+    if (typeof list === 'object' && list !== null) return tagsInList(list);
+    return separator !== null && cell.includes(separator) ? readTags(cell, separator) : [cell];
+  };
 }

@@ -8,7 +8,7 @@ import { FilesOnDisk } from '../shared/files-on-disk.ts';
 import { columnKey, timeKey } from './column-names.ts';
 import { misplacedWarnings, missingWarnings, requireFewMissing } from './missing.ts';
 import { mayBeMissingValue, whyNoValue } from './missing-values.ts';
-import { findOutliers } from './numbers/outliers.ts';
+import { findOutliers } from './numbers/number-labels.ts';
 import { parseNumber } from './numbers/parse-number.ts';
 import { areRangesInFiles, parseTimeRange, secondsFrom } from './time-ranges.ts';
 

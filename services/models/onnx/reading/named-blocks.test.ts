@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Layer } from '@thaw/common/layers/layer.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
-import { moduleOf } from './modules.ts';
 import { withBlocks } from './named-blocks.ts';
 import type { OnnxNode } from './onnx-model.ts';
+import { moduleOf } from './translate.ts';
 
 /** The modules of a model's kernels, with a `|` where the name of the block ends. */
 const networks: Readonly<Record<string, string>> = {

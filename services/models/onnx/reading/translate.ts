@@ -6,9 +6,9 @@ import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
 import { ancestorsOf } from '@thaw/common/model/head.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { ImageInput } from './image-input.ts';
-import { moduleOf } from './modules.ts';
 import { withBlocks } from './named-blocks.ts';
 import type { OnnxModel, OnnxNode } from './onnx-model.ts';
+import { byKey } from './onnx-model.ts';
 import type { Call, Operation } from './operations/call.ts';
 import { operationOf } from './operations/operations.ts';
 import { type DataFiles, readTensor } from './stored-tensors.ts';
@@ -104,4 +104,32 @@ function pruned({ layers: all, weights, modules }: ModelBuilder, input: Layer, o
     graph: { version: graphVersion, layers, input: input.path, output: output.path },
     weights: new Map([...weights].filter(([name]) => names.has(name))),
   };
+}
+
+/** Returns a node's module in the original model, such as `layer4.1.conv2`; empty if the file does not record it. */
+export function moduleOf(node: OnnxNode): string {
+  const [output = ''] = node.output;
+  // Thaw names a value after its layer, even if the node keeps another exporter's name.
+  if (output.startsWith('backbone/')) return moduleFromPath(output.slice('backbone'.length));
+  return moduleFromKernel(node) ?? moduleFromScopes(node) ?? moduleFromPath(node.name);
+}
+
+/** Prefers the kernel's name, because the node may be named after a normalization that was folded into it. */
+function moduleFromKernel({ opType, input: [, kernel = ''] }: OnnxNode): string | undefined {
+  return /^(Conv|Gemm|MatMul)$/.test(opType) ? /^([\w.]+)\.weight$/.exec(kernel)?.[1] : undefined;
+}
+
+/** PyTorch's exporter records "['', 'layer4', 'layer4.1', 'layer4.1.conv2', 'conv2d_19']". */
+function moduleFromScopes({ metadata }: OnnxNode): string | undefined {
+  const scopes = byKey(metadata).get('pkg.torch.onnx.name_scopes') ?? '';
+  return /'([^']*)', '[^']*'\]$/.exec(scopes)?.[1];
+}
+
+/**
+ * PyTorch's older exporter calls a node `/layer4/layer4.1/conv2/Conv`: a member of a list repeats the list's name. tf2onnx
+ * writes such paths too.
+ */
+function moduleFromPath(name: string): string {
+  const parts = name.replace(/^\//, '').split('/').slice(0, -1);
+  return parts.filter((part, i) => !parts[i + 1]?.startsWith(`${part}.`)).join('.');
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { refusalCounter } from '../refusal-counter.ts';
+import { refusalCounter } from '../open-exchange.ts';
 import { geometryDefaults, geometryOf, sendOrder } from './geometry.ts';
 import { nackPacer } from './nack-pacer.ts';
 import { magnitudeExponent, scaleExponent, scaleOf } from './scale.ts';

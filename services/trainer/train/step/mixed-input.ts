@@ -2,9 +2,9 @@
 // every step reads, mixes and runs them through the frozen prefix. The next micro-batch is prefetched.
 
 import type { Grid } from '@thaw/common/model/grid.ts';
-import { blockPrefetcher } from '../../cache/block-prefetcher.ts';
 import type { InputBlock, LoadBlock } from '../../cache/input-level.ts';
 import type { SampleRef } from '../../cache/level.ts';
+import { refKey } from '../../cache/level.ts';
 import type { StageProgram } from '../../engine/engine.ts';
 import type { FeatureBatch } from '../stage/batch-source.ts';
 import { type Mix, mixRows } from './mix.ts';
@@ -92,4 +92,29 @@ export function featuresOfSamples(
     }
   }
   return features;
+}
+
+interface BlockPrefetcher {
+  /** Returns the prefetched block, or loads it now. `following` lists the upcoming samples, as in LoadBlock. */
+  take(refs: readonly SampleRef[], following?: readonly SampleRef[]): Promise<InputBlock>;
+  /** Starts prefetching a block. */
+  start(refs: readonly SampleRef[], following?: readonly SampleRef[]): void;
+}
+
+/** Prefetches at most one block of samples. The prefetched block is discarded if a different one is requested next. */
+export function blockPrefetcher(loadBlock: LoadBlock): BlockPrefetcher {
+  const keyOf = (refs: readonly SampleRef[]): string => refs.map(refKey).join();
+  let prefetched: { readonly key: string; readonly block: Promise<InputBlock> } | null = null;
+  return {
+    take(refs, following) {
+      const block = prefetched?.key === keyOf(refs) ? prefetched.block : loadBlock(refs, following);
+      prefetched = null;
+      return block;
+    },
+    start(refs, following) {
+      if (refs.length === 0) return;
+      prefetched = { key: keyOf(refs), block: loadBlock(refs, following) };
+      prefetched.block.catch(() => {}); // take() surfaces the error; a discarded block must not reject unhandled
+    },
+  };
 }

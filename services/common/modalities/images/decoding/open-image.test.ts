@@ -6,11 +6,10 @@ import { BadSample } from '../../../errors/bad-sample.ts';
 import { keyedStream } from '../../../random/stream.ts';
 import { assertNear } from '../../../testing/assert-near.ts';
 import { augmentedImage } from '../augmentation/augment.ts';
-import { imageWarnings } from '../image-warnings.ts';
+import { imageWarnings } from '../images.ts';
 import { decodeImage } from './decode-image.ts';
 import { requireRange } from './image-range.ts';
-import { openImage } from './open-image.ts';
-import { tiffTag } from './tiff-tag.ts';
+import { openImage, tiffTag } from './open-image.ts';
 
 const side = 16;
 /** An image whose values rise from 0 on the left to 1 on the right. */
@@ -199,4 +198,19 @@ test('reads a BMP', async () => {
 test('a pure blue drawing is not dark ink, and gets a black background', async () => {
   const drawn = sharp(Uint8Array.of(0, 0, 0, 0, 0, 0, 200, 255), { raw: { width: 2, height: 1, channels: 4 } });
   assert.deepEqual([...(await levelsOf(await drawn.png().toBuffer()))], [0, 0, 0, 0, 0, 200]);
+});
+
+const compression = 259;
+/** A header, and a directory of one entry: the compression, as one short number, is 7. */
+const file = Buffer.from('49492a00 08000000 0100 0301 0300 01000000 07000000'.replaceAll(' ', ''), 'hex');
+
+test('a TIFF that is truncated at any byte has no tag', () => {
+  assert.equal(tiffTag(file, compression), 7);
+  for (let length = 0; length < file.length; length++) {
+    assert.equal(tiffTag(file.subarray(0, length), compression), undefined, `${length} bytes`);
+  }
+});
+
+test('a BigTIFF, whose directory has another form, has no tag', () => {
+  assert.equal(tiffTag(Buffer.from(file).fill(43, 2, 3), compression), undefined);
 });

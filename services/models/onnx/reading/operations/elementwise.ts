@@ -3,6 +3,7 @@
 import type { FunctionName } from '@thaw/common/layers/elementwise.ts';
 import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
 import type { ArithmeticOperation } from '@thaw/common/layers/tables.ts';
+import { sourceNames } from '../../source-names.ts';
 import { isFloat, typeName } from '../stored-tensors.ts';
 import {
   applied,
@@ -19,7 +20,6 @@ import { addElementwise } from '../values/arrange.ts';
 import { computed, isInteger, zeros } from '../values/constants.ts';
 import type { ModelBuilder } from '../values/model-builder.ts';
 import { isConstant, range, unsupported, type Value } from '../values/value.ts';
-import { withBias } from './bias.ts';
 import {
   allInputs,
   type Call,
@@ -164,4 +164,22 @@ function choose(call: Call): Value {
     return product(net, x, mask);
   };
   return sum(net, masked(1, then), masked(0, otherwise));
+}
+
+/**
+ * Exporters write a bias as an Add after a matmul or convolution. Returns that layer with the bias folded in, or null
+ * if the Add is not a bias.
+ */
+function withBias(call: Call): Value | null {
+  const at = isConstant(inputOf(call, 0)) ? 1 : 0;
+  const [x, bias] = [inputOf(call, at), inputOf(call, 1 - at)];
+  if (isConstant(x) || !isConstant(bias) || !call.isFresh(at) || x.layer.config.use_bias !== false) return null;
+  const channels = x.layer.outputShape.at(-1) as number;
+  const axis = x.axes.findIndex(([run]) => run?.stride === 1) - x.shape.length;
+  const isPerChannel =
+    bias.data.length === channels && bias.shape.at(axis) === channels && x.shape.at(axis) === channels;
+  if (!isPerChannel || bias.shape.length > x.shape.length) return null;
+  const names = sourceNames(x.layer);
+  const onnx = { ...names, weights: { ...names?.weights, bias: call.node.input[1 - at] } };
+  return { ...x, layer: call.net.amend(x.layer, { config: { use_bias: true, onnx }, weights: { bias } }) };
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { trialProgress } from './trial-progress.ts';
+import { trialProgress } from './run-trial.ts';
 
 const shape = { sharedStages: 1, sharedEpochs: 2, epochs: 4, order: [], early: [], metric: 'accuracy' };
 const figures = (accuracy: number) => ({ validation: { loss: 1, accuracy, count: 9 } });

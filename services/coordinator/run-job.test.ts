@@ -3,8 +3,8 @@ import files from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { orFullDisk } from './full-disk.ts';
+import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { orFullDisk } from './run-job.ts';
 
 test('a failure is attributed to the disk only with 64 KiB or less free', async (context) => {
   const folder = await temporaryFolder(context);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { constantIn, constantValue } from '../program/values.ts';
-import { dilateKernel } from './dilate-kernel.ts';
+import { dilateKernel } from './nodes.ts';
 
 test('a kernel gets zeros between its rows or its columns, each by its own dilation', () => {
   const kernel = constantValue({ name: 'kernel', shape: [2, 2, 2, 1] }, () =>
