@@ -1,6 +1,8 @@
 // Lists a bucket (ListObjectsV2) page by page, so that no more than a thousand objects of a large bucket are in memory.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { XmlElement } from '@thaw/common/text/xml.ts';
+import { findElement, findElements, findText, parseXml } from '@thaw/common/text/xml.ts';
 import { readRemote } from './read-remote.ts';
 import type { BucketRoot } from './remote-root.ts';
 import { percentEncoded } from './source-url.ts';
@@ -45,32 +47,24 @@ export async function* listObjects(
       .join('&');
     const file = { server: root.bucket.server, url, shown: `${root.shown}/${folder}` };
     const xml = (await readRemote(file, field, { bytesMax: pageBytesMax })).bytes.toString();
-    if (!xml.includes('<ListBucketResult')) {
+    const page = findElement(parseXml(xml), 'ListBucketResult');
+    if (!page) {
       const found = "the server's response is not an S3 object listing";
       throw new ThawError('SourceNotFound', `${field}: ${file.shown} cannot be listed: ${found}`);
     }
     const relativeKey = (key: string): string => decodeURIComponent(key.replaceAll('+', ' ')).slice(rootPrefix.length);
-    const objects = elements(xml, 'Contents').map((object) => ({
+    const objects = findElements(page, 'Contents').map((object) => ({
       path: relativeKey(textOf(object, 'Key')),
       bytes: Number(textOf(object, 'Size')),
       etag: textOf(object, 'ETag'),
     }));
-    const folders = elements(xml, 'CommonPrefixes').map((prefix) => relativeKey(textOf(prefix, 'Prefix')));
+    const folders = findElements(page, 'CommonPrefixes').map((prefix) => relativeKey(textOf(prefix, 'Prefix')));
     // S3 consoles make an empty object for each folder.
     yield { objects: objects.filter(({ path }) => path !== '' && !path.endsWith('/')), folders };
-    next = textOf(xml, 'IsTruncated') === 'true' ? textOf(xml, 'NextContinuationToken') : null;
+    next = textOf(page, 'IsTruncated') === 'true' ? textOf(page, 'NextContinuationToken') : null;
   }
 }
 
-function elements(xml: string, name: string): string[] {
-  return [...xml.matchAll(new RegExp(`<${name}>(.*?)</${name}>`, 'gs'))].map(([, inner = '']) => inner);
-}
-
-/**
- * Text of the first element with this name. Keys come URL-encoded; elsewhere only an ETag's quotation marks and
- * ampersands are ever escaped.
- */
-function textOf(xml: string, name: string): string {
-  const text = new RegExp(`<${name}>([^<]*)</${name}>`).exec(xml)?.[1] ?? '';
-  return text.replace(/&(quot|#34);/g, '"').replaceAll('&amp;', '&');
+function textOf(parent: XmlElement, tag: string): string {
+  return findText(parent, tag) ?? '';
 }

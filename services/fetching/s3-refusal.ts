@@ -1,6 +1,7 @@
 // Explains S3 error responses and suggests fixes. Only the error code and region are read from a response, because the
 // rest may quote the request.
 
+import { findText, parseXml } from '@thaw/common/text/xml.ts';
 import { type Refusal, refusalOf } from './file-server.ts';
 
 const bodyBytesMax = 64 * 1024;
@@ -23,13 +24,13 @@ export async function regionIn(response: Response): Promise<string | null> {
 const movedStatus = new Set([301, 307, 400]);
 
 function reportedRegion({ headers }: Response, body: string): string | undefined {
-  return headers.get('x-amz-bucket-region') ?? /<Region>([a-z0-9-]{1,64})<\/Region>/.exec(body)?.[1];
+  return headers.get('x-amz-bucket-region') ?? findText(parseXml(body), 'Region')?.match(/^[a-z0-9-]{1,64}$/)?.[0];
 }
 
 export async function s3Refusal(response: Response, request: S3Request): Promise<Refusal> {
   const { status } = response;
   const body = await readBodyStart(response);
-  const code = /<Code>(\w{1,64})<\/Code>/.exec(body)?.[1] ?? '';
+  const code = findText(parseXml(body), 'Code')?.match(/^\w{1,64}$/)?.[0] ?? '';
   const statusMessage = `the server returned ${status} ${code || response.statusText}`.trim();
   const region = reportedRegion(response, body);
   const isElsewhere = region !== undefined && region !== request.region;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { cp, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { after, before, describe, it, test } from 'node:test';
+import { after, before, describe, it } from 'node:test';
 import { packAnnotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
@@ -153,7 +153,7 @@ it('loads the trained model with its temperature, test views and loss', async (c
   assert.deepEqual(opened, Array(2).fill(['imageClassification', 1.5, testViews, report.loss, 'cpu']));
 });
 
-test('a long video is evaluated in disjoint parts, with action segments measured in windows', () => {
+it('a long video is evaluated in disjoint parts, with action segments measured in windows', () => {
   const jump = { label: 1, isIgnored: false, edges: [10, 0, 14, 1] } as const;
   const regions = [packAnnotations({ kind: 'boxes', width: 16, height: 1, boxes: [jump] })];
   const video = { ids: ['a'], files: ['/a.mp4'], labels: [0], stretches: [0, 16_000], regions };

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { before, describe, it, test } from 'node:test';
+import { before, describe, it } from 'node:test';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { listSamplesAt } from '@thaw/datasets/list-samples.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
@@ -95,7 +95,7 @@ describe('refuses', () => {
   }
 });
 
-test('uses the requested format, then that of the training data, then CSV', async () => {
+it('uses the requested format, then that of the training data, then CSV', async () => {
   for (const [task, labelForm, asked, name] of [
     ['imageClassification', 'folders', 'CSV', 'csv'],
     ['imageClassification', 'folders', undefined, 'folders'],
@@ -106,7 +106,7 @@ test('uses the requested format, then that of the training data, then CSV', asyn
   }
 });
 
-test('rejects a text format for images, and suggests a correction for a misspelled one', async () => {
+it('rejects a text format for images, and suggests a correction for a misspelled one', async () => {
   const expected = 'for task imageClassification; expected folders, csv';
   for (const [asked, hint] of [
     ['doccano', ''],

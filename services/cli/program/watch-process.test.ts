@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
-import { it, test } from 'node:test';
+import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fakeProcess } from '@thaw/common/testing/fake-process.ts';
 import { compiledProgram } from '../../../test/support/compiled-program.ts';
@@ -11,7 +11,7 @@ import { ignoreBrokenPipe, watchProcess } from './watch-process.ts';
 
 const world = { env: {}, command: './thaw' };
 
-test('an error that nothing catches is printed, and ends the command', async () => {
+it('an error that nothing catches is printed, and ends the command', async () => {
   const { own, happened } = fakeProcess();
   watchProcess(own, world);
   own.emit('uncaughtException', new ThawError('SetupMissing', 'see `thaw doctor`'));
@@ -21,7 +21,7 @@ test('an error that nothing catches is printed, and ends the command', async () 
   ]);
 });
 
-test('an output that cannot be written ends the command, unless its reader has seen enough', async () => {
+it('an output that cannot be written ends the command, unless its reader has seen enough', async () => {
   for (const output of ['stdout', 'stderr'] as const) {
     const { own, happened } = fakeProcess();
     watchProcess(own, world);
@@ -36,7 +36,7 @@ test('an output that cannot be written ends the command, unless its reader has s
   }
 });
 
-test('where a program asks for it, the end of stdin interrupts the command, which does not wait for it', async () => {
+it('where a program asks for it, the end of stdin interrupts the command, which does not wait for it', async () => {
   for (const [THAW_ENDS_WITH_STDIN, expected] of [
     ['1', [['unref'], ['kill', 7, 'SIGINT']]],
     ['0', []],

@@ -2,6 +2,8 @@
 // so a line may be short but never wraps. Untrusted text must pass through `plainText` first, so that a file name or
 // log line cannot move the cursor or change colors.
 
+import { eastAsianWidth } from 'get-east-asian-width';
+
 /** ECMA-48 control sequences and operating system commands, with their parameters. */
 const escapeSequences = new RegExp(
   ['\\u001b\\[[0-?]*[ -/]*[@-~]', '\\u001b\\][^\\u0007\\u001b]*(?:\\u0007|\\u001b\\\\)?', '\\u001b[ -/]*[0-~]?'].join(
@@ -21,33 +23,6 @@ export function plainText(text: string): string {
 const emojiSelector = 0xfe0f;
 const zeroWidth = /^(?:[\p{Mn}\p{Me}]|\u200d)$/u;
 const emoji = /^\p{Emoji_Presentation}$/u;
-/** Blocks of wide characters: East Asian Wide and Fullwidth (Unicode annex 11). */
-const wideRanges = [
-  [0x1100, 0x115f],
-  [0x2329, 0x232a],
-  [0x2630, 0x2637],
-  [0x268a, 0x268f],
-  [0x2e80, 0x303e],
-  [0x3041, 0x3247],
-  [0x3250, 0x4dff],
-  [0x4e00, 0xa4cf],
-  [0xa960, 0xa97c],
-  [0xac00, 0xd7a3],
-  [0xf900, 0xfaff],
-  [0xfe10, 0xfe19],
-  [0xfe30, 0xfe6b],
-  [0xff01, 0xff60],
-  [0xffe0, 0xffe6],
-  [0x16fe0, 0x18df2],
-  [0x1aff0, 0x1b2fb],
-  [0x1d15e, 0x1d1c0],
-  [0x1d300, 0x1d376],
-  [0x1f200, 0x1f265],
-  [0x1f300, 0x1f64f],
-  [0x1f680, 0x1f6ff],
-  [0x1f900, 0x1f9ff],
-  [0x20000, 0x3fffd],
-] as const;
 
 /** Returns the width of plain text in cells. */
 export function displayWidth(text: string): number {
@@ -61,8 +36,7 @@ function cellsOf(character: string): number {
   if (code < 0x300) return 1;
   // The selector turns the character before it into an emoji, one cell wider.
   if (code === emojiSelector) return 1;
-  const wide = emoji.test(character) || wideRanges.some(([first, last]) => code >= first && code <= last);
-  if (wide) return 2;
+  if (emoji.test(character) || eastAsianWidth(code) === 2) return 2;
   return zeroWidth.test(character) ? 0 : 1;
 }
 

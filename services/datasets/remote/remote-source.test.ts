@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
-import { after, before, describe, it, test } from 'node:test';
+import { after, before, describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
@@ -209,7 +209,7 @@ describe('a table on a web server', () => {
   }
 });
 
-test('a table in a bucket keeps the names of its labels, and its form, when a file is missing', async (context) => {
+it('a table in a bucket keeps the names of its labels, and its form, when a file is missing', async (context) => {
   const files = Array.from({ length: 10 }, (_, i) => `${i}.png`);
   const listOf = (names: readonly string[]) =>
     names.map((path) => JSON.stringify({ path, label: ['run', 'jump'] })).join('\n');
@@ -224,7 +224,7 @@ test('a table in a bucket keeps the names of its labels, and its form, when a fi
   assert.deepEqual(gap.manifest, whole.manifest);
 });
 
-test('a table without its missing files keeps its column of groups, and the rows that lack a value', () => {
+it('a table without its missing files keeps its column of groups, and the rows that lack a value', () => {
   const listed = new SampleList(
     '/',
     ['gone', 'here'].map((id) => ({ id, file: `/${id}`, label: 'cat' })),

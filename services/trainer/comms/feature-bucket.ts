@@ -3,6 +3,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
+import { findText, parseXml } from '@thaw/common/text/xml.ts';
 import type { RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
 import { listFeatures, locateFeatures } from '@thaw/common/wire/client/feature-client.ts';
 import type { FeaturesClient } from '@thaw/proto/gen/thaw/v1/Features.ts';
@@ -76,7 +77,7 @@ async function fetchOk(url: string, init: RequestInit): Promise<Response> {
     signal: AbortSignal.timeout(requestMilliseconds),
   });
   if (response.ok) return response;
-  const code = /<Code>(\w+)<\/Code>/.exec(await response.text())?.[1] ?? response.statusText;
+  const code = findText(parseXml(await response.text()), 'Code')?.match(/^\w+$/)?.[0] ?? response.statusText;
   throw new Error(`${new URL(url).host} returned ${response.status} ${code}`);
 }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { it, test } from 'node:test';
+import { it } from 'node:test';
 import type { CoordinatorMessage__Output } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
@@ -29,7 +29,7 @@ function aSession() {
   return { session, sent, directives, plans, fatal, welcomes, open, directive, plan };
 }
 
-test('a plan is handed on once, and never one of an older term or number', () => {
+it('a plan is handed on once, and never one of an older term or number', () => {
   const { open, directive, plan, plans } = aSession();
   open();
   directive(2, 4);
@@ -40,7 +40,7 @@ test('a plan is handed on once, and never one of an older term or number', () =>
   assert.deepEqual(plans, [3]);
 });
 
-test('the latest checkpoint is resent after a reconnect', () => {
+it('the latest checkpoint is resent after a reconnect', () => {
   const { session, open, sent } = aSession();
   open();
   for (const step of [7, 9]) session.send({ snapshotTaken: { step } });
@@ -52,7 +52,7 @@ test('the latest checkpoint is resent after a reconnect', () => {
   );
 });
 
-test('bad samples are resent after a reconnect, including those found during the outage', () => {
+it('bad samples are resent after a reconnect, including those found during the outage', () => {
   const { session, open, sent } = aSession();
   const met = (id: string): void => session.send({ badSamples: { samples: [{ split: 'train', id, reason: 'torn' }] } });
   open();
@@ -64,7 +64,7 @@ test('bad samples are resent after a reconnect, including those found during the
   assert.deepEqual(said, ['a', 'a', 'b']);
 });
 
-test('a directive is handed on once however often it is sent', () => {
+it('a directive is handed on once however often it is sent', () => {
   const { open, directive, directives, sent } = aSession();
   open();
   directive(1, 4);
@@ -76,7 +76,7 @@ test('a directive is handed on once however often it is sent', () => {
   );
 });
 
-test('a directive that was done already is answered with the report held', () => {
+it('a directive that was done already is answered with the report held', () => {
   const { session, open, directive, sent } = aSession();
   open();
   directive(1, 4);
@@ -89,7 +89,7 @@ test('a directive that was done already is answered with the report held', () =>
   assert.equal(last?.report?.term, 2);
 });
 
-test('a report does not answer another directive than its own', () => {
+it('a report does not answer another directive than its own', () => {
   const { session, open, directive, sent } = aSession();
   open();
   directive(1, 4);
@@ -98,7 +98,7 @@ test('a report does not answer another directive than its own', () => {
   assert.deepEqual(sent.flatMap(Object.keys), ['hello', 'ack', 'report', 'ack', 'ack']);
 });
 
-test('a directive of a lower term is ignored', () => {
+it('a directive of a lower term is ignored', () => {
   const { open, directive, directives } = aSession();
   open();
   directive(3, 4);
@@ -106,7 +106,7 @@ test('a directive of a lower term is ignored', () => {
   assert.deepEqual(directives, [4]);
 });
 
-test('a report created while disconnected is sent when the directive is repeated', () => {
+it('a report created while disconnected is sent when the directive is repeated', () => {
   const { session, open, directive, sent } = aSession();
   open();
   directive(1, 4);
@@ -127,7 +127,7 @@ const refusals = [
 ];
 
 for (const { code, error } of refusals) {
-  test(`a refusal as ${code} ends the session with its code and reason`, () => {
+  it(`a refusal as ${code} ends the session with its code and reason`, () => {
     const { session, open, fatal } = aSession();
     open();
     session.received({ body: 'refusal', refusal: { code, message: 'found 9' } } as CoordinatorMessage__Output);
@@ -138,7 +138,7 @@ for (const { code, error } of refusals) {
 const welcome = (term: number, runToken: string) =>
   ({ body: 'welcome', welcome: { term, runToken } }) as CoordinatorMessage__Output;
 
-test('a coordinator that was started again is welcome for the same run, and fatal for another', () => {
+it('a coordinator that was started again is welcome for the same run, and fatal for another', () => {
   const { session, open, sent, fatal, welcomes } = aSession();
   assert.equal(session.isWelcome(), false);
   for (const term of [3, 2]) session.received(welcome(term, 'aa'));
@@ -149,7 +149,7 @@ test('a coordinator that was started again is welcome for the same run, and fata
   assert.deepEqual(welcomes, [3], 'only the first welcome is handed on');
 });
 
-test('a trainer takes part while ready and connected, and resends its ready and leaving messages', () => {
+it('a trainer takes part while ready and connected, and resends its ready and leaving messages', () => {
   const { session, open, sent } = aSession();
   const standing = (): boolean[] => [session.connected(), session.takesPart()];
   open();
@@ -164,7 +164,7 @@ test('a trainer takes part while ready and connected, and resends its ready and 
   assert.deepEqual(sent.flatMap(Object.keys), ['hello', 'ready', 'hello', 'ready', 'leaving']);
 });
 
-test('of the messages about bad samples the newest thousand are kept', () => {
+it('of the messages about bad samples the newest thousand are kept', () => {
   const { session, open, sent } = aSession();
   for (let i = 0; i <= 1000; i++) session.send({ badSamples: { samples: [{ id: `${i}` }] } });
   open();

@@ -20,7 +20,7 @@ import { shapeObject } from './labelme-shape.ts';
 import type { AnnotationType, ListedMask } from './listed-image.ts';
 import { classIndexMask, connectedComponents } from './masks/convert-mask.ts';
 import { isWithin, rotatedBoxBounds, scaled, withBounds } from './object-bounds.ts';
-import { readXml, unescaped } from './read-xml.ts';
+import { readXml } from './read-xml.ts';
 import { haveSplits, predefinedSplitWarnings } from './splits/predefined-splits.ts';
 
 const golden = goldenFile(import.meta.url);
@@ -239,12 +239,6 @@ test('work is done ahead, and its results keep their order', async () => {
   assert.equal(most, 3);
 });
 
-test('XML entities are decoded', () => {
-  assert.equal(unescaped('a &amp; b &#233; &#xE9; &lt;c&gt; &nbsp;'), 'a & b é é <c> &nbsp;');
-  assert.equal(unescaped('&quot;a&apos;'), `"a'`);
-  assert.equal(unescaped('<![CDATA[a &amp; b]]>'), 'a &amp; b');
-});
-
 test('an object without a box is bounded by its labeled keypoints; keypoints and area are rescaled', () => {
   const object = withBounds({
     name: 'a',
@@ -324,14 +318,14 @@ test('whitespace around reserved class names is ignored', () => {
   ]);
 });
 
-test('XML is read in the encoding that it names and without its comments, or rejected with its location', async (context) => {
+test('XML is read in the encoding that it names, or rejected with its location', async (context) => {
   const root = await temporaryFolder(context);
   const read = async (text: string): Promise<string> => {
     await writeFiles(root, { 'a.xml': Buffer.from(text, 'latin1') });
     return readXml(`${root}/a.xml`);
   };
   const head = '<?xml version="1.0" encoding="ISO-8859-1"?>';
-  assert.equal(await read(`${head}<!-- <a>\n --><b>Käfer</b><!-- c -->`), `${head}<b>Käfer</b>`);
+  assert.equal(await read(`${head}<b>Käfer</b>`), `${head}<b>Käfer</b>`);
   for (const [text, found] of [
     ['<a>\nKäfer</a>', 'a.xml:2: .*UTF-8'],
     ['\x1f\x8b\b\0', 'a.xml: .*gzip'],

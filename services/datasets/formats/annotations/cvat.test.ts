@@ -261,3 +261,17 @@ test('a subset defines the split without its own folder, and a copy of annotatio
   const { taken, names } = await loadImages(root);
   assert.deepEqual([taken.map(({ set }) => set), names], [['train', 'test'], ['cat']]);
 });
+
+test('a truncated export is rejected instead of losing its last images', async (context) => {
+  const root = await temporaryFolder(context);
+  const list = exported(['name="a.jpg"', box], ['name="b.jpg"', box]);
+  await writeFiles(root, { 'annotations.xml': list.slice(0, list.lastIndexOf('<box')), 'a.jpg': image, 'b.jpg': image });
+  await assert.rejects(loadImages(root), { code: 'DataInvalid', message: /annotations\.xml: .*<\/annotations>/ });
+});
+
+test('an attribute may contain > and have spaces around =', async (context) => {
+  const root = await temporaryFolder(context);
+  const list = exported(['name = "a.jpg"', box.replace('cat', 'age>5')]);
+  await writeFiles(root, { 'annotations.xml': list, 'a.jpg': image });
+  assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg age>5 1 2 5 6']);
+});

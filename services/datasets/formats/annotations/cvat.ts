@@ -2,7 +2,9 @@
 // https://docs.cvat.ai/docs/other/xml_format.
 
 import path from 'node:path';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { parseXml, type XmlElement } from '@thaw/common/text/xml.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
 import { FileFinder } from '../shared/find-file.ts';
 import { splitNamed } from '../shared/split-names.ts';
@@ -10,8 +12,7 @@ import { annotationFormat } from './annotation-format.ts';
 import type { AnnotationSource, ListedImage, ListedObject, ListedObjects } from './listed-image.ts';
 import { rotatedBoxBounds } from './object-bounds.ts';
 import { commonSplitOfPath, pairFiles, splitOfPath } from './pair-files.ts';
-import type { XmlElement } from './read-xml.ts';
-import { elementsIn, readXml } from './read-xml.ts';
+import { readXml, requireClosed } from './read-xml.ts';
 import { haveSplits, predefinedSplitWarnings } from './splits/predefined-splits.ts';
 import { cvatWriter } from './write-cvat.ts';
 
@@ -27,12 +28,14 @@ export const cvat = annotationFormat('CVAT', [cvatWriter], async (source) => {
   const missing: string[] = [];
   const { ledger, dataRules } = source;
   let searched: string | undefined;
-  for (const { location, text } of lists) {
-    const finder = finderOf({ location, text }, source);
-    accountForFile({ location, text }, ledger);
+  for (const list of lists) {
+    const { location } = list;
+    requireImageExport(list, source);
+    const finder = finderOf(list, source);
+    accountForFile(list, ledger);
     // Datumaro writes one file per split, such as train.xml.
     const fileSplit = source.isAsBefore ? undefined : splitNamed(path.basename(location, '.xml'), dataRules);
-    for (const { attributes, content } of elementsIn(text, 'image')) {
+    for (const { attributes, innerXml } of list.images) {
       const { name = '', subset = '' } = attributes;
       const written = path.posix.join(subset, name);
       ledger.useFields(attributes, imageFields, location);
@@ -45,7 +48,7 @@ export const cvat = annotationFormat('CVAT', [cvatWriter], async (source) => {
       }
       const id = path.relative(source.root, file).replaceAll(path.sep, '/');
       const size = { width: Number(attributes.width), height: Number(attributes.height) };
-      shapes.set(file, (shapes.get(file) ?? '') + content);
+      shapes.set(file, (shapes.get(file) ?? '') + innerXml);
       const read = async (): Promise<ListedObjects> => {
         const objects = objectsIn(shapes.get(file) ?? '', `${location}: ${name}`, ledger);
         return { kind: 'objects', objects, ...(size.width > 0 && size.height > 0 && { size }) };
@@ -70,9 +73,11 @@ export const cvat = annotationFormat('CVAT', [cvatWriter], async (source) => {
 interface CvatFile {
   /** Absolute path. */
   readonly location: string;
-  readonly text: string;
+  readonly root: XmlElement;
+  readonly images: readonly XmlElement[];
 }
 
+const knownElements = ['version', 'meta', 'image'];
 const imageFields = { parent: 'image', used: ['id', 'name', 'subset', 'width', 'height'] };
 const shapeFields = {
   used: 'label group_id rotation points xtl ytl xbr ybr cx cy rx ry left top width height rle'.split(' '),
@@ -80,32 +85,29 @@ const shapeFields = {
 };
 
 /** Accounts for the file and for its elements other than images, such as tracks. */
-function accountForFile({ location, text }: CvatFile, ledger: InputLedger): void {
+function accountForFile({ location, root }: CvatFile, ledger: InputLedger): void {
   ledger.useFile(location);
-  for (const { tag } of elementsIn(text.replace('<annotations>', '')))
-    if (!['version', 'meta', 'image'].includes(tag)) ledger.skip({ kind: 'annotation', name: tag, location });
+  for (const { tag } of root.children)
+    if (!knownElements.includes(tag)) ledger.skip({ kind: 'annotation', name: tag, location });
 }
 
 async function openCvatFiles(source: AnnotationSource): Promise<CvatFile[]> {
   const opened: CvatFile[] = [];
   for (const name of candidateFiles(source)) {
     const location = path.join(source.root, name);
-    // The folder may also contain XML from other programs, in any encoding.
-    const text = await readXml(location).catch(() => '');
-    if (listsImages(text, location)) opened.push({ location, text });
+    // The folder may also contain XML from other programs, in any encoding. Shapes are parsed image by image, later.
+    const document = parseXml(await readXml(location).catch(() => ''), 2);
+    const root = document.children.find(({ tag }) => tag === 'annotations');
+    if (!root || !knownElements.includes(root.children[0]?.tag ?? '')) continue;
+    opened.push({ location, root, images: root.children.filter(({ tag, isClosed }) => tag === 'image' && isClosed) });
   }
   return opened;
 }
 
 /** Returns the base names of all images that CVAT files list. */
 export async function namesInCvat(source: AnnotationSource): Promise<ReadonlySet<string>> {
-  const names = new Set<string>();
-  for (const list of candidateFiles(source)) {
-    const text = await readXml(path.join(source.root, list)).catch(() => '');
-    if (!cvatPattern.test(text)) continue;
-    for (const { attributes } of elementsIn(text, 'image')) names.add(path.posix.basename(attributes.name ?? ''));
-  }
-  return names;
+  const images = (await openCvatFiles(source)).flatMap((file) => file.images);
+  return new Set(images.map(({ attributes }) => path.posix.basename(attributes.name ?? '')));
 }
 
 /** Returns the candidate CVAT files. An XML file that is paired with an image belongs to Pascal VOC. */
@@ -115,33 +117,30 @@ function candidateFiles({ only, files, pictures: images }: AnnotationSource): re
   return known.length > 0 ? known : pairFiles(images, all).lost.slice(0, openedMax);
 }
 
-const cvatPattern = /<annotations>\s*(<version>|<meta>|<image\s)/;
-
-/** Whether the XML is a "CVAT for images" export. Throws DataInvalid for "CVAT for video". */
-function listsImages(text: string, location: string): boolean {
-  if (!cvatPattern.test(text)) return false;
-  if (/<image\s/.test(text) || !/<track\s/.test(text)) return true;
+/** Throws DataInvalid for a truncated file, or for "CVAT for video". */
+function requireImageExport({ location, root, images }: CvatFile, { dataRules }: AnnotationSource): void {
+  if (!isReadBy(4, dataRules)) for (const element of [root, ...root.children]) requireClosed(element, location);
+  if (images.length > 0 || !root.children.some(({ tag }) => tag === 'track')) return;
   const expected = 'expected the "CVAT for images" export, which lists the same objects frame by frame';
   throw new ThawError('DataInvalid', `${location}: found "CVAT for video"; ${expected}`);
 }
 
 /** Exports store their images in `images`; project exports have one subfolder per subset there. */
-function finderOf({ location, text }: CvatFile, { root, pictures: images, dataRules }: AnnotationSource): FileFinder {
-  const folder = path.dirname(location);
+function finderOf(list: CvatFile, { root, pictures: images, dataRules }: AnnotationSource): FileFinder {
+  const folder = path.dirname(list.location);
   const others = images.map((image) => path.join(root, image));
-  const listed = () =>
-    Array.from(elementsIn(text, 'image'), ({ attributes: { subset = '', name = '' } }) =>
-      path.posix.join(subset, name),
-    );
+  const listed = () => list.images.map(({ attributes: { subset = '', name = '' } }) => path.posix.join(subset, name));
   return new FileFinder({ folders: [path.join(folder, 'images'), folder], others, listed, dataRules });
 }
 
-function objectsIn(text: string, location: string, ledger: InputLedger): ListedObject[] {
+function objectsIn(xml: string, location: string, ledger: InputLedger): ListedObject[] {
   const objects: ListedObject[] = [];
   const groups = new Map<string, number>();
   let number = 0;
-  for (const { tag, attributes, content } of elementsIn(text)) {
+  for (const element of parseXml(xml).children) {
+    const { tag, attributes, children } = element;
     number += 1;
+    requireClosed(element, location);
     const { label: name = '', group_id: group } = attributes;
     const shape = ledger.ignore.hasName(tag) ? null : shapeIn(tag, attributes, `${location}: ${tag} ${number}`);
     if (!shape) {
@@ -149,9 +148,9 @@ function objectsIn(text: string, location: string, ledger: InputLedger): ListedO
       continue;
     }
     ledger.useFields(attributes, { parent: tag, ...shapeFields }, location);
-    for (const child of content.includes('<') ? elementsIn(content) : [])
+    for (const child of children)
       ledger.useFields(
-        { [child.attributes.name ?? child.tag]: child.content },
+        { [child.attributes.name ?? child.tag]: child.innerXml },
         { parent: 'attributes', used: [] },
         location,
       );

@@ -5,16 +5,16 @@ import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
+import { findElement, findElements, findText, parseXml, type XmlElement } from '@thaw/common/text/xml.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
-import { booleanIn } from '../shared/cell-values.ts';
+import { booleanIn, numberIn } from '../shared/cell-values.ts';
 import { annotationFormat } from './annotation-format.ts';
 import { cvatAttributes } from './coco/coco-fields.ts';
 import { imageList } from './image-list.ts';
 import type { AnnotationSource, ListedObject, ListedObjects } from './listed-image.ts';
 import { rotatedBoxBounds } from './object-bounds.ts';
 import { pairFiles } from './pair-files.ts';
-import type { XmlElement } from './read-xml.ts';
-import { elementsIn, readXml, unescaped, xmlFields } from './read-xml.ts';
+import { readXml, requireClosed } from './read-xml.ts';
 import { readImageSets } from './splits/image-sets.ts';
 import { vocWriter } from './write-voc.ts';
 
@@ -30,11 +30,10 @@ export const voc = annotationFormat('Pascal VOC', [vocWriter], async (source) =>
   );
   const first = pairs.labelled[0]?.labels ?? pairs.lost[0];
   if (first === undefined) return null;
-  const text = await readXml(path.join(root, first));
-  if (!/<annotation[\s>]/.test(text)) return null;
+  if (findElements(parseXml(await readXml(path.join(root, first))), 'annotation').length === 0) return null;
   return imageList(source, {
     pairs,
-    read: async (file) => objectsIn(await readXml(file), file, source),
+    read: async (file) => objectsIn(parseXml(await readXml(file)), file, source),
     ...(await readImageSets(source, { pictures: images })),
     whyEmpty: 'expected objects with bounding boxes; Label Studio omits polygons from VOC exports, so export as COCO',
   });
@@ -51,48 +50,54 @@ const objectFields = {
 };
 const boxFields = { parent: 'bndbox', used: ['xmin', 'ymin', 'xmax', 'ymax'] };
 
-function accountForObject(object: XmlElement, file: string, ledger: InputLedger): void {
-  const fields = xmlFields(object);
-  const { bndbox = '', attributes = '' } = fields;
-  ledger.useFields(fields, objectFields, file);
-  ledger.useFields(xmlFields({ tag: 'bndbox', attributes: {}, content: bndbox }), boxFields, file);
-  // LabelMe's XML has plain text here.
-  if (!attributes.includes('<')) ledger.useFields({ attributes }, { parent: 'object', used: [] }, file);
-  else
-    for (const { tag, content } of elementsIn(attributes))
-      ledger.useFields(
-        { [contentOf(content, 'name') ?? tag]: contentOf(content, 'value') ?? content },
-        cvatAttributes,
-        file,
-      );
+/** Returns an element's attributes and the contents of its children, by name. */
+function fieldsOf({ attributes, children }: XmlElement): Record<string, string> {
+  const fields = { ...attributes };
+  for (const child of children) fields[child.tag] ||= child.innerXml || Object.values(child.attributes).join(' ');
+  return fields;
 }
 
-function objectsIn(text: string, file: string, source: AnnotationSource): ListedObjects {
+function accountForObject(object: XmlElement, file: string, ledger: InputLedger): void {
+  ledger.useFields(fieldsOf(object), objectFields, file);
+  const [box, ...others] = findElements(withoutParts(object), 'bndbox');
+  if (box) ledger.useFields(fieldsOf(box), boxFields, file);
+  if (others.length > 0) {
+    const remedy = 'each box needs its own <object>';
+    ledger.skip({ kind: 'annotation', name: 'additional bndbox', count: others.length, location: file, remedy });
+  }
+  const attributes = findElement(object, 'attributes');
+  // LabelMe's XML has plain text here.
+  ledger.useFields({ attributes: attributes?.text }, { parent: 'object', used: [] }, file);
+  for (const one of attributes?.children ?? [])
+    ledger.useFields(
+      { [findText(one, 'name') ?? one.tag]: findText(one, 'value') ?? one.innerXml },
+      cvatAttributes,
+      file,
+    );
+}
+
+/** Parts, such as a person's head, have names and boxes of their own. */
+function withoutParts(element: XmlElement): XmlElement {
+  if (element.children.length === 0) return element;
+  return { ...element, children: element.children.filter(({ tag }) => tag !== 'part').map(withoutParts) };
+}
+
+function objectsIn(document: XmlElement, file: string, source: AnnotationSource): ListedObjects {
   const { ledger, dataRules } = source;
-  const [root] = elementsIn(text, 'annotation');
-  if (root) ledger.useFields(xmlFields(root), fileFields, file);
-  else if (!isReadBy(4, dataRules) && text.trim() !== '')
+  const root = findElement(document, 'annotation');
+  if (root) ledger.useFields(fieldsOf(root), fileFields, file);
+  else if (!isReadBy(4, dataRules) && (document.children.length > 0 || document.text !== ''))
     throw new ThawError('DataInvalid', `${file}: found no complete <annotation> element; expected Pascal VOC XML`);
-  const size = sizeIn(contentOf(text, 'size') ?? contentOf(text, 'imagesize') ?? '');
-  const first = firstPixel(text);
-  const objects = [...elementsIn(text, 'object')].flatMap((element, i) => {
-    const { content: object, attributes } = element;
-    if (Object.keys(attributes).length > 0 ? isReadBy(4, dataRules) : object === '') return [];
+  const size = sizeIn(findElement(document, 'size') ?? findElement(document, 'imagesize'));
+  const first = firstPixel(document);
+  const objects = findElements(document, 'object').flatMap((element, i) => {
+    if (Object.keys(element.attributes).length > 0 ? isReadBy(4, dataRules) : element.innerXml === '') return [];
+    if (!element.isClosed && isReadBy(4, dataRules)) return [];
+    const location = `${file}: object ${i + 1}`;
+    requireClosed(element, location);
     accountForObject(element, file, ledger);
-    // Parts, such as a person's head, have names and boxes of their own.
-    const withoutParts = object.replace(/<part>[\s\S]*?<\/part>/g, '');
-    const count = withoutParts.split('<bndbox>').length - 2;
-    if (count > 0)
-      ledger.skip({
-        kind: 'annotation',
-        name: 'additional bndbox',
-        count,
-        location: file,
-        remedy: 'each box needs its own <object>',
-      });
-    return contentOf(withoutParts, 'deleted') === '1'
-      ? []
-      : [objectIn(withoutParts, { first, location: `${file}: object ${i + 1}`, source })];
+    const object = withoutParts(element);
+    return findText(object, 'deleted') === '1' ? [] : [objectIn(object, { first, location, source })];
   });
   return { kind: 'objects', objects, ...(size && { size }) };
 }
@@ -101,15 +106,15 @@ function objectsIn(text: string, file: string, source: AnnotationSource): Listed
  * Returns the coordinate of the first pixel. The original VOC and Roboflow use 1-based inclusive coordinates; other
  * tools use 0-based ones.
  */
-function firstPixel(text: string): 0 | 1 {
-  return /^(The VOC\d+ Database|roboflow\.)/i.test(contentOf(text, 'database') ?? '') ? 1 : 0;
+function firstPixel(document: XmlElement): 0 | 1 {
+  return /^(The VOC\d+ Database|roboflow\.)/i.test(findText(document, 'database') ?? '') ? 1 : 0;
 }
 
 /** Returns the image size; undefined if the fields are missing or 0. */
-function sizeIn(text: string): SampleSize | undefined {
+function sizeIn(size: XmlElement | undefined): SampleSize | undefined {
   const [width, height] = [
-    Number(contentOf(text, 'width') ?? contentOf(text, 'ncols')),
-    Number(contentOf(text, 'height') ?? contentOf(text, 'nrows')),
+    Number(findText(size, 'width') ?? findText(size, 'ncols')),
+    Number(findText(size, 'height') ?? findText(size, 'nrows')),
   ];
   return width > 0 && height > 0 ? { width, height } : undefined;
 }
@@ -121,17 +126,17 @@ interface ObjectContext {
   readonly source: AnnotationSource;
 }
 
-function objectIn(text: string, { first, location, source }: ObjectContext): ListedObject {
+function objectIn(object: XmlElement, { first, location, source }: ObjectContext): ListedObject {
   const { isAsBefore, dataRules, ledger } = source;
-  const difficult = ledger.ignore.hasName('object.difficult') ? '0' : contentOf(text, 'difficult');
-  const name = contentOf(text, 'name') ?? '';
-  const polygons = polygonsIn(text).map((points) => points.map((value) => value - first));
-  const written = contentOf(text, 'bndbox') ?? '';
-  const edges = ['xmin', 'ymin', 'xmax', 'ymax'].map((edge) => Number.parseFloat(contentOf(written, edge) ?? ''));
+  const difficult = ledger.ignore.hasName('object.difficult') ? '0' : findText(object, 'difficult');
+  const name = findText(object, 'name') ?? '';
+  const polygons = polygonsIn(object).map((points) => points.map((value) => value - first));
+  const written = findElement(object, 'bndbox');
+  const edges = ['xmin', 'ymin', 'xmax', 'ymax'].map((edge) => Number.parseFloat(findText(written, edge) ?? ''));
   const hasBox = !edges.some(Number.isNaN);
   if (name === '' || (!hasBox && polygons.length === 0)) {
     const found = name === '' ? 'found no name' : `found "${name}" without the four numbers of a bndbox`;
-    const expected = text.includes('<mask>')
+    const expected = findElement(object, 'mask')
       ? 'expected the "Segmentation mask" export of CVAT; this export has a separate file per object mask'
       : 'expected a name and a bndbox, as in Pascal VOC';
     throw new ThawError('DataInvalid', `${location}: ${found}; ${expected}`);
@@ -141,39 +146,30 @@ function objectIn(text: string, { first, location, source }: ObjectContext): Lis
   return {
     name,
     isIgnored: isReadBy(4, dataRules) ? difficult === '1' : booleanIn(difficult) === true,
-    ...(hasBox && { edges: isAsBefore ? box : rotatedBoxBounds(box, rotationIn(text)) }),
+    ...(hasBox && { edges: isAsBefore ? box : rotatedBoxBounds(box, rotationIn(object)) }),
     ...(polygons.length > 0 && { polygons }),
   };
 }
 
 /** Returns CVAT's rotation attribute in degrees. CVAT exports the box itself unrotated. */
-function rotationIn(text: string): number {
-  const [, degrees] = /<name>rotation<\/name>\s*<value>([-+.\de]+)<\/value>/.exec(text) ?? [];
-  return Number(degrees ?? 0);
+function rotationIn(object: XmlElement): number {
+  const rotation = findElements(object, 'attribute').find((one) => findText(one, 'name') === 'rotation');
+  return numberIn(findText(rotation, 'value')) ?? 0;
 }
 
 /** Returns an object's polygons. A partly occluded object has several. */
-function polygonsIn(text: string): number[][] {
-  const byTag = ['polygon', 'segm']
-    .filter((tag) => text.includes(tag))
-    .map((tag) =>
-      [...text.matchAll(new RegExp(`<${tag}>([\\s\\S]*?)</${tag}>`, 'g'))]
-        .map(([, points = '']) => pointsIn(points))
-        .filter((points) => points.length >= 6),
-    );
+function polygonsIn(object: XmlElement): number[][] {
+  const byTag = ['polygon', 'segm'].map((tag) =>
+    findElements(object, tag)
+      .map(pointsIn)
+      .filter((points) => points.length >= 6),
+  );
   return byTag.find((found) => found.length > 0) ?? [];
 }
 
 /** Points written as `<pt><x>1</x><y>2</y></pt>` or as `<x1>1</x1><y1>2</y1>`. */
-function pointsIn(text: string): number[] {
-  const [xs, ys] = ['x', 'y'].map((axis) =>
-    [...text.matchAll(new RegExp(`<${axis}\\d*>\\s*([-+.\\de]+)\\s*</`, 'g'))].map(([, value]) => Number(value)),
-  ) as [number[], number[]];
+function pointsIn(polygon: XmlElement): number[] {
+  const coordinates = (tag: RegExp): number[] => findElements(polygon, tag).flatMap(({ text }) => numberIn(text) ?? []);
+  const [xs, ys] = [coordinates(/^x\d*$/), coordinates(/^y\d*$/)];
   return xs.length === ys.length ? xs.flatMap((x, i) => [x, ys[i] as number]) : [];
-}
-
-function contentOf(text: string, tag: string): string | undefined {
-  const start = text.indexOf(`<${tag}>`);
-  const end = start < 0 ? -1 : text.indexOf(`</${tag}>`, start);
-  return end < 0 ? undefined : unescaped(text.slice(start + tag.length + 2, end).trim());
 }

@@ -6,7 +6,7 @@ import { BadSample } from '../../../errors/bad-sample.ts';
 import { keyedStream } from '../../../random/stream.ts';
 import { assertNear } from '../../../testing/assert-near.ts';
 import { augmentedImage } from '../augmentation/augment.ts';
-import { imageWarnings } from '../images.ts';
+import { imageWarnings } from '../image-warnings.ts';
 import { decodeImage } from './decode-image.ts';
 import { requireRange } from './image-range.ts';
 import { openImage, tiffTag } from './open-image.ts';
