@@ -12,12 +12,11 @@ import { type HeadLayer, replaceHead } from '@thaw/common/model/head.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { architectureOf } from '@thaw/models/builtin/architectures.ts';
+import { timmArchitectures, transformerFamilies, transformersClasses } from '@thaw/models/families.ts';
 import { lastName } from '@thaw/models/keras/stored-layer.ts';
 import { possibleFormats } from '@thaw/models/require-formats.ts';
 import { inflatedModel } from '@thaw/models/sources/inflate-for-clips.ts';
-import { timmArchitectures, transformersClasses } from '@thaw/models/torch/families.ts';
 import { clipGraph } from '@thaw/models/transformers/clip-graph.ts';
-import { families } from '@thaw/models/transformers/families.ts';
 import {
   type Family,
   isImageTransformer,
@@ -84,7 +83,7 @@ function knownModels(): [from: string, name: string, graph: Graph, config?: obje
       const graph = architectureOf(name)?.build(size);
       return graph ? [['`builtin:`', name, graph]] : [];
     }),
-    ...families.map((family): [string, string, Graph, object] => [
+    ...transformerFamilies.map((family): [string, string, Graph, object] => [
       'transformers',
       linked(family.title, family.type),
       smallGraph(family),

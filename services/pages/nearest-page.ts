@@ -1,7 +1,7 @@
 // The page of `thaw nearest`: each query next to its nearest neighbors.
 
+import { groupedText } from '@thaw/common/text/number-text.ts';
 import { type Markup, markup } from './markup.ts';
-import { groupedText } from './number-text.ts';
 import { note } from './parts.ts';
 import { thumbnailMarkup } from './report/page/section/thumbnail.ts';
 import type { Thumbnail } from './report/page/thumbnails.ts';

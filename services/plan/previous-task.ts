@@ -13,6 +13,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
+import { listText } from '@thaw/common/text/list-text.ts';
 import { indexByName } from '@thaw/common/text/same-name.ts';
 import { digestFiles, type FileDigestColumn } from '@thaw/datasets/digests/digest-files.ts';
 import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
@@ -120,10 +121,8 @@ function requireKnownLabels(found: ReadonlySet<string>, names: readonly string[]
   const labelOf = indexByName(names);
   const unknown = [...found].filter((label) => labelOf(label) < 0).sort(compareNames);
   if (unknown.length === 0) return;
-  const shortList = (all: readonly string[]): string =>
-    `${all.slice(0, namedMax).join(', ')}${all.length > namedMax ? ` and ${all.length - namedMax} more` : ''}`;
   throw new ThawError(
     'DataInvalid',
-    `${field}: found the labels ${shortList(unknown)}; expected classes of the source's classifier: ${shortList(names)}`,
+    `${field}: found the labels ${listText(unknown, namedMax)}; expected classes of the source's classifier: ${listText(names, namedMax)}`,
   );
 }

@@ -5,6 +5,7 @@ import { setNames } from '@thaw/common/data/manifest.ts';
 import { assumedBytes } from '@thaw/common/data/sample-file.ts';
 import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
+import { diskCacheBytesDefault } from '@thaw/common/job/resolved-job.ts';
 import { scoresMax } from '@thaw/common/layers/attention.ts';
 import type { Layer, WeightSpec } from '@thaw/common/layers/layer.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
@@ -41,9 +42,8 @@ const fedCopies = 3;
 const engineVectors = 4;
 /** Number of gradient-sized vectors that the all-reduce keeps, including the parts and sums of two steps. */
 const exchangeVectors = 5;
-/** Default feature cache limits of a trainer on a cluster, in memory and on disk. */
+/** Default limit of the in-memory feature cache of a trainer on a cluster. */
 const featureBytesMax = 2 * 2 ** 30;
-const diskBytesMax = 10 * 2 ** 30;
 /** Disk space for what the engine unpacks, for logs, and for a video that is being decoded. */
 const temporaryBytes = 500e6;
 
@@ -73,7 +73,7 @@ export function trainerNeeds(prepared: PreparedJob): TrainerNeeds {
   const stages = prepared.stages.map((stage) => stageBytes(prepared, stage));
   const weights = floatBytes * parametersOf(graph.layers);
   const cachedBytes = Math.min(
-    job.trainers.cache?.diskBytes ?? diskBytesMax,
+    job.trainers.cache?.diskBytes ?? diskCacheBytesDefault,
     sampleBytes(prepared) + cacheBytes(prepared),
   );
   const hasGpu = job.trainers.gpus > 0;

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { torchFamilies } from '@thaw/models/torch/families.ts';
-import { families } from '@thaw/models/transformers/families.ts';
+import { torchFamilies, transformerFamilies } from '@thaw/models/families.ts';
 import { imageConfigs, transformerWorkloads } from './workloads.ts';
 
 it('the GPU matrix has a workload for every model family', () => {
-  assert.deepEqual(Object.keys(transformerWorkloads).sort(), families.map(({ type }) => type).sort());
+  assert.deepEqual(Object.keys(transformerWorkloads).sort(), transformerFamilies.map(({ type }) => type).sort());
   const names = new Set(Object.values(imageConfigs).flatMap((config) => Object.values(config)));
   const missing = torchFamilies
     .map(({ timm, transformers = [] }) => [...Object.keys(timm), ...transformers.map(({ type }) => type)])

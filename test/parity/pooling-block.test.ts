@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
-import { transformerFacts } from '@thaw/models/transformers/families.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';
 import { configWithPooling } from '@thaw/models/transformers/pooling-block.ts';
+import { transformerFacts } from '@thaw/models/transformers/read-config.ts';
 import { transformerWeights } from '@thaw/models/transformers/read-weights.ts';
 import { originName } from '@thaw/models/transformers/tensor-names.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';

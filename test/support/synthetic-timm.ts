@@ -8,7 +8,7 @@ import path from 'node:path';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
 import type { BuildOptions } from '@thaw/models/builtin/layer-builder.ts';
-import { timmArchitectures } from '@thaw/models/torch/families.ts';
+import { timmArchitectures } from '@thaw/models/families.ts';
 import { readTorchConfig } from '@thaw/models/torch/read-config.ts';
 import type { TorchArchitecture, TorchGraph } from '@thaw/models/torch/torch-architecture.ts';
 import { readTorchWeights, torchTensors } from '@thaw/models/torch/torch-weights.ts';

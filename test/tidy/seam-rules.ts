@@ -185,7 +185,9 @@ function reached(sources: readonly Source[], from: readonly string[]): Set<strin
 
 /** Only objectives compare label kinds. Other code reads label-kinds.ts, or has a table or switch over all kinds. */
 export function labelComparisons(sources: readonly Source[]): string[] {
-  const comparison = new RegExp(`labels [!=]== '(${labelKindNames.join('|')})'|\\.includes\\(([\\w.()]+\\.)?labels\\)`);
+  const comparison = new RegExp(
+    `labels( \\?\\? '\\w+'\\))? [!=]== '(${labelKindNames.join('|')})'|\\.includes\\(([\\w.()]+\\.)?labels\\)`,
+  );
   return sources.flatMap(({ name, text }) => {
     if (!name.startsWith('services/') || isTest(name) || name.includes('/objectives/')) return [];
     return text.split('\n').flatMap((line, i) => (comparison.test(line) ? [`${name}:${i + 1}: use labelRules()`] : []));

@@ -2,11 +2,12 @@
 // with owner-only permissions.
 
 import { randomBytes } from 'node:crypto';
-import { access, mkdir, open, readFile, rename, rm } from 'node:fs/promises';
+import { mkdir, open, readFile, rename, rm } from 'node:fs/promises';
 import { type KeyPair, makeAuthority, makeCertificate } from '@thaw/common/certificates/make-certificates.ts';
 import { certificateFiles } from '@thaw/common/certificates/read-certificates.ts';
 import { type Role, roles } from '@thaw/common/certificates/role.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { pathExists } from '@thaw/common/system/path-exists.ts';
 
 export interface CertificatesOptions {
   /** UID of the job that the roles are bound to, or null for any job. */
@@ -44,7 +45,7 @@ export async function writeCertificates(
     const preserved: (Role | 'ca')[] = existing ? ['ca'] : [];
     for (const role of roles) {
       const { cert, key } = certificateFiles(folder, role);
-      const hasPair = (await exists(cert)) && (await exists(key));
+      const hasPair = (await pathExists(cert)) && (await pathExists(key));
       if (existing && hasPair && !renew) {
         preserved.push(role);
         continue;
@@ -63,7 +64,7 @@ export async function writeCertificates(
 /** Returns the folder's certificate authority, or null if it has none. */
 async function readAuthority(folder: string): Promise<KeyPair | null> {
   const { cert, key } = certificateFiles(folder, 'ca');
-  const [hasCert, hasKey] = [await exists(cert), await exists(key)];
+  const [hasCert, hasKey] = [await pathExists(cert), await pathExists(key)];
   if (!hasCert && !hasKey) return null;
   if (hasCert && hasKey) return { cert: await readFile(cert, 'utf8'), key: await readFile(key, 'utf8') };
   const [present, missing] = hasCert ? [cert, key] : [key, cert];
@@ -90,11 +91,4 @@ async function writeAtomically(file: string, text: string, mode: number): Promis
     await rm(temporary, { force: true });
     throw thrown;
   });
-}
-
-function exists(file: string): Promise<boolean> {
-  return access(file).then(
-    () => true,
-    () => false,
-  );
 }

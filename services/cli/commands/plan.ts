@@ -5,7 +5,15 @@ import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import { defaultTopology, type MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
 import { nounOf } from '@thaw/common/tasks.ts';
-import { bytesText, durationText, plural, secondsText, shortText } from '@thaw/common/text/number-text.ts';
+import {
+  bytesText,
+  durationText,
+  groupedText,
+  linkSpeedText,
+  plural,
+  secondsText,
+  shortText,
+} from '@thaw/common/text/number-text.ts';
 import { type PlanSummary, planSummary, type StageSummary } from '@thaw/coordinator/plan-summary.ts';
 import type { ClipCost } from '@thaw/plan/clip-costs.ts';
 import { gpuReserveBytes } from '@thaw/plan/gpu-batches.ts';
@@ -30,7 +38,6 @@ import { availableGpu } from '../processes/trainer-gpus.ts';
 import { planSweep } from '../sweep/plan-sweep.ts';
 import { isForSweep } from '../sweep/sweep-command.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
-import { groupedText, linkSpeedText } from '../view/number-text.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { prepareFile, requireLocalData } from './prepare-file.ts';

@@ -2,7 +2,7 @@
 
 import type { Confusion } from '@thaw/common/evaluation/test-details.ts';
 import { displayWidth, padToWidth, plainText } from '../view/display-width.ts';
-import { percentText } from '../view/number-text.ts';
+import { shareCell } from '../view/metric-cells.ts';
 import { defaultColumns, elideEnd, widest } from './text-columns.ts';
 
 interface Shown extends Confusion {
@@ -55,7 +55,7 @@ function pairs(all: Confusion['confusedPairs']): string[] {
         padToWidth(names[i] as string, widest(names)),
         padToWidth(guesses[i] as string, widest(guesses)),
         String(count).padStart(6),
-        percentText(share),
+        shareCell(share),
       ].join('  '),
     ),
     ...more,

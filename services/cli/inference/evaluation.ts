@@ -14,7 +14,7 @@ import { none } from '@thaw/common/text/number-text.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { LabeledSamples } from '@thaw/trainer/inference/messages.ts';
 import { padToWidth, plainText } from '../view/display-width.ts';
-import { percentText } from '../view/number-text.ts';
+import { shareCell } from '../view/metric-cells.ts';
 import { confusionText } from './confusion-text.ts';
 import type { TrainedModel } from './open-trained-model.ts';
 import { elideEnd, widest } from './text-columns.ts';
@@ -87,7 +87,7 @@ function classTable(perClass: readonly ClassMetrics[]): string[] {
     row('class', ['precision', 'recall', 'F1', 'samples']),
     ...perClass.map((one, i) => {
       const { precision, recall, f1 } = withUndefinedAsNaN(one);
-      const metrics = [percentText(precision), percentText(recall), fixedText(f1, 3), String(one.support)];
+      const metrics = [shareCell(precision), shareCell(recall), fixedText(f1, 3), String(one.support)];
       return row(names[i] as string, metrics);
     }),
   ];

@@ -3,7 +3,7 @@
 import type { RangePoint, RateRange } from '@thaw/common/schedule/range-test.ts';
 import { shortText } from '@thaw/common/text/number-text.ts';
 import { plainText } from '../view/display-width.ts';
-import { lossText } from '../view/number-text.ts';
+import { lossCell } from '../view/metric-cells.ts';
 import { defaultColumns } from './text-columns.ts';
 
 export interface RangeTestResult {
@@ -62,7 +62,7 @@ function table(points: readonly RangePoint[]): string[] {
     'learning rate    loss  smoothed',
     ...shown.map(
       ({ learningRate, loss, smoothedLoss }) =>
-        `${shortText(learningRate).padStart(13)}  ${lossText(loss)}    ${lossText(smoothedLoss)}`,
+        `${shortText(learningRate).padStart(13)}  ${lossCell(loss)}    ${lossCell(smoothedLoss)}`,
     ),
   ];
 }
@@ -84,7 +84,7 @@ function chart({ points, range, suggestion }: RangeTestResult): string[] {
     (cells[rowOf(smoothedLoss)] as string[])[columnOf(learningRate)] = '*';
   }
   const lossAt = (row: number): string =>
-    lossText(most - ((most - least) * row) / (chartRows - 1)).padStart(axisWidth - 2);
+    lossCell(most - ((most - least) * row) / (chartRows - 1)).padStart(axisWidth - 2);
   const labelled = (row: number): boolean => row === 0 || row === chartRows - 1;
   const axis = new Array<string>(width).fill('-');
   if (suggestion !== null) axis[columnOf(suggestion)] = '^';

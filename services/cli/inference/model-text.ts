@@ -1,9 +1,8 @@
 // Formats a model summary for an 80-column terminal. Blocks come first, because jobs select layers by block.
 
-import { bytesText } from '@thaw/common/text/number-text.ts';
+import { bytesText, groupedText } from '@thaw/common/text/number-text.ts';
 import type { BlockSummary, LayerSummary, ModelSummary } from '@thaw/plan/model-summary.ts';
 import { displayWidth } from '../view/display-width.ts';
-import { groupedText } from '../view/number-text.ts';
 import { type Row, table } from './text-columns.ts';
 
 export interface ModelTextLayout {

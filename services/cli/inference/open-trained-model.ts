@@ -1,7 +1,7 @@
 // Opens the trained model in an output folder for prediction and evaluation. All files are parsed and cross-checked
 // here, before any computation. Errors name the file.
 
-import { access, readdir } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { withoutResampling } from '@thaw/common/modalities/resampling.ts';
@@ -22,6 +22,7 @@ import {
 import { readGraph } from '@thaw/common/results/read-graph.ts';
 import { readJsonFile, readVersionedFile } from '@thaw/common/results/read-json-file.ts';
 import { type ResultFiles, resultFiles } from '@thaw/common/results/result-files.ts';
+import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
 import { labelRulesOf, modalityOf, objectiveOf, withTargets } from '@thaw/common/tasks.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
@@ -124,21 +125,14 @@ function storedLoss({ task, loss: { kind, ...settings } }: z.infer<typeof report
   throw mismatch(file, `the loss ${JSON.stringify({ kind, ...settings })}`, `one of ${Object.keys(losses).join(', ')}`);
 }
 
-function exists(file: string): Promise<boolean> {
-  return access(file).then(
-    () => true,
-    () => false,
-  );
-}
-
 async function readConfidence(file: string): Promise<number | undefined> {
-  if (!(await exists(file))) return undefined;
+  if (!(await pathExists(file))) return undefined;
   const stored = await readVersionedFile(file, { schema: storedConfidenceSchema, version: storedThresholdsVersion });
   return stored.confidence;
 }
 
 async function readTemperature(file: string): Promise<number> {
-  if (!(await exists(file))) return 1;
+  if (!(await pathExists(file))) return 1;
   const { temperature } = await readVersionedFile(file, {
     schema: storedCalibrationSchema,
     version: storedCalibrationVersion,

@@ -1,9 +1,8 @@
 // Formats predictions as CSV: one row per sample, or per detected object or action segment.
 
 import { type Cell, csvText } from '@thaw/common/text/csv-text.ts';
+import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import { segmentsCsv, type VideoPrediction } from './segments-csv.ts';
-
-type Fields = Readonly<Record<string, unknown>>;
 
 export interface NamedPrediction {
   readonly name: string;

@@ -1,21 +1,22 @@
 // Reads a trained model's weights from any export format and keys them by graph name. safetensors files use those
 // names; the names in TensorFlow.js and Keras files are mapped back through the graph.
 
-import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { kerasName } from '@thaw/common/model/keras-name.ts';
 import { readJsonFile, readResultFile } from '@thaw/common/results/read-json-file.ts';
 import type { ResultFiles } from '@thaw/common/results/result-files.ts';
+import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import { listText } from '@thaw/common/text/list-text.ts';
 import { detrConfig } from '@thaw/models/detr/detr-config.ts';
 import { readDetrWeights } from '@thaw/models/detr/detr-files.ts';
 import { readKerasWeights } from '@thaw/models/keras/keras-file.ts';
 import { decodeWeights } from '@thaw/models/keras/weights-manifest.ts';
 import { weightsFileName } from '@thaw/models/keras/write-layers-model.ts';
-import { transformerFacts } from '@thaw/models/transformers/families.ts';
+import { transformerFacts } from '@thaw/models/transformers/read-config.ts';
 import { transformerWeights } from '@thaw/models/transformers/read-weights.ts';
 import { z } from 'zod';
 
@@ -44,13 +45,13 @@ export interface ReadWeights {
 export async function readWeights(files: ResultFiles, graph: Graph): Promise<ReadWeights> {
   const weights = await readOriginWeights(files, graph);
   if (weights) return { weights, file: files.safetensors };
-  if (await exists(files.safetensors)) {
+  if (await pathExists(files.safetensors)) {
     const tensors = openSafetensors(files.safetensors, files.safetensors);
     return { weights: inGraphOrder(graph, tensors, (name) => name, files.safetensors), file: files.safetensors };
   }
-  if (await exists(files.modelJson)) return readLayersModelWeights(files, graph);
+  if (await pathExists(files.modelJson)) return readLayersModelWeights(files, graph);
   for (const file of [files.kerasArchive, files.kerasH5]) {
-    if (await exists(file)) return readKerasFile(file, graph);
+    if (await pathExists(file)) return readKerasFile(file, graph);
   }
   const formats = [files.safetensors, files.modelJson, files.kerasArchive, files.kerasH5];
   throw new ThawError(
@@ -63,7 +64,7 @@ export async function readWeights(files: ResultFiles, graph: Graph): Promise<Rea
 /** Reads weights stored under their transformers names. Returns null if they use Thaw's own names. */
 async function readOriginWeights(files: ResultFiles, graph: Graph): Promise<Weights | null> {
   const { safetensors: what, transformersConfig: file } = files;
-  if (!(await exists(what)) || !(await exists(file))) return null;
+  if (!(await pathExists(what)) || !(await pathExists(file))) return null;
   const config = await readJsonFile(file, z.looseObject({}));
   const detr = detrConfig(config, file);
   if (detr) return readDetrWeights(what, graph, detr);
@@ -115,10 +116,5 @@ function inGraphOrder(graph: Graph, stored: Weights, keyOf: (name: string) => st
   }
   for (const key of stored.keys()) if (!used.has(key)) problems.push(`${key}: unexpected tensor`);
   if (problems.length === 0) return weights;
-  const more = problems.length > problemsShownMax ? `; and ${problems.length - problemsShownMax} more` : '';
-  throw new ThawError('ModelInvalid', `${file}: ${problems.slice(0, problemsShownMax).join('; ')}${more}`);
-}
-
-async function exists(file: string): Promise<boolean> {
-  return (await stat(file).catch(() => null)) !== null;
+  throw new ThawError('ModelInvalid', `${file}: ${listText(problems, problemsShownMax, '; ')}`);
 }

@@ -7,9 +7,8 @@ import {
   type Topology,
   trainersToCompare,
 } from '@thaw/common/schedule/scale-estimate.ts';
-import { plural, secondsText } from '@thaw/common/text/number-text.ts';
+import { linkSpeedText, plural, secondsText } from '@thaw/common/text/number-text.ts';
 import type { PlanSummary } from '@thaw/coordinator/plan-summary.ts';
-import { linkSpeedText } from '../view/number-text.ts';
 import { scaleTable } from './scale-text.ts';
 
 export interface StageStepTimes {

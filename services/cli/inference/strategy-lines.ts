@@ -2,9 +2,8 @@
 // recommends one.
 
 import { defaultTopology } from '@thaw/common/schedule/scale-estimate.ts';
-import { bytesText, durationText, plural, secondsText } from '@thaw/common/text/number-text.ts';
+import { bytesText, durationText, linkSpeedText, plural, secondsText } from '@thaw/common/text/number-text.ts';
 import { recommendedMethod, type TrainingMethod } from '@thaw/plan/training-methods.ts';
-import { linkSpeedText } from '../view/number-text.ts';
 
 /** Returns lines of at most 80 columns, or none if there is only one strategy. */
 export function strategyLines(

@@ -14,7 +14,7 @@ import { bytesText, plural, secondsText } from '@thaw/common/text/number-text.ts
 import { checkText } from '../export-check/check-text.ts';
 import { elideEnd, elideStart } from '../inference/text-columns.ts';
 import { displayWidth, padToWidth, plainText, wrapText } from './display-width.ts';
-import { lossText } from './number-text.ts';
+import { lossCell } from './metric-cells.ts';
 import { type Line, line, paint, span } from './styled-line.ts';
 import { supportsColor } from './view-mode.ts';
 
@@ -212,7 +212,7 @@ function completionFacts({ completions: [first] = [] }: Report, width: number): 
 function calibrationFacts({ test: { calibrated } }: Report): Line[] {
   if (calibrated === undefined) return [];
   const { temperature, errorBefore, errorAfter } = calibrated;
-  const error = `${lossText(errorBefore).trim()} → ${lossText(errorAfter).trim()}`;
+  const error = `${lossCell(errorBefore).trim()} → ${lossCell(errorAfter).trim()}`;
   return [labeledLine('calibration', `temperature ${temperature}, expected calibration error ${error}`)];
 }
 

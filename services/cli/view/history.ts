@@ -7,7 +7,7 @@ import { mainMetric } from '@thaw/common/results/metric-text.ts';
 import { epochInStage, stageOf } from '@thaw/common/results/observed-run.ts';
 import { durationText, secondsText } from '@thaw/common/text/number-text.ts';
 import { plainText, wrapText } from './display-width.ts';
-import { mainCell, metricCells } from './number-text.ts';
+import { mainCell, metricCells } from './metric-cells.ts';
 import { fitLine, type Line, line, type Style, span } from './styled-line.ts';
 import type { ViewState } from './view-state.ts';
 

@@ -9,7 +9,7 @@ import { durationText, rateText } from '@thaw/common/text/number-text.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { plainText, wrapText } from './display-width.ts';
-import { lossText, mainCell, metricCells, titledCells } from './number-text.ts';
+import { lossCell, mainCell, metricCells, titledCells } from './metric-cells.ts';
 import { fitLine, type Line, line, lineWidth, type Span, span } from './styled-line.ts';
 import { elapsedSeconds, type ViewState } from './view-state.ts';
 
@@ -106,7 +106,7 @@ function validationVariants(state: ViewState, progress: JobProgress__Output): Li
     [
       span(`validation  ${titled}`),
       ...optional(
-        `  best ${bestValue}, loss ${best ? lossText(best.validation.loss).trim() : ''} (epoch ${bestEpoch})`,
+        `  best ${bestValue}, loss ${best ? lossCell(best.validation.loss).trim() : ''} (epoch ${bestEpoch})`,
       ),
     ],
     [span(`validation  ${titled}`), ...optional(`  best ${bestValue}`)],

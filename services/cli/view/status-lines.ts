@@ -2,11 +2,10 @@
 
 import type { FineTuneSweepStatus, TrialStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { lossSummary, metricsOfSplit } from '@thaw/common/results/metric-text.ts';
-import { durationText, plural, rateText, secondsText } from '@thaw/common/text/number-text.ts';
+import { durationText, plural, rateText, secondsText, shareText } from '@thaw/common/text/number-text.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { StoppedRun } from '../inference/stopped-run.ts';
-import { percentText } from './number-text.ts';
 import { type Line, line, span } from './styled-line.ts';
 
 type JobFields = Pick<JobStatus__Output, 'message' | 'generation' | 'trainersReady' | 'trainersWanted' | 'guests'>;
@@ -73,7 +72,7 @@ export function oneLineStatus(facts: StatusFacts): string {
   const done = doneText(facts);
   if (!progress || state !== 'Training') return `${name} ${state.toLowerCase()}${reasonText(facts)}${done}`;
   const { stageName, epochInStage, ratio } = progress;
-  const percent = `${percentText(ratio).trim()}${remainingText(progress)}`;
+  const percent = `${shareText(ratio)}${remainingText(progress)}`;
   return `stage "${stageName}", epoch ${epochInStage + 1}, ${percent}${done}`;
 }
 
@@ -128,7 +127,7 @@ function progressLines(progress: ProgressFacts): Line[] {
     ...(progress.now === undefined ? [] : [labeledLine('now', progress.now)]),
     ...(loss === undefined ? [] : [labeledLine('train', lossSummary({ ...metrics, loss }))]),
     ...(validation ? [labeledLine('validation', lossSummary(validation))] : []),
-    labeledLine('progress', `${percentText(progress.ratio).trim()}${rate}${remainingText(progress)}`),
+    labeledLine('progress', `${shareText(progress.ratio)}${rate}${remainingText(progress)}`),
   ];
 }
 

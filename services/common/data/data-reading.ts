@@ -1,5 +1,6 @@
 // The summary of how a dataset was read, which commands and the report show.
 
+import { listText } from '../text/list-text.ts';
 import { plural } from '../text/number-text.ts';
 
 export interface DataReading {
@@ -38,8 +39,7 @@ function unusedText(unused: readonly UnusedInput[]): string {
   const suffixes = { reported: '', ignored: ' (data.ignore)', metadata: ' (metadata)' };
   const groups = Object.entries(suffixes).flatMap(([status, suffix]) => {
     const names = unused.filter((one) => one.status === status).map(nameOf);
-    const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : '';
-    return names.length === 0 ? [] : [`${names.slice(0, namedMax).join(', ')}${more}${suffix}`];
+    return names.length === 0 ? [] : [`${listText(names, namedMax)}${suffix}`];
   });
   return groups.join('; ');
 }

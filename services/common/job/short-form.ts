@@ -3,9 +3,9 @@
 
 import path from 'node:path';
 import type { FieldPath } from '../schema/problem.ts';
+import type { Fields } from '../text/parsed-fields.ts';
+import { isFields } from '../text/parsed-fields.ts';
 import { apiVersion, jobKind, jobSchema } from './schema/job.ts';
-
-type Fields = Readonly<Record<string, unknown>>;
 
 export interface CompletedJob {
   /** The whole job, in the form that a cluster takes. */
@@ -75,8 +75,4 @@ export function nameOf(fileName: string): string {
     .replace(/[^a-z0-9.-]+/g, '-')
     .replace(/^[^a-z0-9]+|[^a-z0-9]+$/g, '');
   return name === '' ? 'job' : name.slice(0, 63).replace(/[^a-z0-9]+$/, '');
-}
-
-function isFields(value: unknown): value is Fields {
-  return value !== null && typeof value === 'object' && !Array.isArray(value);
 }

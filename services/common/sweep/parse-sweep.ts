@@ -9,6 +9,7 @@ import { fieldPath, setField, withFields } from '../job/set-fields.ts';
 import { completedJob, nameOf } from '../job/short-form.ts';
 import { readYamlFile } from '../job/yaml-file.ts';
 import type { FieldPath, Problem } from '../schema/problem.ts';
+import type { Fields } from '../text/parsed-fields.ts';
 import { type Parameter, type Settings, type SweepFile, sweepKind, sweepSchema } from './schema.ts';
 import { valueAt } from './search-space.ts';
 import { searchOf } from './suggest.ts';
@@ -119,8 +120,6 @@ export function parseSweep({ text, fileName, named, set }: GivenSweep): ParsedSw
   jobsOfValues(parsed); // validates every value now, so that a typo cannot fail the sweep hours later
   return parsed;
 }
-
-type Fields = Readonly<Record<string, unknown>>;
 
 function fieldsIn(value: unknown): Fields {
   return value !== null && typeof value === 'object' ? (value as Fields) : {};

@@ -5,6 +5,7 @@
 import { viewBytes } from '../data/view-bytes.ts';
 import { invariant, ThawError } from '../errors/thaw-error.ts';
 import { compareNames } from '../text/compare-names.ts';
+import { isFields } from '../text/parsed-fields.ts';
 import { bytePieces, type FloatType, floatsOfBytes, storedFormOf } from './large-tensor.ts';
 import { elementsOf } from './tensor.ts';
 
@@ -201,12 +202,8 @@ function requireNoHoles(ranges: Range[], length: number, what: string): void {
 
 function metadataOf(entry: unknown, what: string): Readonly<Record<string, string>> {
   const isText = (value: unknown): boolean => typeof value === 'string';
-  if (isObject(entry) && Object.values(entry).every(isText)) return entry as Record<string, string>;
+  if (isFields(entry) && Object.values(entry).every(isText)) return entry as Record<string, string>;
   throw invalid(what, 'malformed __metadata__', 'an object with string values');
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return value !== null && typeof value === 'object' && !Array.isArray(value);
 }
 
 /** Reads a file that may hold floating-point tensors only, apart from those that `isIgnored` leaves out. */
@@ -244,7 +241,7 @@ export function headBytesOf(first: Uint8Array, length: number, what: string): nu
 function headerOf(json: Uint8Array, what: string): Record<string, unknown> {
   try {
     const header: unknown = JSON.parse(new TextDecoder().decode(json));
-    if (isObject(header)) return header;
+    if (isFields(header)) return header;
   } catch {
     // reported below
   }

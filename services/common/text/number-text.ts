@@ -68,3 +68,33 @@ export function rateText(perSecond: number): string {
   if (!Number.isFinite(perSecond)) return none;
   return perSecond < 99.95 ? perSecond.toFixed(1) : Math.round(perSecond).toString();
 }
+
+/** Formats a count with thousands separators: 12,345,678. */
+export function groupedText(count: number): string {
+  return count.toLocaleString('en-US');
+}
+
+/** Formats a link speed, such as `2.5 Gbit/s`. */
+export function linkSpeedText(bitsPerSecond: number): string {
+  return bitsPerSecond < 1e9 ? `${bitsPerSecond / 1e6} Mbit/s` : `${bitsPerSecond / 1e9} Gbit/s`;
+}
+
+/** Like `plural`, with thousands separators. */
+export function countText(count: number, noun: string, nouns = `${noun}s`): string {
+  return `${groupedText(count)} ${count === 1 ? noun : nouns}`;
+}
+
+/** A time in UTC, such as 2026-11-24 19:30 UTC. `at`: milliseconds since 1970. */
+export function dateText(at: number): string {
+  return `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+}
+
+/** A duration, such as 0.4 s, 25.9 s, 2 min 42 s or 3 h 07 min, without line breaks between a number and its unit. */
+export function durationWithUnits(seconds: number): string {
+  if (!Number.isFinite(seconds)) return none;
+  if (seconds < 59.95) return `${seconds.toFixed(1)}\u00a0s`;
+  const whole = Math.round(seconds);
+  const [hours, minutes] = [Math.floor(whole / 3600), Math.floor(whole / 60) % 60];
+  if (hours > 0) return `${hours}\u00a0h ${String(minutes).padStart(2, '0')}\u00a0min`;
+  return `${minutes}\u00a0min ${String(whole % 60).padStart(2, '0')}\u00a0s`;
+}

@@ -1,9 +1,10 @@
 // Adopts a job's output folder on a cluster. The folder's contents determine whether the coordinator pod starts the job
 // or takes it over. The output of an earlier job with the same name is renamed, never removed.
 
-import { access, rename } from 'node:fs/promises';
+import { rename } from 'node:fs/promises';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { readJobMarker } from './output-folder.ts';
 
 const earlierMax = 10_000;
@@ -13,7 +14,7 @@ export async function adoptFolder(out: string, uid: string): Promise<boolean> {
   const { jobMark, givenJob } = resultFiles(out);
   const mark = await readJobMarker(jobMark);
   if (mark === null) return false;
-  if (mark.uid === uid) return exists(givenJob);
+  if (mark.uid === uid) return pathExists(givenJob);
   await setAside(out);
   return false;
 }
@@ -22,7 +23,7 @@ export async function adoptFolder(out: string, uid: string): Promise<boolean> {
 export async function setAside(out: string): Promise<void> {
   for (let number = 1; number < earlierMax; number++) {
     const target = `${out}.${number}`;
-    if (await exists(target)) continue;
+    if (await pathExists(target)) continue;
     await rename(out, target).catch((thrown: unknown) => {
       throw storageFailed(thrown, out, "renaming an earlier job's output folder");
     });
@@ -32,12 +33,5 @@ export async function setAside(out: string): Promise<void> {
     new Error(`${earlierMax} earlier output folders already exist`),
     out,
     'renaming the last output folder',
-  );
-}
-
-function exists(file: string): Promise<boolean> {
-  return access(file).then(
-    () => true,
-    () => false,
   );
 }

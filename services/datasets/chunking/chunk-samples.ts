@@ -17,6 +17,7 @@ import { type HeldOutQuestion, questionsMax } from '@thaw/common/modalities/text
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
+import { listText } from '@thaw/common/text/list-text.ts';
 import type { IndexedDataset } from '../index-dataset.ts';
 import { type CachedChunks, cacheChunks, cutFolder, findCachedChunks } from './chunk-cache.ts';
 import { chunkVideos } from './chunk-videos.ts';
@@ -212,11 +213,6 @@ async function chunkAll({ manifest }: IndexedDataset, context: ChunkingContext):
 /** Maximum number of bad samples that a message names. */
 const namedMax = 3;
 
-function previewList(bad: readonly string[]): string {
-  const more = bad.length > namedMax ? `; and ${bad.length - namedMax} more` : '';
-  return `${bad.slice(0, namedMax).join('; ')}${more}`;
-}
-
 interface BadSampleLimit {
   readonly set: SplitName;
   readonly all: number;
@@ -226,14 +222,14 @@ interface BadSampleLimit {
 
 function requireFewBadSamples(bad: readonly string[], { set, all, badMax, noun }: BadSampleLimit): void {
   if (bad.length <= badSamplesAllowed(badMax, all)) return;
-  const found = `${bad.length} of ${all} ${set} ${noun}s cannot be read: ${previewList(bad)}`;
+  const found = `${bad.length} of ${all} ${set} ${noun}s cannot be read: ${listText(bad, namedMax, '; ')}`;
   const expected = `data.maxBadSamples allows at most ${allowedText(badMax)}; run \`thaw data check\` to list them`;
   throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
 }
 
 function skippedWarnings(bad: readonly string[], noun: string): string[] {
   if (bad.length === 0) return [];
-  return [`${bad.length} ${noun}${bad.length === 1 ? ' is' : 's are'} skipped: ${previewList(bad)}`];
+  return [`${bad.length} ${noun}${bad.length === 1 ? ' is' : 's are'} skipped: ${listText(bad, namedMax, '; ')}`];
 }
 
 function noSequencesError(set: SplitName, why: string): ThawError {

@@ -5,6 +5,7 @@ import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ResolvedSplit } from '@thaw/common/job/resolved-job.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
+import { listText } from '@thaw/common/text/list-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { SampleList } from '../sample-list.ts';
 
@@ -86,15 +87,10 @@ export function requireTrainSamples(samples: SampleList, sets: readonly SplitNam
     const expected = 'expected every class in the training set';
     throw new ThawError(
       'DataInvalid',
-      `spec.data.split: found no training sample of ${previewList(train)}; ${expected}`,
+      `spec.data.split: found no training sample of ${listText(train, classesListedMax)}; ${expected}`,
     );
   }
-  const validationWarning = `no validation sample has ${previewList(validation)}: the choice of the best epoch ignores such classes`;
-  const testWarning = `no test sample has ${previewList(test)}: test metrics do not cover such classes`;
+  const validationWarning = `no validation sample has ${listText(validation, classesListedMax)}: the choice of the best epoch ignores such classes`;
+  const testWarning = `no test sample has ${listText(test, classesListedMax)}: test metrics do not cover such classes`;
   return [...(validation.length > 0 ? [validationWarning] : []), ...(test.length > 0 ? [testWarning] : [])];
-}
-
-function previewList(classes: readonly string[]): string {
-  const more = classes.length > classesListedMax ? ` and ${classes.length - classesListedMax} more` : '';
-  return `${classes.slice(0, classesListedMax).join(', ')}${more}`;
 }

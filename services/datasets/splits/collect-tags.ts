@@ -4,6 +4,7 @@ import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { classesIn } from '@thaw/common/labels/annotations.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
+import { listText } from '@thaw/common/text/list-text.ts';
 import { classNameWarnings } from '../formats/folders/class-names.ts';
 import type { SampleList } from '../sample-list.ts';
 
@@ -32,8 +33,7 @@ export function collectTags(listed: SampleList, sets: readonly SplitName[], loca
   };
   const warnings = splitNames.flatMap((set) => {
     const missing = classes.filter((name) => !found[set].has(name));
-    const more = missing.length > labelsShownMax ? ` and ${missing.length - labelsShownMax} more` : '';
-    const named = `${missing.slice(0, labelsShownMax).join(', ')}${more}`;
+    const named = listText(missing, labelsShownMax);
     return missing.length === 0
       ? []
       : [`no ${set === 'train' ? 'training' : set} sample has ${named}: ${consequences[set]}`];

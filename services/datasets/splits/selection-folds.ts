@@ -3,6 +3,7 @@
 
 import { hashOrder } from '@thaw/common/data/hash-order.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { SampleList } from '../sample-list.ts';
 import { assignSplits, inferredGroups, type SplitOptions } from './assign-splits.ts';
 import { foldOfEach } from './folds.ts';
@@ -38,7 +39,7 @@ export function selectionFolds(
 ): SelectionFolds {
   const { sets } = assignSplits(listed, spec);
   const likely = inferredGroups(listed, spec);
-  const hasClasses = (spec.labels ?? 'classes') === 'classes';
+  const hasClasses = labelRules(spec.labels).stratified === 'class';
   const candidates = Array.from(likely ? regrouped(listed, likely) : listed)
     .filter((_, index) => sets[index] !== 'test')
     .map((sample): SplitSample => (hasClasses ? sample : { ...sample, label: '' }));

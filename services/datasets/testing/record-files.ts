@@ -1,8 +1,8 @@
 // Writes records in each file type that Thaw reads.
 
 import { csvText } from '@thaw/common/text/csv-text.ts';
+import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import { parquetWriteBuffer } from 'hyparquet-writer';
-import type { Fields } from '../formats/shared/cell-values.ts';
 
 const columnsOf = (records: readonly Fields[]): string[] => [...new Set(records.flatMap(Object.keys))];
 const cellOf = (value: unknown = ''): string => (typeof value === 'string' ? value : JSON.stringify(value));

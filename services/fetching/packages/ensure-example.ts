@@ -2,10 +2,11 @@
 
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, rename, rm, stat } from 'node:fs/promises';
+import { mkdir, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { workspaceCache } from '@thaw/common/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { isUploading } from '../upload-markers.ts';
 import { shippedFolder } from './shipped.ts';
 
@@ -28,20 +29,16 @@ export async function ensureExample(
  * atomically, so concurrent builds are safe.
  */
 export async function buildOnce(folder: string, make: (work: string) => Promise<void>): Promise<string> {
-  if (await exists(folder)) return folder;
+  if (await pathExists(folder)) return folder;
   const work = `${folder}.${randomBytes(6).toString('hex')}.part`;
   try {
     await mkdir(work, { recursive: true });
     await make(work);
     await rename(work, folder).catch(async (error: NodeJS.ErrnoException) => {
-      if (!(await exists(folder))) throw error; // else another process was first
+      if (!(await pathExists(folder))) throw error; // else another process was first
     });
   } finally {
     await rm(work, { recursive: true, force: true });
   }
   return folder;
-}
-
-async function exists(folder: string): Promise<boolean> {
-  return (await stat(folder).catch(() => null)) !== null;
 }

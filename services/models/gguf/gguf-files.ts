@@ -8,9 +8,9 @@ import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.t
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeAtomicWith, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import type { ExportableModel } from '../exportable-model.ts';
+import { transformerFamilies } from '../families.ts';
 import { writePieces } from '../large-fields.ts';
 import { exportedConfig } from '../transformers/exported-config.ts';
-import { families } from '../transformers/families.ts';
 import type { TextFacts } from '../transformers/family.ts';
 import { ggufChunks } from './gguf-file.ts';
 import { type GgufLayout, ggufTensors } from './gguf-layout.ts';
@@ -36,7 +36,7 @@ function layoutOf({ graph, transformersConfig: source }: Model): { facts: TextFa
   const layout = facts?.family.gguf?.(facts);
   if (typeof layout === 'string') return `with ${layout}, which llama.cpp does not support for ${facts?.family.title}`;
   if (facts && layout) return { facts, layout };
-  const titles = families.filter((family) => 'gguf' in family && family.gguf).map(({ title }) => title);
+  const titles = transformerFamilies.filter((family) => 'gguf' in family && family.gguf).map(({ title }) => title);
   return `that is not a complete language model of a supported family (${titles.join(', ')})`;
 }
 

@@ -11,8 +11,8 @@ import { readModelJson } from '../sources/model-file.ts';
 import type { ModelSource, OpenOptions } from '../sources/model-source.ts';
 import { openTorchModel } from '../torch/open-torch-model.ts';
 import { readTorchConfig } from '../torch/read-config.ts';
-import { transformerFacts } from '../transformers/families.ts';
 import { openTransformer } from '../transformers/open-transformer.ts';
+import { transformerFacts } from '../transformers/read-config.ts';
 import { shardIndexName, shardNames } from '../transformers/read-tensors.ts';
 import { openHubOnnx } from './hub-onnx.ts';
 

@@ -1,13 +1,12 @@
 // Writes model.onnx and the config files that transformers libraries expect next to it: image preprocessing and class
 // names.
 
-import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeAtomicWith, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
-import { labelRulesOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf } from '@thaw/common/tasks.ts';
 import type { ExportableModel } from '../exportable-model.ts';
 import { imageProcessor } from '../image-processor.ts';
 import { protobufBytesMax, writePieces } from '../large-fields.ts';
@@ -75,15 +74,10 @@ const browserModelType = 'mobilenet_v4';
 /** Returns the config.json for transformers.js pipelines; null if no pipeline reproduces the model's predictions. */
 function browserConfig({ graph, task, classes }: ExportableModel): object | null {
   const isImageModel = inputShapeOf(graph).length === 3;
-  const { labels } = objectiveOf(task);
+  const { stored, region } = labelRulesOf(task);
   const { name = 'pixel_values', areChannelsLast = false } = sourceInput(graph) ?? {};
   if (name !== 'pixel_values' || areChannelsLast) return null;
-  if (
-    !isImageModel ||
-    !(labelRules(labels).stored === 'class' || labelRules(labels).region === 'pixels') ||
-    endsInSigmoid(graph)
-  )
-    return null;
+  if (!isImageModel || (stored !== 'class' && region !== 'pixels') || endsInSigmoid(graph)) return null;
   return {
     model_type: browserModelType,
     id2label: Object.fromEntries(classes.entries()),

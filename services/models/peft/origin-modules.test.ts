@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { transformerFacts } from '../transformers/families.ts';
+import { transformerFacts } from '../transformers/read-config.ts';
 import { loadedName, transformersOrigin } from './origin-modules.ts';
 
 const sizes = { patch_size: 8, image_size: 32, hidden_size: 16, num_hidden_layers: 2, num_attention_heads: 2 };

@@ -13,7 +13,7 @@ import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { readModelFile, readModelJson } from '../sources/model-file.ts';
 import type { ModelSource } from '../sources/model-source.ts';
-import { transformerFacts } from '../transformers/families.ts';
+import { transformerFacts } from '../transformers/read-config.ts';
 import { canonicalName } from '../transformers/tensor-names.ts';
 import {
   fromOriginLayout,

@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
+import { transformerFacts } from '../transformers/read-config.ts';
 import '@tensorflow/tfjs-backend-cpu';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
@@ -14,7 +15,6 @@ import { layerOutput } from '../../../test/support/layer-gradients.ts';
 import { relativeDistance } from '../../../test/support/tensor-distance.ts';
 import { onnxFile } from '../onnx/write-onnx.ts';
 import { requireFormats } from '../require-formats.ts';
-import { transformerFacts } from '../transformers/families.ts';
 import type { TextFacts } from '../transformers/family.ts';
 import { textGraph } from '../transformers/text-graph.ts';
 import { causalLmProgram, isCausalLm } from './causal-lm-program.ts';

@@ -38,7 +38,7 @@ export interface ModelSource {
   readonly transformersConfig?: object;
   /** Dropout rates that transformers uses when it trains the model. */
   readonly dropout?: JobFacts['dropout'];
-  /** PyTorch modules by layer name, for the families in torch/families.ts. */
+  /** PyTorch modules by layer name, for the families in torch/families/. */
   readonly torchModules?: ReadonlyMap<string, OriginModule>;
   /** Default head, as in the model's own classifiers. Used if the job sets neither cut nor head. */
   readonly usualHead?: JobFacts['usualHead'];

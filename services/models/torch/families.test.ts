@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
 import { recordedModels, timmGraph } from '../../../test/support/synthetic-timm.ts';
-import { timmArchitectures } from './families.ts';
+import { timmArchitectures } from '../families.ts';
 import { readTorchConfig } from './read-config.ts';
 
 const size = { height: 96, width: 96, classes: 3 };

@@ -4,9 +4,9 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import { z } from 'zod';
+import { timmArchitectures, torchFamilies, transformersClasses } from '../families.ts';
 import { channels, cropFraction, deviations, type ImageProcessor, pixelCount } from '../hub/image-processor.ts';
-import { transformerFamilies } from '../transformers/families.ts';
-import { timmArchitectures, torchFamilies, transformersClasses } from './families.ts';
+import { transformerTitles } from '../transformers/read-config.ts';
 import type { TorchArchitecture } from './torch-architecture.ts';
 
 export interface TorchConfig {
@@ -71,7 +71,7 @@ function timmSuggestions(architecture: string): string {
 
 function transformersSuggestions(): string {
   const titles = torchFamilies.flatMap(({ title, transformers }) => (transformers ? [title] : []));
-  return `one of transformers' ${titles.join(', ')}, DETR, ${transformerFamilies}`;
+  return `one of transformers' ${titles.join(', ')}, DETR, ${transformerTitles}`;
 }
 
 function timmSettings(kind: string, config: unknown, what: string): Pick<TorchConfig, 'classes' | 'processor'> {

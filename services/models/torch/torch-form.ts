@@ -7,7 +7,7 @@ import { kindOf } from '@thaw/common/layers/layers.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf, outputShapeOf } from '@thaw/common/model/grid.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
-import { timmArchitectures, transformersClasses } from './families.ts';
+import { timmArchitectures, transformersClasses } from '../families.ts';
 import type { TorchArchitecture, TorchGraph } from './torch-architecture.ts';
 import { torchTensors } from './torch-weights.ts';
 

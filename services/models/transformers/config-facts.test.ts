@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
-import { transformerFacts } from './families.ts';
 import { resizePositionEmbeddings } from './position-embeddings.ts';
+import { transformerFacts } from './read-config.ts';
 import { canonicalName, originName } from './tensor-names.ts';
 
 const bert = { model_type: 'bert', vocab_size: 100 };

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tinyDecoder } from '../../../test/support/fixtures/tiny-gemma.ts';
 import type { GgufLayout } from '../gguf/gguf-layout.ts';
-import { transformerFacts } from './families.ts';
 import type { TextFacts } from './family.ts';
+import { transformerFacts } from './read-config.ts';
 
 function ggufOf(model_type: string, changes: object = {}) {
   const facts = transformerFacts({ ...tinyDecoder, model_type, vocab_size: 9, ...changes }, 'a test') as TextFacts;

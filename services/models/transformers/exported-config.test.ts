@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type HeadOptions, replaceHead } from '@thaw/common/model/head.ts';
 import { exportedConfig } from './exported-config.ts';
-import { transformerFacts } from './families.ts';
 import type { ImageFacts, TextFacts } from './family.ts';
 import { imageGraph } from './image-graph.ts';
+import { transformerFacts } from './read-config.ts';
 import { textGraph } from './text-graph.ts';
 
 const sizes = { hidden_size: 8, intermediate_size: 12, num_hidden_layers: 1, num_attention_heads: 2 };

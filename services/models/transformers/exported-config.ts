@@ -3,7 +3,6 @@
 
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf, outputShapeOf } from '@thaw/common/model/grid.ts';
-import { transformerFacts } from './families.ts';
 import {
   type ClipFacts,
   isImageTransformer,
@@ -13,6 +12,7 @@ import {
 } from './family.ts';
 import { imageGraph } from './image-graph.ts';
 import { configWithoutPooling, hasMeanPooling } from './pooling-block.ts';
+import { transformerFacts } from './read-config.ts';
 import { separatorIn } from './separator.ts';
 import { textGraph } from './text-graph.ts';
 

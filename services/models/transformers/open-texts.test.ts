@@ -8,8 +8,8 @@ import { caseValues } from '../../../test/support/layer-gradients.ts';
 import { digestOfModel } from '../sources/model-digest.ts';
 import type { OpenOptions } from '../sources/model-source.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
-import { transformerFacts } from './families.ts';
 import type { TextFacts } from './family.ts';
+import { transformerFacts } from './read-config.ts';
 import { textGraph } from './text-graph.ts';
 import { originTensors } from './write-weights.ts';
 

@@ -15,7 +15,6 @@ import { digestOfModel } from '../sources/model-digest.ts';
 import { readModelJson } from '../sources/model-file.ts';
 import type { ModelSource } from '../sources/model-source.ts';
 import { type ClipSize, clipGraph } from './clip-graph.ts';
-import { transformerFacts } from './families.ts';
 import {
   type ClipFacts,
   type ImageFacts,
@@ -26,6 +25,7 @@ import {
 } from './family.ts';
 import { imageGraph, requirePatches } from './image-graph.ts';
 import type { FetchFile, TransformerOptions } from './model-files.ts';
+import { transformerFacts } from './read-config.ts';
 import { readTensors } from './read-tensors.ts';
 import { type OriginFile, transformerWeights } from './read-weights.ts';
 import { separatorOf } from './separator.ts';

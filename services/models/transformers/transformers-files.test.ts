@@ -7,9 +7,9 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
 import { randomWeights, smallPreprocessing } from '@thaw/trainer/testing/small-model.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { transformerFacts } from './families.ts';
 import type { ImageFacts } from './family.ts';
 import { imageGraph } from './image-graph.ts';
+import { transformerFacts } from './read-config.ts';
 import { writeConfig, writeForTransformers } from './transformers-files.ts';
 
 test('only the fields that transformers types as float are formatted as floats', async () => {

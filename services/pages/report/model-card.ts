@@ -7,7 +7,13 @@ import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import type { Format } from '@thaw/common/model/export-formats.ts';
 import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undefined-metrics.ts';
-import { mainMetric, namedMetricsIn, namedMetricText, operatingPointText } from '@thaw/common/results/metric-text.ts';
+import {
+  mainMetric,
+  metricText,
+  namedMetricsIn,
+  namedMetricText,
+  operatingPointText,
+} from '@thaw/common/results/metric-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import {
@@ -19,8 +25,7 @@ import {
   objectiveOf,
 } from '@thaw/common/tasks.ts';
 import { markdownCode, markdownText } from '@thaw/common/text/markdown-text.ts';
-import { none, plural } from '@thaw/common/text/number-text.ts';
-import { measuredText, percentText, scoreText } from '../number-text.ts';
+import { metricValueText, none, plural, shareText } from '@thaw/common/text/number-text.ts';
 import { imageCode } from './image-code.ts';
 import { retainedStageCount, shownSelection } from './trained-blocks.ts';
 
@@ -53,10 +58,8 @@ export function modelCard(
     '',
     '| test metric | value |',
     '| --- | --- |',
-    ...metrics.map(
-      ({ name, title, value }) => `| ${title} | ${measuredText(name, value)}${beforeText(report, name)} |`,
-    ),
-    `| loss | ${scoreText(test.loss)} |`,
+    ...metrics.map(({ name, title, value }) => `| ${title} | ${metricText(name, value)}${beforeText(report, name)} |`),
+    `| loss | ${metricValueText(test.loss)} |`,
     `| ${nounOf(report.task)}s | ${report.test.count} |`,
     '',
     ...(test.operatingPoint
@@ -110,7 +113,7 @@ function testViewLines({ testViews }: Report): string[] {
 
 function beforeText({ baseline }: Report, name: string): string {
   const before = baseline?.[name];
-  return before === undefined ? '' : ` (${measuredText(name, before)} before training)`;
+  return before === undefined ? '' : ` (${metricText(name, before)} before training)`;
 }
 
 /** Returns a table of the model's generations for held-out prompts. */
@@ -151,7 +154,7 @@ function tableLines({ title, columns, rows }: MetricTable): string[] {
 
 function classRow(one: ReportedClass): string {
   const { precision, recall, f1 } = withUndefinedAsNaN(one);
-  const metrics = [percentText(precision), percentText(recall), Number.isNaN(f1) ? none : f1.toFixed(3)];
+  const metrics = [shareText(precision), shareText(recall), Number.isNaN(f1) ? none : f1.toFixed(3)];
   return `| ${[markdownText(one.class), ...metrics, one.support, one.samples?.train ?? none].join(' | ')} |`;
 }
 

@@ -4,6 +4,7 @@
 import { existsSync, mkdirSync, statfsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { featureFolder } from '@thaw/common/data/feature-files.ts';
+import { diskCacheBytesDefault } from '@thaw/common/job/resolved-job.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
@@ -35,7 +36,6 @@ export interface StoreOptions {
   readonly bucket?: BucketFiles;
 }
 
-const diskBytesDefault = 10 * 2 ** 30;
 const freeShareDefault = 0.25;
 
 export function openFeatureStore(options: StoreOptions): FeatureStore {
@@ -96,7 +96,7 @@ export function diskDefault(root: string, log: Pick<Logger, 'warn'>): number {
   try {
     mkdirSync(root, { recursive: true });
     const { bavail, bsize } = statfsSync(root);
-    return Math.min(diskBytesDefault, Math.floor(bavail * bsize * freeShareDefault));
+    return Math.min(diskCacheBytesDefault, Math.floor(bavail * bsize * freeShareDefault));
   } catch (thrown) {
     const reason = thrown instanceof Error ? thrown.message : String(thrown);
     log.warn({ root }, `the on-disk feature cache is disabled: ${reason}; the job continues`);

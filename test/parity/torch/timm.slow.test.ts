@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { timmArchitectures } from '@thaw/models/torch/families.ts';
+import { timmArchitectures } from '@thaw/models/families.ts';
 import { distanceFrom, recordedModels } from '../../support/synthetic-timm.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';
 

@@ -9,8 +9,8 @@ import { keyedStream } from '@thaw/common/random/stream.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { layerBuilder } from '@thaw/models/builtin/layer-builder.ts';
 import { weightsFileName, writeLayersModel } from '@thaw/models/keras/write-layers-model.ts';
-import { transformerFacts } from '@thaw/models/transformers/families.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';
+import { transformerFacts } from '@thaw/models/transformers/read-config.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { originTensors } from '@thaw/models/transformers/write-weights.ts';
 

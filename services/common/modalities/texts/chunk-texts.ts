@@ -39,9 +39,9 @@ const tokensStep = 16;
 type Options = ChunkerOptions<TextSettings, { readonly tokens?: number | undefined }>;
 
 export async function openTextChunker(requested: Options): Promise<Chunker<TextSettings>> {
-  if (labelRules(requested.labels).textLayout === 'conversation') return openConversationChunker(requested);
   const { labels, areParts, arePairs, encoding, dataRules } = requested;
   const { textLayout } = labelRules(labels);
+  if (textLayout === 'conversation') return openConversationChunker(requested);
   const isConcatenated = textLayout === 'corpus';
   const [hasEntities, hasQuestions] = [textLayout === 'words', textLayout === 'question'];
   const tokenizer = await openTokenizer(requested.tokenizer, dataRules);
@@ -208,7 +208,8 @@ const conversationRules = 'conversations 3';
 
 /** Returns whether words are tokenized in context. Models and runs that tokenized each word separately continue to. */
 function hasWordTokens({ settings, labels, dataRules }: Options): true | undefined {
-  if (labelRules(labels).textLayout !== 'words' && labelRules(labels).textLayout !== 'question') return undefined;
+  const { textLayout } = labelRules(labels);
+  if (textLayout !== 'words' && textLayout !== 'question') return undefined;
   const isLearned = settings.hasWords || settings.questions;
   return (isLearned ? settings.keepsTokens : !isReadBy(3, dataRules)) || undefined;
 }
@@ -227,12 +228,10 @@ async function chooseSequenceLength(
   { input, labels, graph, some }: Options,
   lengthOf: (bytes: Uint8Array) => number,
 ): Promise<number> {
+  const { textLayout } = labelRules(labels);
   if (input.tokens !== undefined) return input.tokens;
-  const most = Math.min(
-    sequenceLengthLimit(graph),
-    labelRules(labels).textLayout === 'question' ? questionTokensMax : sequenceLengthMax,
-  );
-  if (labelRules(labels).textLayout === 'corpus') return Math.min(defaultSequenceLength, most);
+  const most = Math.min(sequenceLengthLimit(graph), textLayout === 'question' ? questionTokensMax : sequenceLengthMax);
+  if (textLayout === 'corpus') return Math.min(defaultSequenceLength, most);
   const lengths: number[] = [];
   for await (const bytes of some()) {
     try {
@@ -243,8 +242,7 @@ async function chooseSequenceLength(
   }
   lengths.sort((a, b) => a - b);
   const typicalLength = lengths[Math.ceil(untruncatedFraction * lengths.length) - 1] ?? defaultSequenceLength;
-  const requested =
-    labelRules(labels).textLayout === 'conversation' ? Math.max(typicalLength, defaultSequenceLength) : typicalLength;
+  const requested = textLayout === 'conversation' ? Math.max(typicalLength, defaultSequenceLength) : typicalLength;
   return Math.min(tokensStep * Math.ceil(requested / tokensStep), most);
 }
 

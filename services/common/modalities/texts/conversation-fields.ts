@@ -1,6 +1,6 @@
 // Finds the fields of a record that hold a conversation, under the names that chat datasets use, in any letter case.
 
-type Fields = Readonly<Record<string, unknown>>;
+import type { Fields } from '../../text/parsed-fields.ts';
 
 /** Field names as the record spells them. A conversation has `turns`, or `prompt` and `answer`. */
 export interface ConversationFields {

@@ -3,6 +3,7 @@
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Tensor, Weights } from '../../tensors/tensor.ts';
+import { listText } from '../../text/list-text.ts';
 import type { Graph } from '../graph.ts';
 
 const listedMax = 5;
@@ -29,10 +30,9 @@ export function matchWeights(graph: Graph, stored: Weights, what: string): Weigh
 
 /** Creates the error for mismatched weights, listing the first few `problems`. */
 export function weightMismatchError(what: string, problems: readonly string[]): ThawError {
-  const more = problems.length > listedMax ? `\n  and ${problems.length - listedMax} more` : '';
   return new ThawError(
     'ModelInvalid',
-    `${what}: weights do not fit the layers:\n  ${problems.slice(0, listedMax).join('\n  ')}${more}`,
+    `${what}: weights do not fit the layers:\n  ${listText(problems, listedMax, '\n  ')}`,
   );
 }
 

@@ -3,9 +3,9 @@
 import { lossSummary } from '@thaw/common/results/metric-text.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { nounOf } from '@thaw/common/tasks.ts';
+import { countText } from '@thaw/common/text/number-text.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
-import { countText } from '@thaw/pages/number-text.ts';
 import { type Fact, factList, note } from '@thaw/pages/parts.ts';
 import type { LiveData } from '../live-data.ts';
 

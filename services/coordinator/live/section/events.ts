@@ -1,7 +1,7 @@
 // Events of the run, newest first, each with its reason. Events that come with every epoch are in the charts instead.
 
+import { countText } from '@thaw/common/text/number-text.ts';
 import { type Insert, type Markup, markup } from '@thaw/pages/markup.ts';
-import { countText } from '@thaw/pages/number-text.ts';
 import { note, type Section } from '@thaw/pages/parts.ts';
 import type { LiveData } from '../live-data.ts';
 import type { DescribedEvent } from '../run-log.ts';

@@ -2,9 +2,16 @@
 
 import { describePhase, isWaiting, trainersExpected } from '@thaw/common/results/describe-phase.ts';
 import { mainMetric, metricsOfSplit, metricText, namedMetricText } from '@thaw/common/results/metric-text.ts';
-import { metricValueText, none, rateText, shareText, shortText } from '@thaw/common/text/number-text.ts';
+import {
+  durationWithUnits,
+  groupedText,
+  metricValueText,
+  none,
+  rateText,
+  shareText,
+  shortText,
+} from '@thaw/common/text/number-text.ts';
 import { type Insert, type Markup, markup } from '@thaw/pages/markup.ts';
-import { groupedText, secondsText } from '@thaw/pages/number-text.ts';
 import type { LiveData } from '../live-data.ts';
 import { delays } from './delays.ts';
 
@@ -45,7 +52,7 @@ function progressMarkup({ status }: LiveData): Insert {
     markup`<progress max="100" value="${percent}" aria-label="done">${percent} %</progress>`,
     tiles([
       ['done', shareText(ratio), 'of the maximum steps'],
-      ['time left', known(remainingSeconds, secondsText(remainingSeconds)), 'at the current speed'],
+      ['time left', known(remainingSeconds, durationWithUnits(remainingSeconds)), 'at the current speed'],
       ['training loss', known(loss, metricValueText(loss)), trained && loss > 0 ? namedMetricText(trained) : ''],
       validation && validated
         ? [

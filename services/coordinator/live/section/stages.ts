@@ -2,8 +2,8 @@
 
 import { epochsOf, type StagePlan } from '@thaw/common/job/job-plan.ts';
 import { metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
+import { durationWithUnits } from '@thaw/common/text/number-text.ts';
 import { markup } from '@thaw/pages/markup.ts';
-import { secondsText } from '@thaw/pages/number-text.ts';
 import { type Fact, factList, type Section } from '@thaw/pages/parts.ts';
 import type { StageRecord } from '../../core/state/state.ts';
 import type { LiveData } from '../live-data.ts';
@@ -37,7 +37,7 @@ function recordFacts(plan: StagePlan, record: StageRecord): Fact[] {
     ...(reused ? ([['trained by', reused.job]] as const) : []),
     ...(endedAt === null
       ? []
-      : ([[reused ? 'original time' : 'time', secondsText((endedAt - startedAt) / 1000)]] as const)),
+      : ([[reused ? 'original time' : 'time', durationWithUnits((endedAt - startedAt) / 1000)]] as const)),
     ...(ended === null ? [] : ([['ended because', ended]] as const)),
   ];
 }

@@ -1,6 +1,6 @@
 // A table of the trainers with their shards and their current work.
 
-import { groupedText } from '@thaw/pages/number-text.ts';
+import { groupedText } from '@thaw/common/text/number-text.ts';
 import { note, type Section, tableMarkup } from '@thaw/pages/parts.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import { compareNumbered } from '../../core/membership/choose-members.ts';

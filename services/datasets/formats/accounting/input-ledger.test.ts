@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TaskName } from '@thaw/common/task-names.ts';
+import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import fc from 'fast-check';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import type { DatasetFiles } from '../../testing/index-files.ts';
 import { indexFiles } from '../../testing/index-files.ts';
 import { recordFiles } from '../../testing/record-files.ts';
-import type { Fields } from '../shared/cell-values.ts';
 import { InputLedger } from './input-ledger.ts';
 import { isMetadataField } from './metadata.ts';
 import { unusedWarnings } from './unused-warnings.ts';

@@ -4,8 +4,8 @@
 import path from 'node:path';
 import type { DataReading, UnusedInput } from '@thaw/common/data/data-reading.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import type { IncompleteRow } from '../../sample-list.ts';
-import type { Fields } from '../shared/cell-values.ts';
 import { isEmptyValue } from '../shared/cell-values.ts';
 import { IgnoreList } from './ignore-list.ts';
 import { isMetadataField } from './metadata.ts';

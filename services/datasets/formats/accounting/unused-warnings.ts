@@ -1,6 +1,7 @@
 // Turns the unused input in a ledger into warnings, one for each kind of input and remedy.
 
 import path from 'node:path';
+import { listText } from '@thaw/common/text/list-text.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import type { InputLedger, LedgerEntry } from './input-ledger.ts';
 
@@ -23,10 +24,9 @@ export function unmatchedWarnings({ ignore }: InputLedger): string[] {
 }
 
 function warningFor(entries: readonly LedgerEntry[]): string {
-  const more = entries.length > examplesMax ? ` and ${entries.length - examplesMax} more` : '';
   const names = entries.slice(0, namesMax).map(({ name }) => JSON.stringify(name));
   const acknowledge = `if this is intended, set data.ignore: [${names.join(', ')}${entries.length > namesMax ? ', …' : ''}]`;
-  const found = `not used: ${entries.slice(0, examplesMax).map(entryText).join(', ')}${more}`;
+  const found = `not used: ${listText(entries.map(entryText), examplesMax)}`;
   return [found, entries[0]?.remedy, acknowledge].filter((part) => part !== undefined).join('; ');
 }
 

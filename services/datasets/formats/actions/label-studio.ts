@@ -4,11 +4,11 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { isSampleFile } from '../data-path.ts';
 import { accountForTask, taskFields } from '../label-studio/account-task.ts';
 import { jsonFileNames, objectsOf } from '../records/json-objects.ts';
 import { textOf } from '../records/read-text.ts';
-import { type Fields, isFields } from '../shared/cell-values.ts';
 import type { ListedSegment, ListedVideo, SegmentSource } from './listed-video.ts';
 import { segmentFormat } from './segment-format.ts';
 

@@ -6,6 +6,7 @@ import { packAnnotations } from '@thaw/common/labels/annotations.ts';
 import type { LabeledBox } from '@thaw/common/labels/label.ts';
 import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
 import { hasKeypoints } from '@thaw/common/objectives/keypoints/targets.ts';
+import { listText } from '@thaw/common/text/list-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { mapConcurrently } from '../../map-concurrently.ts';
 import { type SampleListing as ListedSamples, SampleList } from '../../sample-list.ts';
@@ -130,7 +131,6 @@ const namedMax = 5;
 function unusedWarnings(names: readonly string[]): string[] {
   const unused = names.filter((name) => normalizeClassName(name) === name && name !== background);
   if (unused.length === 0) return [];
-  const more = unused.length > namedMax ? ` and ${unused.length - namedMax} more` : '';
   const which = unused.length === 1 ? '1 class never occurs' : `${unused.length} classes never occur`;
-  return [`${which}: ${unused.slice(0, namedMax).join(', ')}${more}`];
+  return [`${which}: ${listText(unused, namedMax)}`];
 }

@@ -9,6 +9,7 @@ import {
   isLearned,
   type Turn,
 } from '@thaw/common/modalities/texts/conversation.ts';
+import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import { noGrouping } from '../../splits/likely-groups.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
@@ -18,7 +19,7 @@ import { csvFileNames, readRecords, recordFileNames } from '../records/read-reco
 import type { SplitFile } from '../records/split-files.ts';
 import { accountForOwnSplit, splitFileFormat } from '../records/split-files.ts';
 import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
-import { type Fields, isEmptyValue } from '../shared/cell-values.ts';
+import { isEmptyValue } from '../shared/cell-values.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import { conversationGroups, type GroupKeys, longParagraphs } from './conversation-groups.ts';
 import { earlierConversation } from './earlier-conversations.ts';

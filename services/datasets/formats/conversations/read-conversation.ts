@@ -8,9 +8,10 @@ import {
   conversationFields,
   fieldNamed,
 } from '@thaw/common/modalities/texts/conversation-fields.ts';
+import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { isProse } from '../accounting/metadata.ts';
 import type { ReaderOptions } from '../sample-format.ts';
-import { booleanIn, type Fields, isEmptyValue, isFields, structureIn } from '../shared/cell-values.ts';
+import { booleanIn, isEmptyValue, structureIn } from '../shared/cell-values.ts';
 import { contentAt, hasTurns, isBooleanWord, reasoningNames, reasoningOf, turnsAt } from './read-turns.ts';
 import { asText, RecordPart, type RecordSource } from './record-part.ts';
 import { toolsAt, withLinkedResults } from './tool-calls.ts';

@@ -3,7 +3,8 @@
 
 import { assistantRole, type ToolCall, type Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import { conversationFields, fieldNamed } from '@thaw/common/modalities/texts/conversation-fields.ts';
-import { booleanIn, type Fields, isEmptyValue, isFields, structureIn } from '../shared/cell-values.ts';
+import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
+import { booleanIn, isEmptyValue, structureIn } from '../shared/cell-values.ts';
 import { asText, type RecordPart } from './record-part.ts';
 import { toolCallOf, toolCallsAt } from './tool-calls.ts';
 

@@ -3,8 +3,9 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fieldNamed } from '@thaw/common/modalities/texts/conversation-fields.ts';
+import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
-import { type Fields, isEmptyValue } from '../shared/cell-values.ts';
+import { isEmptyValue } from '../shared/cell-values.ts';
 
 export interface RecordSource {
   readonly ledger: InputLedger;

@@ -1,7 +1,8 @@
 // Reads tool definitions and tool calls as OpenAI, Anthropic, transformers and LLaMA-Factory write them.
 
 import { type ToolCall, type Turn, toolCallId } from '@thaw/common/modalities/texts/conversation.ts';
-import { type Fields, isEmptyValue, isFields, structureIn } from '../shared/cell-values.ts';
+import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
+import { isEmptyValue, structureIn } from '../shared/cell-values.ts';
 import { asText, type RecordPart } from './record-part.ts';
 
 /** Reads one call or a list of calls, which may be JSON text. Throws DataInvalid. */

@@ -2,6 +2,7 @@
 // line endings are normalized to \n, whichever tool wrote the file.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import { linesOf } from '../records/text-lines.ts';
 
 export interface EarlierText {
@@ -11,7 +12,6 @@ export interface EarlierText {
   readonly names: readonly { readonly name: string; readonly start: number; readonly end: number }[];
 }
 
-type Fields = Readonly<Record<string, unknown>>;
 type Entity = EarlierText['names'][number];
 
 const taggedLine = /^(\S+)(?:[ \t].*)?[ \t](O|[BIESLU]-\S+)\s*$/;

@@ -5,6 +5,7 @@ import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { OffsetConvention } from '@thaw/common/text/characters.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { KnownFields } from '../accounting/input-ledger.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { isMetadataField } from '../accounting/metadata.ts';
@@ -12,8 +13,7 @@ import type { TaskPosition } from '../label-studio/account-task.ts';
 import { accountForTask } from '../label-studio/account-task.ts';
 import { roleFields, rolesOf } from '../records/record-roles.ts';
 import type { ReaderOptions } from '../sample-format.ts';
-import type { Fields } from '../shared/cell-values.ts';
-import { isFields, numberIn } from '../shared/cell-values.ts';
+import { numberIn } from '../shared/cell-values.ts';
 import type { ListedEntity, ListedText } from './listed-text.ts';
 import type { TaggedWords } from './read-tags.ts';
 

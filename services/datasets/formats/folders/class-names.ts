@@ -1,6 +1,7 @@
 // Warns about class names that are probably mistakes. The names are still used as written.
 
 import { isUtf8 } from 'node:buffer';
+import { listText } from '@thaw/common/text/list-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { LabelColumn } from '../../sample-list.ts';
 import { mayBeMissingValue } from '../tables/missing-values.ts';
@@ -11,8 +12,7 @@ const namedMax = 3;
 export function classNameWarnings(column: Pick<LabelColumn, 'locationOf'>, classes: readonly string[]): string[] {
   const warnings: string[] = [];
   const warn = (names: readonly string[], what: string): void => {
-    const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : '';
-    if (names.length > 0) warnings.push(`${names.slice(0, namedMax).join(', ')}${more}: ${what}`);
+    if (names.length > 0) warnings.push(`${listText(names, namedMax)}: ${what}`);
   };
   warn(
     similarPairs(classes),

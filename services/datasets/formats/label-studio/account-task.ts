@@ -1,8 +1,7 @@
 // Accounts for a task in a Label Studio JSON export, of which readers use the first submitted annotation.
 
+import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { InputLedger, KnownFields } from '../accounting/input-ledger.ts';
-import type { Fields } from '../shared/cell-values.ts';
-import { isFields } from '../shared/cell-values.ts';
 
 export interface TaskPosition {
   readonly ledger: InputLedger;

@@ -6,6 +6,7 @@ import { digestOf } from '@thaw/common/data/digest.ts';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
 import type { LabeledBox } from '@thaw/common/labels/label.ts';
 import { answer, noAnswer } from '@thaw/common/modalities/texts/question-text.ts';
+import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import { SampleList } from '../../sample-list.ts';
@@ -20,8 +21,7 @@ import { recordSplits, roleFields, rolesOf } from '../records/record-roles.ts';
 import type { SplitFile } from '../records/split-files.ts';
 import { accountForOwnSplit, splitFileFormat } from '../records/split-files.ts';
 import type { ReaderOptions, SampleFormat, SampleReadOptions } from '../sample-format.ts';
-import type { Fields } from '../shared/cell-values.ts';
-import { isFields, structureIn } from '../shared/cell-values.ts';
+import { structureIn } from '../shared/cell-values.ts';
 import { type ListedQuestion, questionOf, squadIn, usedFields } from './read-answers.ts';
 
 export const answers: SampleFormat = splitFileFormat({

@@ -4,9 +4,9 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { knownFile } from '@thaw/common/text/known-files.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
+import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { FileMetaData } from 'hyparquet';
-import type { Fields } from '../shared/cell-values.ts';
-import { isFields, structureIn } from '../shared/cell-values.ts';
+import { structureIn } from '../shared/cell-values.ts';
 import { headOf } from './read-text.ts';
 
 export const parquetFileNames = /\.parquet$/i;

@@ -2,9 +2,9 @@
 
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
+import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import { noGrouping } from '../../splits/likely-groups.ts';
 import type { ReaderOptions, SampleReadOptions } from '../sample-format.ts';
-import type { Fields } from '../shared/cell-values.ts';
 import { isEmptyValue } from '../shared/cell-values.ts';
 import { splitNamed } from '../shared/split-names.ts';
 

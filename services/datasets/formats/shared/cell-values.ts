@@ -1,14 +1,8 @@
 // Reads values in the notations that tools write: numbers and booleans as strings, and lists or objects as text in a
 // table cell.
 
+import { isFields } from '@thaw/common/text/parsed-fields.ts';
 import { parsePythonLiteral } from './python-literal.ts';
-
-/** The fields of a JSON object or a table row. */
-export type Fields = Readonly<Record<string, unknown>>;
-
-export function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 /** Whether a value is absent, blank, or an empty list or object. */
 export function isEmptyValue(value: unknown): boolean {

@@ -3,11 +3,11 @@
 
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { isConversation } from '@thaw/common/modalities/texts/conversation.ts';
+import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import type { ListedObject } from '../records/json-objects.ts';
 import { objectsOf } from '../records/json-objects.ts';
 import type { ParquetFile } from '../records/parquet-file.ts';
-import type { Fields } from '../shared/cell-values.ts';
 import { accountForChoices, taskColumns } from './label-studio-tasks.ts';
 import type { CsvRows, Row } from './table-rows.ts';
 import { firstRows } from './table-rows.ts';

@@ -1,10 +1,9 @@
 // Flattens a Label Studio task to a row of its data and annotations, like Label Studio's own CSV export.
 
+import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { KnownFields } from '../accounting/input-ledger.ts';
 import type { TaskPosition } from '../label-studio/account-task.ts';
 import { accountForTask } from '../label-studio/account-task.ts';
-import type { Fields } from '../shared/cell-values.ts';
-import { isFields } from '../shared/cell-values.ts';
 
 /** The Label Studio controls that label a whole sample. */
 const controls = ['choices', 'rating', 'number'];

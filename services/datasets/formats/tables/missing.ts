@@ -4,6 +4,7 @@
 import { allowedText, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
+import { listText } from '@thaw/common/text/list-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { IncompleteRow, SampleList } from '../../sample-list.ts';
@@ -67,7 +68,13 @@ function isBlank(value = ''): boolean {
 export function requireCompleteRows({ lacking }: Pick<SampleList, 'lacking'>, file: string): void {
   const [first, ...others] = lacking;
   if (!first) return;
-  const lines = others.length > 0 ? ` (also empty in line ${previewList(others.map(({ line }) => String(line)))})` : '';
+  const lines =
+    others.length > 0
+      ? ` (also empty in line ${listText(
+          others.map(({ line }) => String(line)),
+          namedMax,
+        )})`
+      : '';
   const found = `column "${first.column}" is empty`;
   throw new ThawError('DataInvalid', `${file}:${first.line}: ${found}; expected a value in every row${lines}`);
 }
@@ -139,7 +146,10 @@ export function misplacedWarnings(
   if (misplaced.length === 0) return [];
   const { noun, problem: what, skipped, mayRemain } = misplacedWords[labels] ?? otherWords;
   const all = segmentCount || (mayRemain ? Math.max(length, misplaced.length) : length + misplaced.length);
-  const named = previewList(misplaced.map(({ id, reason }) => (reason === what ? id : `${id} ${reason}`)));
+  const named = listText(
+    misplaced.map(({ id, reason }) => (reason === what ? id : `${id} ${reason}`)),
+    namedMax,
+  );
   const wrong = misplaced.length === 1 ? what : what.replace(/^has/, 'have');
   const found = `${misplaced.length} of ${plural(all, noun)} ${wrong}`;
   if (misplaced.length <= badSamplesAllowed(missingMax, all)) return [`${found}; skipping these ${skipped}: ${named}`];
@@ -154,17 +164,14 @@ export function missingText({ length, missing, lacking, searched }: SkippedSampl
   const absent =
     missing.length === 0
       ? []
-      : [`${missing.length} ${are} missing (${previewList(missing)}${searched ? `; searched ${searched}` : ''})`];
+      : [
+          `${missing.length} ${are} missing (${listText(missing, namedMax)}${searched ? `; searched ${searched}` : ''})`,
+        ];
   const rows = lacking.filter(({ problem }) => !problem).map((row) => `${row.id} ${incompleteRowText(row)}`);
   const have = rows.length === 1 ? 'lacks' : 'lack';
-  const incomplete = rows.length === 0 ? [] : [`${rows.length} ${have} a value (${previewList(rows)})`];
+  const incomplete = rows.length === 0 ? [] : [`${rows.length} ${have} a value (${listText(rows, namedMax)})`];
   const [first, ...others] = lacking.filter(({ problem }) => problem);
   const lead = others.length === 0 ? '1 is invalid (' : `${others.length + 1} are invalid (such as `;
   const causes = [...absent, ...incomplete, ...(first ? [`${lead}${first.problem})`] : [])];
   return `${skipped} of ${length + skipped} listed samples cannot be used: ${causes.join(', and ')}`;
-}
-
-function previewList(missing: readonly string[]): string {
-  const more = missing.length > namedMax ? ` and ${missing.length - namedMax} more` : '';
-  return `${missing.slice(0, namedMax).join(', ')}${more}`;
 }

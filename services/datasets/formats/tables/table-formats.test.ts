@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
+import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import type { DatasetFiles } from '../../testing/index-files.ts';
 import { indexFiles } from '../../testing/index-files.ts';
 import { recordFiles } from '../../testing/record-files.ts';
-import type { Fields } from '../shared/cell-values.ts';
 
 const { csv, jsonl, parquet } = recordFiles;
 const rows = <Row>(length: number, row: (i: number) => Row): Row[] => Array.from({ length }, (_, i) => row(i));

@@ -2,6 +2,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import { listText } from '@thaw/common/text/list-text.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { booleanIn, isEmptyValue } from '../shared/cell-values.ts';
 import { accountForColumns } from '../tables/account-columns.ts';
@@ -49,7 +50,7 @@ export function withLabelColumn(list: CsvRows, options: FlagOptions): LabeledTab
       if (found) yield found;
     }
   };
-  ledger.describe({ labels: `the 0/1 columns ${previewList(names)}` });
+  ledger.describe({ labels: `the 0/1 columns ${listText(names, namedMax)}` });
   accountForColumns(list, { file, ledger, used: [...indices, ...remaining] });
   const others = remaining.map((index) => header[index] as string);
   return { ...list, header: [...others, 'label'], rows: { [Symbol.iterator]: all } };
@@ -79,7 +80,7 @@ function namedColumns(header: readonly string[], named: readonly string[], file:
     if (index >= 0) return index;
     throw new ThawError(
       'DataInvalid',
-      `${file}: found columns ${previewList(header)}; expected "${name}" from data.columns.labels`,
+      `${file}: found columns ${listText(header, namedMax)}; expected "${name}" from data.columns.labels`,
     );
   });
 }
@@ -129,8 +130,3 @@ function flagColumns({ header, rows }: CsvRows, { columns = {}, group }: FlagOpt
 }
 
 const namedMax = 5;
-
-function previewList(names: readonly string[]): string {
-  const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : '';
-  return `${names.slice(0, namedMax).join(', ')}${more}`;
-}

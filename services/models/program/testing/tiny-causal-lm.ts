@@ -1,8 +1,8 @@
 // A GPT-2 with one block, a vocabulary of ten tokens and random weights. It needs no files.
 
 import { caseValues } from '../../../../test/support/layer-gradients.ts';
-import { transformerFacts } from '../../transformers/families.ts';
 import type { TextFacts } from '../../transformers/family.ts';
+import { transformerFacts } from '../../transformers/read-config.ts';
 import { textGraph } from '../../transformers/text-graph.ts';
 import type { Model } from '../model-program.ts';
 

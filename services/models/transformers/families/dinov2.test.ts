@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
-import { transformerFacts } from '../families.ts';
 import type { ImageFacts } from '../family.ts';
 import { imageGraph } from '../image-graph.ts';
 import { resizePositionEmbeddings } from '../position-embeddings.ts';
+import { transformerFacts } from '../read-config.ts';
 import { transformerWeights } from '../read-weights.ts';
 import { originTensors } from '../write-weights.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tinyGemma } from '../../../../test/support/fixtures/tiny-gemma.ts';
-import { transformerFacts } from '../families.ts';
 import type { TextFacts } from '../family.ts';
+import { transformerFacts } from '../read-config.ts';
 
 function ggufOf(changes: object) {
   const facts = transformerFacts({ ...tinyGemma, vocab_size: 9, ...changes }, 'a test') as TextFacts;

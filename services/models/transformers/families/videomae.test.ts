@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { clipGraph } from '../clip-graph.ts';
 import { exportedConfig } from '../exported-config.ts';
-import { transformerFacts } from '../families.ts';
 import { type ClipFacts, isImageTransformer, type Tensors } from '../family.ts';
+import { transformerFacts } from '../read-config.ts';
 
 // Clips have two patches along each axis, plus an ignored remainder.
 const config = {

@@ -165,7 +165,7 @@ describe('the page', () => {
     const [none, some, all] = [noFeatureGain, bare, full].map((featureCache) => {
       const page = reportPage(someData({ report: { featureCache } }));
       const section = /<section id="feature-cache".*?<\/section>/s.exec(page)?.[0] ?? '';
-      return section.replace(/<[^>]*>/g, ' ').replace(/[\s\u202f]+/g, ' ');
+      return section.replace(/<[^>]*>/g, ' ').replace(/\s+/g, ' ');
     });
     assert.match(none ?? '', /This run cached no/);
     assert.match(

@@ -1,7 +1,7 @@
 // The fields of COCO files that are read, and those that are the bookkeeping of COCO and of annotation tools.
 
+import { isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { KnownFields } from '../../accounting/input-ledger.ts';
-import { isFields } from '../../shared/cell-values.ts';
 import type { AnnotationSource } from '../listed-image.ts';
 
 const fields = (used: string, metadata: string) => ({ used: used.split(' '), metadata: metadata.split(' ') });

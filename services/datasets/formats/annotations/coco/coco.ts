@@ -6,8 +6,8 @@ import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
+import { isFields } from '@thaw/common/text/parsed-fields.ts';
 import { z } from 'zod';
-import { isFields } from '../../shared/cell-values.ts';
 import { FileFinder, type SearchPaths } from '../../shared/find-file.ts';
 import { groupOf } from '../image-list.ts';
 import type {

@@ -1,7 +1,7 @@
 // Report section on skipped samples: unreadable ones, and table rows with a missing file or value.
 
 import { allowedText } from '@thaw/common/data/bad-sample-limit.ts';
-import { countText, groupedText } from '../../../number-text.ts';
+import { countText, groupedText } from '@thaw/common/text/number-text.ts';
 import { note, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 

@@ -3,11 +3,10 @@
 import type { CalibrationBin } from '@thaw/common/evaluation/test-details.ts';
 import { calibrationMetrics } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
 import { type ClassifierTest, classifierTest } from '@thaw/common/results/report.ts';
-import { none } from '@thaw/common/text/number-text.ts';
+import { countText, groupedText, metricValueText, none, shareText } from '@thaw/common/text/number-text.ts';
 import { legend } from '../../../chart/legend.ts';
 import { reliabilityChart } from '../../../chart/reliability-chart.ts';
 import { type Markup, markup } from '../../../markup.ts';
-import { countText, groupedText, percentText, scoreText } from '../../../number-text.ts';
 import { collapsible, note, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 
@@ -27,7 +26,7 @@ function sectionOf(test: ClassifierTest): Section {
     return { ...frame, body: note('The trainers reported no confidence values.') };
   }
   const { sure: meanConfidence, right: accuracy, error } = calibrationMetrics(cells);
-  const about = `The mean confidence is ${percentText(meanConfidence)} and the accuracy is ${percentText(accuracy)}.`;
+  const about = `The mean confidence is ${shareText(meanConfidence)} and the accuracy is ${shareText(accuracy)}.`;
   const title = 'Reliability diagram';
   const chart = reliabilityChart({ id: 'chart-calibration', title, description: about, cells });
   const body = markup`<div class="halves"><figure><figcaption>${title}</figcaption>${chart}${legend([
@@ -36,7 +35,7 @@ function sectionOf(test: ClassifierTest): Section {
     { name: 'perfect calibration', swatch: { kind: 'mark' } },
     { name: 'samples', swatch: { kind: 'fill', style: 6 } },
   ])}</figure><div>
-<p class="stat"><b>${scoreText(error)}</b> <span>expected calibration error</span></p><p>${about} ${verdict(meanConfidence, accuracy, error)}</p>
+<p class="stat"><b>${metricValueText(error)}</b> <span>expected calibration error</span></p><p>${about} ${verdict(meanConfidence, accuracy, error)}</p>
 ${temperatureMarkup(test)}
 ${note('The expected calibration error is the gap between confidence and accuracy in ten bins, weighted by bin size (Guo et al. 2017). 0 is perfect.')}
 ${collapsible('Calibration as a table', calibrationTable(cells))}</div></div>`;
@@ -47,7 +46,7 @@ ${collapsible('Calibration as a table', calibrationTable(cells))}</div></div>`;
 function temperatureMarkup({ calibrated }: PageData['report']['test']): Markup | null {
   if (calibrated === undefined) return null;
   const { temperature, samples, errorBefore, errorAfter, crossEntropyBefore, crossEntropyAfter } = calibrated;
-  return markup`<p>These probabilities use a temperature of <b>${String(temperature)}</b>, fitted on ${countText(samples, 'validation sample')}. The logits are divided by it before the softmax, which changes no predicted class. Before scaling, the calibration error is ${scoreText(errorBefore)} and the cross-entropy ${scoreText(crossEntropyBefore)}; after scaling they are ${scoreText(errorAfter)} and ${scoreText(crossEntropyAfter)}.</p>`;
+  return markup`<p>These probabilities use a temperature of <b>${String(temperature)}</b>, fitted on ${countText(samples, 'validation sample')}. The logits are divided by it before the softmax, which changes no predicted class. Before scaling, the calibration error is ${metricValueText(errorBefore)} and the cross-entropy ${metricValueText(crossEntropyBefore)}; after scaling they are ${metricValueText(errorAfter)} and ${metricValueText(crossEntropyAfter)}.</p>`;
 }
 
 function verdict(meanConfidence: number, accuracy: number, error: number): string {
@@ -76,12 +75,12 @@ function calibrationTable(cells: readonly CalibrationBin[]) {
       {
         title: 'mean confidence',
         isNumber: true,
-        cell: ({ count, confidence }) => (count > 0 ? percentText(confidence) : none),
+        cell: ({ count, confidence }) => (count > 0 ? shareText(confidence) : none),
       },
       {
         title: 'accuracy',
         isNumber: true,
-        cell: ({ count, correct }) => (count > 0 ? percentText(correct / count) : none),
+        cell: ({ count, correct }) => (count > 0 ? shareText(correct / count) : none),
       },
     ],
   });

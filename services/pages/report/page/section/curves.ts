@@ -1,10 +1,9 @@
 // Curves of losses, accuracies and the learning rate over the epochs, with the stages as a background.
 
-import { namedMetricsIn } from '@thaw/common/results/metric-text.ts';
-import { none, shortText } from '@thaw/common/text/number-text.ts';
+import { metricText, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
+import { countText, durationWithUnits, metricValueText, none, shortText } from '@thaw/common/text/number-text.ts';
 import { type ChartedRun, chartsMarkup, epochCharts } from '../../../epoch-charts.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';
-import { countText, measuredText, scoreText, secondsText } from '../../../number-text.ts';
 import { type Column, collapsible, note, type Section, tableMarkup } from '../../../parts.ts';
 import type { EpochMetrics } from '../../../run-history.ts';
 import type { PageData } from '../page-data.ts';
@@ -36,7 +35,7 @@ function metricColumns(epochs: readonly EpochMetrics[]): EpochColumn[] {
     isNumber: true,
     cell: (epoch) => {
       const found = namedMetricsIn(of(epoch) ?? {}).find((metric) => metric.name === name);
-      return found ? measuredText(name, found.value) : none;
+      return found ? metricText(name, found.value) : none;
     },
   });
   const hasTrainingAccuracy = epochs.some(({ accuracy }) => accuracy !== undefined);
@@ -56,15 +55,15 @@ function epochTable({ stages }: PageData['report'], epochs: readonly EpochMetric
     columns: [
       { title: 'epoch', isNumber: true, cell: ({ epoch }) => `${epoch + 1}${bests.has(epoch) ? ' ★' : ''}` },
       { title: 'stage', cell: ({ stage }) => stages[stage]?.name ?? '' },
-      { title: 'training loss', isNumber: true, cell: ({ loss }) => scoreText(loss) },
+      { title: 'training loss', isNumber: true, cell: ({ loss }) => metricValueText(loss) },
       {
         title: 'validation loss',
         isNumber: true,
-        cell: ({ validation }) => (validation ? scoreText(validation.loss) : none),
+        cell: ({ validation }) => (validation ? metricValueText(validation.loss) : none),
       },
       ...metricColumns(epochs),
       { title: 'learning rate', isNumber: true, cell: ({ learningRate }) => shortText(learningRate) },
-      { title: 'time', isNumber: true, cell: ({ seconds }) => secondsText(seconds) },
+      { title: 'time', isNumber: true, cell: ({ seconds }) => durationWithUnits(seconds) },
     ],
   });
   const truncationNote = stride === 1 ? null : note(`One epoch in ${stride} is shown; events.jsonl has all of them.`);

@@ -1,9 +1,8 @@
 // Report section on the feature cache: the time saved, and whether features from earlier runs were read or recomputed.
 
 import type { FeatureCacheReport, LevelChoice } from '@thaw/common/results/report.ts';
-import { bytesText, none } from '@thaw/common/text/number-text.ts';
+import { bytesText, countText, durationWithUnits, groupedText, none } from '@thaw/common/text/number-text.ts';
 import { type Markup, markup } from '../../../markup.ts';
-import { countText, groupedText, secondsText } from '../../../number-text.ts';
 import { type Fact, factList, note, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 
@@ -20,7 +19,7 @@ export function featureCacheSection({ report }: PageData): Section {
   }
   const { read, savedSeconds, choices } = cacheReport;
   const body = [
-    markup`<p class="stat"><b>${secondsText(savedSeconds)}</b> <span>of compute saved across all trainers</span></p>`,
+    markup`<p class="stat"><b>${durationWithUnits(savedSeconds)}</b> <span>of compute saved across all trainers</span></p>`,
     factList(facts(cacheReport)),
     note(
       `The cache avoided running about ${countText(read, 'sample')} through the frozen layers again. The saving is that number times the difference between compute and read time per sample, as measured by each trainer. Features that were only cached as a by-product of another stage add nothing to it.`,

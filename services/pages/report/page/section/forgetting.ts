@@ -1,11 +1,10 @@
 // Report section on catastrophic forgetting: the accuracy of the pretrained classifier on the previous task, before
 // training and after each epoch. Only jobs with `retention` have it.
 
-import { none } from '@thaw/common/text/number-text.ts';
+import { countText, none, shareText } from '@thaw/common/text/number-text.ts';
 import { legend } from '../../../chart/legend.ts';
 import { previousTaskChart } from '../../../epoch-charts.ts';
 import { markup } from '../../../markup.ts';
-import { countText, percentText } from '../../../number-text.ts';
 import { collapsible, note, type Section, tableMarkup } from '../../../parts.ts';
 import type { EpochMetrics } from '../../../run-history.ts';
 import type { PageData } from '../page-data.ts';
@@ -18,7 +17,7 @@ export function forgettingSection({ report, history }: PageData): readonly Secti
   const epochs = history.epochs.filter(({ retention }) => retention !== null);
   const chosen = test.epoch + 1;
   const chart = previousTaskChart(chartedRun(report, history.epochs), before);
-  const afterText = after ? `; with the exported weights it is ${percentText(after.accuracy)}` : '';
+  const afterText = after ? `; with the exported weights it is ${shareText(after.accuracy)}` : '';
   const rule =
     maxDrop === null
       ? 'This accuracy was only monitored and could not end a stage.'
@@ -28,7 +27,7 @@ export function forgettingSection({ report, history }: PageData): readonly Secti
     { name: `tested and exported (epoch ${chosen})`, swatch: { kind: 'mark' } },
   ]);
   const body = markup`<div class="halves"><div>${chart}${legendMarkup}</div><div>
-<p>Before training, the pretrained classifier's accuracy was ${percentText(before.accuracy)} on ${countText(before.count, 'sample')} of the previous task${afterText}. ${rule}</p>
+<p>Before training, the pretrained classifier's accuracy was ${shareText(before.accuracy)} on ${countText(before.count, 'sample')} of the previous task${afterText}. ${rule}</p>
 ${note('The pretrained classifier head is unchanged, so any drop comes from fine-tuning the backbone. The trained model contains only the new head.')}
 ${collapsible('Forgetting as a table', epochTable(epochs))}</div></div>`;
   return [{ id: 'forgetting', title: 'Forgetting', body }];
@@ -43,7 +42,7 @@ function epochTable(epochs: readonly EpochMetrics[]) {
       {
         title: 'previous task',
         isNumber: true,
-        cell: ({ retention }) => (retention ? percentText(retention.accuracy) : none),
+        cell: ({ retention }) => (retention ? shareText(retention.accuracy) : none),
       },
       {
         title: 'points lost',

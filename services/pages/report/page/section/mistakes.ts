@@ -4,8 +4,8 @@
 import type { WorstMistake } from '@thaw/common/evaluation/test-details.ts';
 import { metricsSummary } from '@thaw/common/results/metric-text.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
+import { countText, shareText } from '@thaw/common/text/number-text.ts';
 import { type Markup, markup } from '../../../markup.ts';
-import { countText, percentText } from '../../../number-text.ts';
 import { note, type Section } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 import type { Thumbnail } from '../thumbnails.ts';
@@ -72,6 +72,6 @@ function verdict({ truth, prediction, figures = {} }: WorstMistake, thumbnail: T
 function card(mistake: WorstMistake, altText: string, thumbnail: Thumbnail | undefined): Markup {
   const { id, probability } = mistake;
   const confidence =
-    probability === undefined ? null : markup`<p class="sure">${percentText(probability)} confidence</p>`;
+    probability === undefined ? null : markup`<p class="sure">${shareText(probability)} confidence</p>`;
   return markup`<li>${thumbnailMarkup(thumbnail, altText)}${verdict(mistake, thumbnail)}${confidence}<p class="file">${id}</p></li>`;
 }

@@ -2,8 +2,8 @@
 
 import type { NearDuplicate } from '@thaw/common/results/report.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
+import { countText, groupedText } from '@thaw/common/text/number-text.ts';
 import { type Markup, markup } from '../../../markup.ts';
-import { countText, groupedText } from '../../../number-text.ts';
 import { note, type Section } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 import { thumbnailMarkup } from './thumbnail.ts';

@@ -2,8 +2,7 @@
 // blocks have it.
 
 import type { RankedBlock } from '@thaw/common/evaluation/measurements.ts';
-import { shortText } from '@thaw/common/text/number-text.ts';
-import { countText } from '../../../number-text.ts';
+import { countText, shortText } from '@thaw/common/text/number-text.ts';
 import { note, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 

@@ -1,7 +1,7 @@
 // Report section on how to reproduce bitwise identical weights and verify them.
 
+import { groupedText } from '@thaw/common/text/number-text.ts';
 import { markup } from '../../../markup.ts';
-import { groupedText } from '../../../number-text.ts';
 import { collapsible, type Fact, factList, type Section } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 

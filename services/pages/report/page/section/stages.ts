@@ -1,13 +1,20 @@
 // Report section with each stage's cost and gain, and a breakdown of its time.
 
 import type { Metrics, StepParts } from '@thaw/common/evaluation/measurements.ts';
-import { metricTitle } from '@thaw/common/results/metric-text.ts';
+import { metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
 import { isLowerBetter, metricRules } from '@thaw/common/tasks.ts';
-import { bytesText, none, shortText } from '@thaw/common/text/number-text.ts';
+import {
+  bytesText,
+  countText,
+  dateText,
+  durationWithUnits,
+  groupedText,
+  none,
+  shortText,
+} from '@thaw/common/text/number-text.ts';
 import { legend } from '../../../chart/legend.ts';
 import { stackedBars } from '../../../chart/stacked-bars.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';
-import { countText, dateText, groupedText, measuredText, secondsText } from '../../../number-text.ts';
 import { collapsible, type Fact, factList, note, type Section, tableMarkup } from '../../../parts.ts';
 import type { EpochMetrics } from '../../../run-history.ts';
 import { shownSelection } from '../../trained-blocks.ts';
@@ -46,7 +53,7 @@ ${factList([
   ['epochs', `${stage.epochs}${bestInStage > 0 && bestInStage <= stage.epochs ? `, best: epoch ${bestInStage}` : ''}`],
   ['steps', groupedText(stage.steps)],
   ...reusedFacts(stage),
-  [stage.reused ? 'original time' : 'time', secondsText(stage.seconds)],
+  [stage.reused ? 'original time' : 'time', durationWithUnits(stage.seconds)],
   ['gradients reduced', bytesText(bytes)],
   ['ended because', stage.ended],
   ...rolledBackFacts(stage),
@@ -69,7 +76,7 @@ function rolledBackFacts({ rolledBack }: Stage): Fact[] {
 /** Renders a stage's gain in the metric that selects its best epoch. */
 function gainMarkup(data: PageData, stage: Stage, index: number): Markup {
   const { metric } = stage.best;
-  const text = (value: number): string => measuredText(metric, value);
+  const text = (value: number): string => metricText(metric, value);
   const after = stage.best.value;
   const before = metricsBefore(data, index)?.[metric];
   const name = `validation ${metricTitle(metric)}`;
@@ -128,9 +135,9 @@ function timeBreakdown(data: PageData): Insert {
     id: 'chart-time',
     title: 'Time breakdown per stage',
     description: breakdowns.map((breakdown) => breakdownText(breakdown, parts)).join(' '),
-    rows: breakdowns.map(({ name, values, seconds }) => ({ name, values, total: secondsText(seconds) })),
+    rows: breakdowns.map(({ name, values, seconds }) => ({ name, values, total: durationWithUnits(seconds) })),
     parts,
-    text: secondsText,
+    text: durationWithUnits,
   });
   const entries = parts.map((name, i) => ({ name, swatch: { kind: 'fill', style: i + 1 } as const }));
   return markup`<div class="halves later"><figure><figcaption>Time breakdown</figcaption>${chart}${legend(entries)}</figure><div>
@@ -154,7 +161,7 @@ function unknownNote(data: PageData): string {
 }
 
 function breakdownText({ name, values, seconds }: TimeBreakdown, parts: readonly string[]): string {
-  return `${name}, ${secondsText(seconds)}: ${values.map((value, i) => `${parts[i]} ${secondsText(value)}`).join(', ')}.`;
+  return `${name}, ${durationWithUnits(seconds)}: ${values.map((value, i) => `${parts[i]} ${durationWithUnits(value)}`).join(', ')}.`;
 }
 
 function breakdownTable(breakdowns: readonly TimeBreakdown[], parts: readonly string[]): Markup {
@@ -166,9 +173,9 @@ function breakdownTable(breakdowns: readonly TimeBreakdown[], parts: readonly st
       ...parts.map((title, i) => ({
         title,
         isNumber: true,
-        cell: ({ values }: TimeBreakdown) => secondsText(values[i] ?? 0),
+        cell: ({ values }: TimeBreakdown) => durationWithUnits(values[i] ?? 0),
       })),
-      { title: 'total', isNumber: true, cell: ({ seconds }) => secondsText(seconds) },
+      { title: 'total', isNumber: true, cell: ({ seconds }) => durationWithUnits(seconds) },
     ],
   });
 }

@@ -2,21 +2,20 @@
 
 import { servingText } from '@thaw/common/repeat/serving.ts';
 import { uncertaintyText } from '@thaw/common/results/concerns.ts';
-import { metricTitle, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
+import { metricText, metricTitle, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import type { Report, TestReport } from '@thaw/common/results/report.ts';
 import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { modelDescription, nounOf } from '@thaw/common/tasks.ts';
-import { shellWord } from '@thaw/common/text/shell-word.ts';
-import { type Markup, markup } from '../../../markup.ts';
 import {
   countText,
   dateText,
+  durationWithUnits,
   groupedText,
-  measuredText,
-  percentText,
-  scoreText,
-  secondsText,
-} from '../../../number-text.ts';
+  metricValueText,
+  shareText,
+} from '@thaw/common/text/number-text.ts';
+import { shellWord } from '@thaw/common/text/shell-word.ts';
+import { type Markup, markup } from '../../../markup.ts';
 import { retainedStageCount } from '../../trained-blocks.ts';
 import type { PageData } from '../page-data.ts';
 
@@ -41,8 +40,8 @@ export function summaryHeader({ report, origin, endedAt, history }: PageData): M
   const tiles: Tile[] = [
     ...metricTiles(report, test),
     ...operatingPointTiles(test),
-    ['test loss', scoreText(test.loss), lossTitles[loss.kind] ?? loss.kind],
-    ['time', secondsText(seconds.total), `${secondsText(seconds.training)} of it training`],
+    ['test loss', metricValueText(test.loss), lossTitles[loss.kind] ?? loss.kind],
+    ['time', durationWithUnits(seconds.total), `${durationWithUnits(seconds.training)} of it training`],
     ['steps', groupedText(steps), `in ${countText(history.epochs.length + history.epochsMissing, 'epoch')}${reused}`],
     ['trainers', String(trainers.length), report.engineClass.device],
   ];
@@ -74,8 +73,8 @@ function metricTiles({ baseline, task }: Report, test: TestReport): Tile[] {
     const before = baseline?.[name];
     const meaning =
       name === 'accuracy' ? `${groupedText(correctCount(test))} of ${groupedText(test.count)} correct` : about;
-    const note = before === undefined ? meaning : `${measuredText(name, before)} before training`;
-    return [i === 0 ? `test ${title}` : title, measuredText(name, value), note ?? countText(test.count, nounOf(task))];
+    const note = before === undefined ? meaning : `${metricText(name, before)} before training`;
+    return [i === 0 ? `test ${title}` : title, metricText(name, value), note ?? countText(test.count, nounOf(task))];
   });
 }
 
@@ -88,8 +87,8 @@ function operatingPointTiles({ operatingPoint }: TestReport): Tile[] {
   const { precision, recall, threshold, labeled, predicted, correct } = operatingPoint;
   const about = (all: number): string => `${groupedText(correct)} of ${groupedText(all)} at confidence ${threshold}`;
   return [
-    ['precision', percentText(precision ?? Number.NaN), about(predicted)],
-    ['recall', percentText(recall ?? Number.NaN), about(labeled)],
+    ['precision', shareText(precision ?? Number.NaN), about(predicted)],
+    ['recall', shareText(recall ?? Number.NaN), about(labeled)],
   ];
 }
 
@@ -102,5 +101,5 @@ function intervalNote(report: Report): string {
 function baselineNote({ trivialBaseline }: TestReport): string {
   if (!trivialBaseline || trivialBaseline.value === 0) return '';
   const { predictor, metric, value } = trivialBaseline;
-  return ` Baseline: ${predictor} gives ${metricTitle(metric)} ${measuredText(metric, value)}.`;
+  return ` Baseline: ${predictor} gives ${metricTitle(metric)} ${metricText(metric, value)}.`;
 }

@@ -4,11 +4,10 @@ import type { ConfusedPair, MetricTable } from '@thaw/common/evaluation/test-det
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undefined-metrics.ts';
 import { type ClassifierTest, classifierTest, type TestReport } from '@thaw/common/results/report.ts';
-import { none } from '@thaw/common/text/number-text.ts';
+import { countText, groupedText, metricValueText, none, shareText } from '@thaw/common/text/number-text.ts';
 import { heatTable } from '../../../chart/heat-table.ts';
 import { precisionRecallChart } from '../../../chart/precision-recall-chart.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';
-import { countText, groupedText, percentText, scoreText } from '../../../number-text.ts';
 import { collapsible, note, type Section, scrolled, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 
@@ -104,7 +103,7 @@ function pairs({ classes, confusedPairs: all }: Test): Insert {
         {
           title: 'share of class',
           isNumber: true,
-          cell: ({ share }) => percentText(share),
+          cell: ({ share }) => shareText(share),
           value: ({ share }) => share,
         },
       ],
@@ -127,7 +126,7 @@ function classTable({ perClass, confusedPairs }: Test): Markup {
   const ratio = (title: string, of: (row: ClassRow) => number) => ({
     title,
     isNumber: true,
-    cell: (row: ClassRow) => percentText(of(row)),
+    cell: (row: ClassRow) => shareText(of(row)),
     value: (row: ClassRow) => of(row) || 0,
   });
   return tableMarkup<ClassRow>({
@@ -161,7 +160,7 @@ const trainingSamplesColumn = {
 /** Renders an F1 score with a proportional bar. */
 function f1Cell(f1: number): Insert {
   if (Number.isNaN(f1)) return none;
-  return markup`${scoreText(f1)}<svg class="bar" viewBox="0 0 100 4" preserveAspectRatio="none" aria-hidden="true"><rect class="rail" width="100" height="4"/><rect class="fill-1" width="${(f1 * 100).toFixed(1)}" height="4"/></svg>`;
+  return markup`${metricValueText(f1)}<svg class="bar" viewBox="0 0 100 4" preserveAspectRatio="none" aria-hidden="true"><rect class="rail" width="100" height="4"/><rect class="fill-1" width="${(f1 * 100).toFixed(1)}" height="4"/></svg>`;
 }
 
 function confusedWith(pair: ConfusedPair | undefined): string {

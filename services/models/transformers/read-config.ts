@@ -1,52 +1,17 @@
-// Registry of the transformers families for text and video, plus ViT and DINOv2. timm's image families and their
-// transformers classes (ResNet, ConvNeXt, SigLIP, Swin) are registered in ../torch/families.ts. To add a family, add a
-// file in families/, a line here and a model in test/parity/torch/transformers_models.py: only families verified
-// against the original implementation are supported.
+// Finds a transformer's family from its config.json, and parses the config.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { z } from 'zod';
-import { bert } from './families/bert.ts';
-import { dinov2 } from './families/dinov2.ts';
-import { distilbert } from './families/distilbert.ts';
-import { gemma, gemma2, gemma3 } from './families/gemma.ts';
-import { gpt2 } from './families/gpt2.ts';
-import { llama } from './families/llama.ts';
-import { mistral } from './families/mistral.ts';
-import { qwen2 } from './families/qwen2.ts';
-import { qwen3 } from './families/qwen3.ts';
-import { roberta } from './families/roberta.ts';
-import { videomae } from './families/videomae.ts';
-import { vit } from './families/vit.ts';
-import { vjepa2 } from './families/vjepa2.ts';
-import { xlmRoberta } from './families/xlm-roberta.ts';
+import { transformerFamilies } from '../families.ts';
 import type { Family, TransformerFacts } from './family.ts';
 import { configWithoutPooling } from './pooling-block.ts';
-
-export const families: readonly Family[] = [
-  llama,
-  mistral,
-  qwen2,
-  qwen3,
-  gemma,
-  gemma2,
-  gemma3,
-  gpt2,
-  bert,
-  distilbert,
-  roberta,
-  xlmRoberta,
-  vit,
-  dinov2,
-  vjepa2,
-  videomae,
-];
 
 function titlesOf(some: readonly Family[], conjunction: 'and' | 'or'): string {
   const titles = some.map(({ title }) => title);
   return `${titles.slice(0, -1).join(', ')} ${conjunction} ${titles.at(-1)}`;
 }
 
-export const transformerFamilies = titlesOf(families, 'and');
+export const transformerTitles = titlesOf(transformerFamilies, 'and');
 
 /**
  * Parses a config before the weights are downloaded. Returns null for an unlisted family. Throws NotSupported for an
@@ -54,7 +19,7 @@ export const transformerFamilies = titlesOf(families, 'and');
  */
 export function transformerFacts(config: unknown, what: string): TransformerFacts | null {
   const { model_type: type } = (config ?? {}) as { readonly model_type?: unknown };
-  const family = families.find((one) => one.type === type);
+  const family = transformerFamilies.find((one) => one.type === type);
   if (!family) {
     rejectUnknownCausalLm(config, what);
     return null;
@@ -76,7 +41,7 @@ const otherConfig = z.object({
 function rejectUnknownCausalLm(config: unknown, what: string): void {
   const { data } = otherConfig.safeParse(config);
   if (!data) return;
-  const causalLms = families.filter((family) => 'causalLmSuffix' in family);
+  const causalLms = transformerFamilies.filter((family) => 'causalLmSuffix' in family);
   const textFamily = causalLms.find(({ type }) => type === data.text_config?.model_type);
   const hasExperts = Object.keys(config as object).some((key) => /^(num|n)_\w*experts$/.test(key));
   const other = hasExperts ? 'a mixture of experts' : 'an unsupported architecture';

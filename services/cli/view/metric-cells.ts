@@ -1,28 +1,23 @@
-// Writes numbers for the terminal: padded, so that columns stay aligned.
+// Pads metrics to fixed widths, so that the terminal's columns stay aligned.
 
 import { mainMetric, metricText } from '@thaw/common/results/metric-text.ts';
 import { metricValueText, shareText } from '@thaw/common/text/number-text.ts';
 
 /** A loss in six characters: 0.4312, 12.346, 1234.5, 1.2e+7. */
-export function lossText(value: number): string {
+export function lossCell(value: number): string {
   return metricValueText(value).padStart(6);
 }
 
 /** A ratio in seven characters: `  9.1 %`. */
-export function percentText(ratio: number): string {
+export function shareCell(ratio: number): string {
   return shareText(ratio).padStart(7);
-}
-
-/** Formats a count with thousands separators: 12,345,678. */
-export function groupedText(count: number): string {
-  return count.toLocaleString('en-US');
 }
 
 /**
  * Formats the loss and the main metric in at least 13 characters. `monitored` is the metric that selects the best epoch.
  */
 export function metricCells(metrics: { readonly loss: number }, monitored?: string): string {
-  return `${lossText(metrics.loss)} ${mainCell(metrics, monitored)}`;
+  return `${lossCell(metrics.loss)} ${mainCell(metrics, monitored)}`;
 }
 
 /** Formats the main metric in seven characters, blank if only the loss is known. */
@@ -34,10 +29,5 @@ export function mainCell(metrics: object, monitored?: string): string {
 /** The loss and the main metric with their names, aligned below each other: "loss 0.1234  accuracy   96.1 %". */
 export function titledCells(metrics: { readonly loss: number }, monitored?: string): string {
   const main = mainMetric(metrics, monitored);
-  return `loss ${lossText(metrics.loss)}${main ? `  ${main.title} ${mainCell(metrics, monitored)}` : ''}`;
-}
-
-/** Formats a link speed, such as `2.5 Gbit/s`. */
-export function linkSpeedText(bitsPerSecond: number): string {
-  return bitsPerSecond < 1e9 ? `${bitsPerSecond / 1e6} Mbit/s` : `${bitsPerSecond / 1e9} Gbit/s`;
+  return `loss ${lossCell(metrics.loss)}${main ? `  ${main.title} ${mainCell(metrics, monitored)}` : ''}`;
 }

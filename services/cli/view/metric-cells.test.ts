@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { groupedText, lossText, metricCells, percentText, titledCells } from './number-text.ts';
+import { lossCell, metricCells, shareCell, titledCells } from './metric-cells.ts';
 
 interface Cases {
   readonly what: string;
@@ -12,7 +12,7 @@ interface Cases {
 const table: readonly Cases[] = [
   {
     what: 'losses',
-    format: lossText,
+    format: lossCell,
     cases: [
       [0, '0.0000'],
       [0.43118, '0.4312'],
@@ -26,19 +26,11 @@ const table: readonly Cases[] = [
   },
   {
     what: 'ratios',
-    format: percentText,
+    format: shareCell,
     cases: [
       [0.0909, '  9.1 %'],
       [1, '100.0 %'],
       [Number.NaN, '      –'],
-    ],
-  },
-  {
-    what: 'counts',
-    format: groupedText,
-    cases: [
-      [999, '999'],
-      [1_234_567, '1,234,567'],
     ],
   },
 ];
@@ -53,11 +45,11 @@ for (const { what, format, cases } of table) {
 
 it('keeps columns of losses and ratios aligned', () => {
   const plausible = fc.double({ min: 0, max: 1e90, noNaN: true });
-  fc.assert(fc.property(plausible, (loss) => assert.ok(lossText(loss).length <= 7, lossText(loss))));
+  fc.assert(fc.property(plausible, (loss) => assert.ok(lossCell(loss).length <= 7, lossCell(loss))));
   const typical = fc.double({ min: 0, max: 1e9, noNaN: true });
-  fc.assert(fc.property(typical, (loss) => assert.equal(lossText(loss).length, 6, lossText(loss))));
+  fc.assert(fc.property(typical, (loss) => assert.equal(lossCell(loss).length, 6, lossCell(loss))));
   fc.assert(
-    fc.property(fc.double({ min: 0, max: 1, noNaN: true }), (ratio) => assert.equal(percentText(ratio).length, 7)),
+    fc.property(fc.double({ min: 0, max: 1, noNaN: true }), (ratio) => assert.equal(shareCell(ratio).length, 7)),
   );
 });
 
