@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { escaped } from '@thaw/common/text/escaped.ts';
-import fc from 'fast-check';
+import { fc } from '../../test/support/fast-check.ts';
 import { markup, trusted } from './markup.ts';
 
 const names: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', '#39': "'" };

@@ -16,7 +16,7 @@ import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { efficientnetB0 } from '@thaw/models/builtin/efficientnet-b0.ts';
 import { decodeWeights, type StoredWeight } from '@thaw/models/keras/weights-manifest.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
-import fc from 'fast-check';
+import { fc } from '../support/fast-check.ts';
 import { stockModel } from '../support/fixtures/stock-tfjs.ts';
 import { tinyGraph, tinyOutput, tinyWeights } from '../support/fixtures/tiny-graph.ts';
 import { relativeDistance } from '../support/tensor-distance.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../support/fast-check.ts';
 import { VirtualTime } from './virtual-time.ts';
 
 it('runs events in time order, and simultaneous events in scheduling order', () => {

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import type { Embed } from '@thaw/trainer/inference/inference-process.ts';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
 import { computeEmbeddings, type EmbeddingRunOptions, inOrder } from './compute-embeddings.ts';

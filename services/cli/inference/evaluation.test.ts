@@ -4,7 +4,7 @@ import { sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
 import type { Layer } from '@thaw/common/layers/layer.ts';
 import { confusionOf } from '@thaw/common/objectives/classification/confused-pairs.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { displayWidth } from '../view/display-width.ts';
 import { confusionText } from './confusion-text.ts';
 import { evaluationOf, evaluationText } from './evaluation.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { rangeRateAt } from '@thaw/common/schedule/range-test.ts';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { displayWidth } from '../view/display-width.ts';
 import { type RangeTestResult, rangeTestJson, rangeTestText } from './lr-range-text.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { classPredictions } from '@thaw/common/objectives/classification/predictions.ts';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { displayWidth } from '../view/display-width.ts';
 import { lowConfidenceHint, predictionTable } from './prediction.ts';
 

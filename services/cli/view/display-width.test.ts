@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createInterface } from 'node:readline';
 import { PassThrough } from 'node:stream';
 import { after, it } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { displayWidth, padToWidth, plainText, startWithin, wrapText } from './display-width.ts';
 
 const anyText = fc.string({ unit: 'grapheme', maxLength: 40 }).map(plainText);

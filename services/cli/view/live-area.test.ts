@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { createLiveArea } from './live-area.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
 import { TerminalScreen } from './testing/terminal-screen.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { JobUpdate } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';

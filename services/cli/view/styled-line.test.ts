@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { fitLine, type Line, line, lineWidth, paint, type Style, span, truncateLine } from './styled-line.ts';
 
 const anyStyle = fc.constantFrom<Style>('plain', 'bold', 'dim', 'good', 'warning', 'bad');

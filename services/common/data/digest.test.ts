@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { canonicalJson, digestOf, digestOfJson, fileNameOf } from './digest.ts';
 
 test('a digest is the published SHA-256', () => {

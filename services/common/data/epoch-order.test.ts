@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { stepsPerEpoch } from '../schedule/steps.ts';
 import { epochOrder, microBatchRows, viewOf, viewStream } from './epoch-order.ts';
 

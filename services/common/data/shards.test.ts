@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { PieceList } from './columns.ts';
 import type { SampleColumns } from './manifest.ts';
 import { shardTrainSet } from './shards.ts';

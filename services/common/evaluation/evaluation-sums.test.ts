@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { someEvaluated } from '@thaw/coordinator/testing/builders.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { partsProblem, sumEvaluated, sumsOfAll } from './evaluation-sums.ts';
 
 const owners = fc.array(fc.nat(3), { minLength: 1, maxLength: 12 });

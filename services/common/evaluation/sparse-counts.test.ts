@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { addSparse, denseOf, matrixOf, type SparseCounts, sparseOf, sparseProblem, totalOf } from './sparse-counts.ts';
 
 const size = 12;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { addTotals, newTally, retainedMax, retainedSamplesProblem, type Totals } from './totals.ts';
 
 /** One sample's contribution. There are few names and ranks, so that they collide. */

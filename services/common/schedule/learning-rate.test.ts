@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { includesWarmup, learningRateAt, scheduleFactor } from './learning-rate.ts';
 import type { LearningRateSchedule } from './resolved-stage.ts';
 import { stageStepsMax } from './steps.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { stageStepsMax, stepsPerEpoch } from './steps.ts';
 
 test('an epoch has as many steps as it takes until every shard is empty, each giving a micro-batch to a step', () => {

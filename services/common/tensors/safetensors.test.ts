@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { pythonWith } from '../../../test/support/python.ts';
 import { ThawError } from '../errors/thaw-error.ts';
 import { collectGarbage } from '../system/collect-garbage.ts';

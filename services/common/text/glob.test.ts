@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { globPattern } from './glob.ts';
 
 /** The glob as a regular expression: correct, but very slow with many stars. */

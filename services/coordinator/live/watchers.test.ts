@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import type { LivePage } from './live-page.ts';
 import { createWatchers, type Watcher } from './watchers.ts';
 

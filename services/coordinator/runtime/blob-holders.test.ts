@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { type BlobHolders, childrenMax, createBlobHolders, type Holder, holdMilliseconds } from './blob-holders.ts';
 
 const digest = 'sha256:1';

@@ -8,7 +8,7 @@ import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { wordsIn } from '@thaw/common/modalities/texts/word-segmentation.ts';
 import { charactersIn } from '@thaw/common/text/characters.ts';
 import { parse } from 'csv-parse/sync';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { listWithExtraction } from '../extracted-samples.ts';
 import { listSamplesAt } from '../list-samples.ts';

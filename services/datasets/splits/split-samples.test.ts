@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import type { ListedSample } from '../sample-list.ts';
 import { type Fractions, splitSamples } from './split-samples.ts';
 

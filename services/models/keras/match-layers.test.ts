@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { convolution, functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
 import { readLayersModel } from './layers-model.ts';
 import { matchLayers } from './match-layers.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
 import { packBlocks, samplePositions } from './block-positions.ts';
 import { programSource } from './program-source.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import fc from 'fast-check';
+import { fc } from '../../../test/support/fast-check.ts';
 import { dropoutMask, type MaskOptions } from './dropout-mask.ts';
 
 const floats = 64;

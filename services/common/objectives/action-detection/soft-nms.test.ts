@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { type Candidate, scoreMin, softNms } from './soft-nms.ts';
 
 /** Reference Soft-NMS, as published: repeatedly takes the global maximum. */

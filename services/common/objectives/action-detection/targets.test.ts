@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { assertNear } from '../../testing/assert-near.ts';
 import { actionDetection } from './action-detection.ts';
 import { addSegmentTargets, baseDistance, decodeSegments, priorBias, targetChannels } from './targets.ts';

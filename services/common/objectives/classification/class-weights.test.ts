@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { resolvedTinyJob, someLabels } from '../../../../test/support/fixtures/resolved-tiny-job.ts';
 import { aTinyJob, type Fields } from '../../../../test/support/fixtures/tiny-job.ts';
 import { ThawError } from '../../errors/thaw-error.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { denseOf } from '../../evaluation/sparse-counts.ts';
 import { newTally, type Totals } from '../../evaluation/totals.ts';
 import { type ClassifiedSample, countPrediction } from './tally.ts';

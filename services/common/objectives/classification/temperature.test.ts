@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { keyedStream } from '../../random/stream.ts';
 import { atTemperature, bestTemperature, lossesAt, temperatureGrid } from './temperature.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { joinedCells, ScoreTally, scoresOf } from './scores.ts';
 
 /** The probabilities that come back from the counts, the highest first. */

@@ -7,7 +7,7 @@ import type { Metrics } from '@thaw/common/evaluation/measurements.ts';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { AdvanceRule } from '@thaw/common/schedule/resolved-stage.ts';
 import { isLowerBetter, metricNames } from '@thaw/common/tasks.ts';
-import fc from 'fast-check';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import type { StageRecord } from '../state/state.ts';
 import { type Judgment, judgeEpoch } from './judge.ts';

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { rankedBlocksMax } from '@thaw/common/model/stages/ranked.ts';
-import fc from 'fast-check';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { aPlan, aStage, incarnationOf, JobDriver, someNorms } from '../../testing/builders.ts';
 import { directiveMessage } from '../membership/directive.ts';
 import { normsProblem, rankBlocks } from './ranking.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
-import fc from 'fast-check';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import { chosenWeights } from './accepted-stages.ts';
 import { discards } from './references.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
-import fc from 'fast-check';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import type { DatasetFiles } from '../../testing/index-files.ts';
 import { indexFiles } from '../../testing/index-files.ts';

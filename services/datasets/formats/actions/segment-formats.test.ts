@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import fc from 'fast-check';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { loadSegments } from './testing/load-segments.ts';
 

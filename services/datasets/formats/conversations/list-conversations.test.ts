@@ -3,7 +3,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
-import fc from 'fast-check';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { indexDataset } from '../../index-dataset.ts';
 import { type DataSpec, listSamplesAt } from '../../list-samples.ts';

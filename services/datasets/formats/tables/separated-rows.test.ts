@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'csv-parse/sync';
-import fc from 'fast-check';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { separatedRows } from './separated-rows.ts';
 import type { Row } from './table-rows.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { philox } from '@thaw/common/random/stream.ts';
-import fc from 'fast-check';
 import { bigSum } from '../../../../test/support/big-sum.ts';
 import { type NetworkOptions, type NetworkResult, runNetwork } from '../../../../test/support/exchange-network.ts';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { geometryDefaults } from './geometry.ts';
 
 /** Small frames and slices, so that short vectors have many of each. */

@@ -3,8 +3,8 @@ import { execFile } from 'node:child_process';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { kernelMemory } from '@thaw/common/system/instantiate.ts';
-import fc from 'fast-check';
 import { roundedInteger } from '../../../../test/support/big-sum.ts';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { scaleExponent } from './scale.ts';
 import {
   attachKernelMemory,

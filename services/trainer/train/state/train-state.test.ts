@@ -4,7 +4,7 @@ import type { WeightSpec } from '@thaw/common/layers/layer.ts';
 import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { floatsOf, readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
-import fc from 'fast-check';
+import { fc } from '../../../../test/support/fast-check.ts';
 import {
   decodeState,
   encodeState,

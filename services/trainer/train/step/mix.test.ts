@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Grid } from '@thaw/common/model/grid.ts';
-import fc from 'fast-check';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { type Mix, mixOf, mixRows, partnersOf } from './mix.ts';
 
 const place = fc.record({ step: fc.integer({ min: 1, max: 1e6 }), shard: fc.integer({ min: 0, max: 100 }) });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../../../../test/support/fast-check.ts';
 import { hungarianMatching } from './hungarian.ts';
 
 function leastCost([row, ...others]: readonly number[][], pairs: number): number {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeCocoRle } from '@thaw/common/labels/coco-rle.ts';
-import fc from 'fast-check';
+import { fc } from '../../../../../test/support/fast-check.ts';
 import { drawnByCoco, drawnSize as size } from '../testing/drawn-by-coco.ts';
 import { drawMask, maskSize } from './draw-mask.ts';
 

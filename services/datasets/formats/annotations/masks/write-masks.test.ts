@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
 import { ignoreIndex } from '@thaw/common/labels/label.ts';
-import fc from 'fast-check';
+import { fc } from '../../../../../test/support/fast-check.ts';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import type { SuggestedSample } from '../../label-writer.ts';
 import { loadImages, maskLines, photograph } from '../testing/load-images.ts';

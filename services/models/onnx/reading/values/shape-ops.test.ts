@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { graphVersion } from '@thaw/common/model/graph.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
-import fc from 'fast-check';
+import { fc } from '../../../../../test/support/fast-check.ts';
 import { outputOf, someNumbers } from '../testing/an-onnx-file.ts';
 import { product, sum } from './arithmetic.ts';
 import { arranged } from './arrange.ts';
