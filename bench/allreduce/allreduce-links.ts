@@ -9,6 +9,7 @@ import { natsServerFile } from '../../test/support/nats-server.ts';
 import { torchPython } from '../../test/support/torch.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
 import { compileProgram } from '../harness/compile-program.ts';
+import { requirePython } from '../harness/peer.ts';
 import { spreadOf } from '../harness/statistics.ts';
 import { answer, slowest, tell } from './allreduce.ts';
 import type { MemberOptions } from './allreduce-member.ts';
@@ -43,8 +44,7 @@ interface Measuring {
 export async function benchAllreduceLinks(options: BenchmarkOptions, print: Print): Promise<LinkResult[]> {
   const { megabits = 0, megabytes: [megabytes = 8] = [], networks } = options;
   const { members = megabits ? [2, 4, 8, 16] : [2, 4, 8], passes: rounds = megabits ? 5 : 60 } = options;
-  const python = await torchPython();
-  if (typeof python === 'string') throw new Error(python);
+  const python = await requirePython(torchPython());
   const program = await compileProgram(new URL('./allreduce-member.ts', import.meta.url));
   const results: LinkResult[] = [];
   for (const count of members) {

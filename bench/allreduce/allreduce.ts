@@ -10,6 +10,7 @@ import { natsServerFile, startNatsServer } from '../../test/support/nats-server.
 import { torchPython } from '../../test/support/torch.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
 import { compileProgram } from '../harness/compile-program.ts';
+import { requirePython } from '../harness/peer.ts';
 import { type Spread, spreadOf } from '../harness/statistics.ts';
 import type { Answer, MemberOptions, Order } from './allreduce-member.ts';
 import { runGloo } from './gloo.ts';
@@ -56,8 +57,7 @@ export async function benchAllreduce(
   { members: memberCounts = [2, 4], megabytes: sizes = [1, 4, 16, 64], seconds = 1, passes = 3 }: BenchmarkOptions,
   print: Print,
 ): Promise<AllreduceResult[]> {
-  const python = await torchPython();
-  if (typeof python === 'string') throw new Error(python);
+  const python = await requirePython(torchPython());
   const file = natsServerFile();
   if (!file) throw new Error('nats-server is missing: run ./thaw once to install it');
   const groups = ways.flatMap((way) => memberCounts.map((members) => ({ way, members })));

@@ -1,8 +1,3 @@
-// Throughput of a whole job as simulated hosts join it: `thaw run` on the first and `thaw join` on the others, with
-// mutual TLS. Compute is simulated by waiting, and sending the gradient once takes a fifth of a one-trainer step.
-
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -11,6 +6,7 @@ import { writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { stepLog } from '../../test/support/step-log.ts';
 import { eventsOf, killAll, runThaw, startThaw, type ThawProcess } from '../../test/support/thaw-process.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder } from '../harness/benchmark.ts';
 import { type Checkout, checkOut } from '../harness/checkout.ts';
 import { spreadOf } from '../harness/statistics.ts';
 import { type Host, withHosts } from './hosts.ts';
@@ -43,9 +39,8 @@ export async function benchScaling(options: BenchmarkOptions, print: Print): Pro
   const { members = [1, 2, 4, 8], megabits = 40, steps = 7, baseline } = options;
   const sendSeconds = (8 * gradientBytes) / (megabits * 1e6);
   const computeSeconds = 5 * sendSeconds;
-  const cwd = await mkdtemp(path.join(tmpdir(), 'thaw-bench-scaling-'));
   const results: ScalingResult[] = [];
-  try {
+  await inFolder(async (cwd) => {
     await writeTinyJob(cwd, { images: { perClass: 300 }, changes: { spec } });
     await runThaw(['certs', 'certs'], { cwd });
     const current: Checkout = { version: 'current', root: repositoryRoot };
@@ -63,9 +58,7 @@ export async function benchScaling(options: BenchmarkOptions, print: Print): Pro
         }
       });
     }
-  } finally {
-    await rm(cwd, { recursive: true, force: true });
-  }
+  });
   return results;
 }
 

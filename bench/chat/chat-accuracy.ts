@@ -1,37 +1,45 @@
-// Counts a model's answers that match a JSONL file exactly, and those that have the right format. It prints one answer
-// per line to stdout, for compare_answers.py.
-// Usage: `node --import tsx bench/chat/chat-accuracy.ts JSONL OUT|hf:MODEL [COUNT] > ANSWERS`
+// Trains the default chat model with `thaw run chat.jsonl` on a part of example:country-chat. Counts the replies to
+// held-out questions that have the dataset's format, and those that match exactly.
 
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { openTrainedModel } from '@thaw/cli/inference/open-trained-model.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
+import { exampleCountryChat } from '@thaw/datasets/examples/country-chat.ts';
 import { parseConversation } from '@thaw/datasets/testing/parse-conversation.ts';
-import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
-import type { InferenceModel } from '@thaw/trainer/inference/messages.ts';
 import { openModel } from '@thaw/trainer/inference/model-runner.ts';
 import { cacheDirectory } from '../../services/setup/locations.mjs';
+import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder } from '../harness/benchmark.ts';
+import { runCommand } from '../harness/thaw-run.ts';
 
-const [list = '', model = '', count = '60'] = process.argv.slice(2);
-const form = /^[^|]+ \| (capital|language|money): [^|]+$/;
+/** Multiples of four, because four consecutive questions share a passage. */
+const [trained, heldOut] = [200, 60];
+const format = /^[^|]+ \| (capital|language|money): [^|]+$/;
 
-async function opened(): Promise<Omit<InferenceModel, 'engine' | 'threads'>> {
-  if (!model.startsWith('hf:')) return openTrainedModel(path.resolve(model));
-  const source = await openModelSource(model, { baseDirectory: '.', cacheDirectory: cacheDirectory(process.env) });
-  const preprocessing = { tokens: 128, chat: { end: null }, tokenizer: source.tokenizer };
-  return { ...source, task: 'chat', preprocessing, loss: { kind: 'nextToken' }, temperature: 1 };
+export async function benchChatAccuracy(_: BenchmarkOptions, print: Print): Promise<object[]> {
+  const lines = (await readFile(await exampleCountryChat(cacheDirectory(process.env)), 'utf8')).trim().split('\n');
+  return inFolder(async (folder) => {
+    await writeFile(path.join(folder, 'chat.jsonl'), `${lines.slice(0, trained).join('\n')}\n`);
+    await runCommand(['run', 'chat.jsonl', '--out', 'out'], { cwd: folder });
+    const model = await openTrainedModel(path.join(folder, 'out'));
+    const runner = await openModel({ ...model, engine: 'tensorflow', threads: 2 });
+    let [formatted, exact] = [0, 0];
+    for (const line of lines.slice(trained, trained + heldOut)) {
+      const [question, expected] = (parseConversation(JSON.parse(line)) as readonly Turn[]).map(
+        ({ content }) => content,
+      );
+      const request = { text: question as string, tokens: 24, temperature: 0, topP: 1, seed: 1 };
+      const { text, isEnded } = await runner.generate(
+        request,
+        () => undefined,
+        () => false,
+      );
+      if (!isEnded || !format.test(text)) continue;
+      formatted += 1;
+      exact += Number(text === expected);
+    }
+    print(`${formatted} of ${heldOut} correctly formatted, ${exact} exact matches`);
+    return [{ trained, heldOut, formatted, exact }];
+  });
 }
-
-const runner = await openModel({ ...(await opened()), engine: 'tensorflow', threads: 2 });
-const lines = (await readFile(list, 'utf8')).trim().split('\n').slice(0, Number(count));
-let [inForm, right] = [0, 0];
-for (const line of lines) {
-  const [asked, answered] = (parseConversation(JSON.parse(line)) as readonly Turn[]).map(({ content }) => content);
-  const request = { text: asked as string, tokens: 24, temperature: 0, topP: 1, seed: 1 };
-  const { text: found, isEnded } = await runner.generate(request, () => undefined, () => false); // biome-ignore format: one call
-  const isInForm = isEnded && form.test(found);
-  inForm += Number(isInForm);
-  right += Number(isInForm && found === answered);
-  console.log(JSON.stringify({ asked, found, expected: answered }));
-}
-console.error(`${model}: ${inForm} of ${lines.length} correctly formatted, ${right} exact matches`);

@@ -2,10 +2,8 @@
 // ships. Thaw uses each model's own template, and TRL its marked version. For each answer, the trained tokens and all
 // preceding tokens are compared, and any difference not explained here fails. The tokenizers are SmolLM2's, a variant
 // that splits newlines like Llama 3 and Qwen, and a small SentencePiece one, all with the templates' special tokens.
-// Usage: `node --import tsx bench/chat/loss-masks.ts`
 
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
@@ -16,6 +14,9 @@ import { openChatTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
 import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
 import { cacheDirectory, repositoryRoot } from '../../services/setup/locations.mjs';
 import { trlPython } from '../../test/support/torch.ts';
+import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder, reportFailure } from '../harness/benchmark.ts';
+import { requirePython } from '../harness/peer.ts';
 
 const chatMl = { kind: 'lines', bos: '<|im_start|>', eos: '<|im_end|>' };
 const families = [
@@ -114,25 +115,30 @@ function compared(turns: readonly Turn[], ofTrl: EncodedConversation | null, spe
   }
 }
 
-const python = await trlPython();
-if (typeof python === 'string') throw new Error(python);
-const folder = await mkdtemp(path.join(tmpdir(), 'thaw-trl-'));
-const places = { cacheDirectory: cacheDirectory(process.env), hub: hubEnvironment(process.env) };
-const smol = await (await openSnapshot('hf:HuggingFaceTB/SmolLM2-135M-Instruct', places)).fetch('tokenizer.json');
-const prose = await readFile(path.join(repositoryRoot, 'LICENSE'), 'utf8');
-const wanted = { families, conversations, prose, tokenizer: smol?.file };
-await writeFile(path.join(folder, 'wanted.json'), JSON.stringify(wanted));
-console.log((await python.run(path.join(import.meta.dirname, 'loss_masks.py'), [folder])).trim());
-const labels: Record<string, (EncodedConversation | null)[]> = JSON.parse(
-  await readFile(path.join(folder, 'labels.json'), 'utf8'),
-);
-for (const { name, kind } of families) {
-  const files = { tokenizer: path.join(folder, `${kind}.json`), config: path.join(folder, `${name}.config.json`) };
-  const speaker = await openChatTokenizer(files);
-  const answers = conversations.flatMap((turns, i) => compared(turns, labels[name]?.[i] ?? null, speaker));
-  const found = answers.flat();
-  console.log(`${name}: ${answers.length} answers, ${answers.filter((one) => one.length === 0).length} identical`);
-  for (const one of new Set(found)) console.log(`  ${found.filter((other) => other === one).length} × ${one}`);
-  if (found.some((one) => one.startsWith('WRONG'))) process.exitCode = 1;
+export async function benchLossMasks(_: BenchmarkOptions, print: Print): Promise<object[]> {
+  const python = await requirePython(trlPython());
+  return inFolder(async (folder) => {
+    const places = { cacheDirectory: cacheDirectory(process.env), hub: hubEnvironment(process.env) };
+    const smol = await (await openSnapshot('hf:HuggingFaceTB/SmolLM2-135M-Instruct', places)).fetch('tokenizer.json');
+    const prose = await readFile(path.join(repositoryRoot, 'LICENSE'), 'utf8');
+    const wanted = { families, conversations, prose, tokenizer: smol?.file };
+    await writeFile(path.join(folder, 'wanted.json'), JSON.stringify(wanted));
+    print((await python.run(path.join(import.meta.dirname, 'loss_masks.py'), [folder])).trim());
+    const labels: Record<string, (EncodedConversation | null)[]> = JSON.parse(
+      await readFile(path.join(folder, 'labels.json'), 'utf8'),
+    );
+    const results: object[] = [];
+    for (const { name, kind } of families) {
+      const files = { tokenizer: path.join(folder, `${kind}.json`), config: path.join(folder, `${name}.config.json`) };
+      const speaker = await openChatTokenizer(files);
+      const answers = conversations.flatMap((turns, i) => compared(turns, labels[name]?.[i] ?? null, speaker));
+      const found = answers.flat();
+      const identical = answers.filter((one) => one.length === 0).length;
+      print(`${name}: ${answers.length} answers, ${identical} identical`);
+      for (const one of new Set(found)) print(`  ${found.filter((other) => other === one).length} × ${one}`);
+      if (found.some((one) => one.startsWith('WRONG'))) reportFailure(`${name}: unexplained differences`);
+      results.push({ template: name, replies: answers.length, identical, differences: [...new Set(found)] });
+    }
+    return results;
+  });
 }
-await rm(folder, { recursive: true });

@@ -1,19 +1,20 @@
 // LoRA on SmolLM2 versus TRL with PEFT, with the same recipe and three seeds. Compares the loss on held-out
 // conversations and the single-thread CPU time per step.
-// Usage: `node --import tsx bench/chat/sft.ts`
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import type { Report } from '@thaw/common/results/report.ts';
 import { exampleCountryChat } from '@thaw/datasets/examples/country-chat.ts';
 import { stringify } from 'yaml';
+import { reportIn } from '../../test/support/determinism.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import { watchResourceUsage } from '../../test/support/resource-usage.ts';
 import { eventsOf, startThaw } from '../../test/support/thaw-process.ts';
 import { trlPython } from '../../test/support/torch.ts';
+import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder } from '../harness/benchmark.ts';
+import { requirePython } from '../harness/peer.ts';
 
 const recipe = {
   model: 'HuggingFaceTB/SmolLM2-135M-Instruct',
@@ -32,37 +33,45 @@ interface Trained {
   readonly stepSeconds: number;
 }
 
-const python = await trlPython();
-if (typeof python === 'string') throw new Error(python);
-const folder = await mkdtemp(path.join(tmpdir(), 'thaw-trl-'));
-try {
-  const lines = (await readFile(await exampleCountryChat(cacheDirectory(process.env)), 'utf8')).split('\n');
-  for (const [set, range] of Object.entries(sets)) {
-    await writeFile(path.join(folder, `${set}.jsonl`), lines.slice(...range).join('\n'));
-  }
-  const said = await python.run(path.join(import.meta.dirname, 'sft.py'), [folder, JSON.stringify(recipe)]);
-  const printed = said.trim().split('\n').slice(-recipe.seeds.length);
-  const ofTrl = printed.map((line) => JSON.parse(line) as Trained & { readonly tokens: number });
-  process.stdout.write(`mean conversation length: ${ofTrl[0]?.tokens.toFixed(0)} tokens\n`);
-  say('TRL', ofTrl);
-  const cache = await ownCache(path.join(folder, 'cache'));
-  const ofThaw: Trained[] = [];
-  for (const seed of recipe.seeds) ofThaw.push(await train(seed, cache));
-  say('Thaw', ofThaw);
-  const seconds = (runs: readonly Trained[]): number => runs.reduce((sum, one) => sum + one.stepSeconds, 0);
-  process.stdout.write(`CPU time per step: ${(seconds(ofThaw) / seconds(ofTrl)).toFixed(2)}x TRL's\n`);
-} finally {
-  await rm(folder, { recursive: true });
+export interface SftResult {
+  readonly library: string;
+  /** One per seed. */
+  readonly runs: readonly Trained[];
 }
 
-function say(who: string, runs: readonly Trained[]): void {
+export async function benchSft(_: BenchmarkOptions, print: Print): Promise<SftResult[]> {
+  const python = await requirePython(trlPython());
+  return inFolder(async (folder) => {
+    const lines = (await readFile(await exampleCountryChat(cacheDirectory(process.env)), 'utf8')).split('\n');
+    for (const [set, range] of Object.entries(sets)) {
+      await writeFile(path.join(folder, `${set}.jsonl`), lines.slice(...range).join('\n'));
+    }
+    const said = await python.run(path.join(import.meta.dirname, 'sft.py'), [folder, JSON.stringify(recipe)]);
+    const printed = said.trim().split('\n').slice(-recipe.seeds.length);
+    const ofTrl = printed.map((line) => JSON.parse(line) as Trained & { readonly tokens: number });
+    print(`mean conversation length: ${ofTrl[0]?.tokens.toFixed(0)} tokens`);
+    print(summary('TRL', ofTrl));
+    const cache = await ownCache(path.join(folder, 'cache'));
+    const ofThaw: Trained[] = [];
+    for (const seed of recipe.seeds) ofThaw.push(await train(folder, seed, cache));
+    print(summary('Thaw', ofThaw));
+    const seconds = (runs: readonly Trained[]): number => runs.reduce((sum, one) => sum + one.stepSeconds, 0);
+    print(`CPU time per step: ${(seconds(ofThaw) / seconds(ofTrl)).toFixed(2)}x TRL's`);
+    return [
+      { library: 'Thaw', runs: ofThaw },
+      { library: 'TRL', runs: ofTrl },
+    ];
+  });
+}
+
+function summary(who: string, runs: readonly Trained[]): string {
   const losses = runs.map(({ loss }) => loss.toFixed(3)).join(', ');
   const steps = runs.map(({ stepSeconds }) => stepSeconds.toFixed(2)).join(', ');
-  process.stdout.write(`${who}: loss ${losses}; step time ${steps} s\n`);
+  return `${who}: loss ${losses}; step time ${steps} s`;
 }
 
 /** Step time is the CPU time of all the run's processes, measured in the last epoch. */
-async function train(seed: number, cache: string): Promise<Trained> {
+async function train(folder: string, seed: number, cache: string): Promise<Trained> {
   const { model, rank, shards, microBatch, epochs, learningRate } = recipe;
   const folders = Object.fromEntries(Object.keys(sets).map((set) => [set, `file:${set}.jsonl`]));
   const job = {
@@ -86,6 +95,6 @@ async function train(seed: number, cache: string): Promise<Trained> {
   assert.equal(status, 0, said);
   const steps = (eventsOf(stdout).find(({ kind }) => kind === 'jobSucceeded')?.steps as number) / epochs;
   assert.equal(steps, (sets.train[1] as number) / (shards * microBatch), 'expected one sequence per conversation');
-  const { test } = JSON.parse(await readFile(path.join(folder, 'out/report.json'), 'utf8')) as Report;
+  const { test } = await reportIn(path.join(folder, 'out'));
   return { loss: test.loss, stepSeconds: (ended - begun) / steps };
 }

@@ -9,7 +9,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { writeLineChart } from '../harness/line-chart.ts';
 import type { BroadcastAnswer, BroadcastMember, BroadcastOrder } from './broadcast-member.ts';
 
 export interface BroadcastResult {
@@ -45,19 +44,6 @@ export async function benchBroadcast(
       results.push(result);
     }
   }
-  const seriesOf = (of: (result: BroadcastResult) => number) =>
-    ways.map((way) => ({
-      name: way,
-      points: results.filter((one) => one.way === way).map((one) => [one.trainers, of(one)] as const),
-    }));
-  await writeLineChart('broadcast', {
-    title: `${megabytes} MB of weights sent to trainers that start together`,
-    x: 'trainers',
-    panels: [
-      { y: 'copies sent by the coordinator', series: seriesOf(({ coordinatorCopies }) => coordinatorCopies) },
-      { y: 'seconds until all trainers have them (two cores)', series: seriesOf(({ seconds }) => seconds) },
-    ],
-  });
   return results;
 }
 

@@ -2,9 +2,7 @@
 // peak memory of the coordinator and a trainer. Separate cache folders simulate the machines. By default a tiny model
 // processes several augmented views and time ranges. With `resnet18`, an inflated ResNet-18 processes each video once,
 // and so does a PyTorch baseline that reads from local disk.
-// Usage: `node --import tsx bench/data/bucket.ts [VIDEOS] [resnet18]`
 
-import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
@@ -12,56 +10,64 @@ import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { ffmpeg } from '../../test/support/fixtures/small-video.ts';
-import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../../test/support/fixtures/tiny-model.ts';
 import { startS3Server } from '../../test/support/s3/s3-server.ts';
 import { type Ended, eventsOf, startThaw, type ThawProcess, until } from '../../test/support/thaw-process.ts';
 import { videoPython } from '../../test/support/torch.ts';
-import { runPeer } from '../harness/peer.ts';
+import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder, namedCases } from '../harness/benchmark.ts';
+import { requirePython, runPeer } from '../harness/peer.ts';
 import { watchPass } from './watch-pass.ts';
 
-const videos = Number(process.argv[2] ?? 60);
-const network = process.argv[3];
-assert.ok(network === undefined || network === 'resnet18', `unknown model ${network}; expected resnet18, or none`);
 const videoSeconds = 2;
 const piecesMax = 30;
 /** The coordinator's port; trainers use the next ones. All are outside the ephemeral range. */
 const metricsPort = 19_200;
 
 interface Case {
+  readonly network: 'tiny' | 'resnet18';
   readonly views: number;
   /** Number of time ranges per video in the table. */
   readonly stretches: number;
 }
 
-const plain: Case = { views: 1, stretches: 1 };
-const cases: readonly Case[] = network ? [plain] : [plain, { views: 6, stretches: 1 }, { views: 2, stretches: 3 }];
+const plain: Case = { network: 'resnet18', views: 1, stretches: 1 };
+const casesByModel: Readonly<Record<Case['network'], readonly Case[]>> = {
+  tiny: [
+    { network: 'tiny', views: 1, stretches: 1 },
+    { network: 'tiny', views: 6, stretches: 1 },
+    { network: 'tiny', views: 2, stretches: 3 },
+  ],
+  resnet18: [plain],
+};
 const resnet = {
   source: 'hf:timm/resnet18.a1_in1k',
   input: { preset: undefined, size: 112, frames: 16, framesPerSecond: 12.5 },
   head: [{ globalAveragePooling: {} }, { dense: { units: 256, activation: 'relu' } }],
 };
 
-const endings: (() => Promise<void>)[] = [];
-try {
-  await prove(await temporaryFolder({ after: (ending) => endings.push(ending) }));
-} finally {
-  for (const ending of endings.reverse()) await ending();
+export async function benchBucket(
+  { images: videos = 60, networks = ['tiny'] }: BenchmarkOptions,
+  print: Print,
+): Promise<object[]> {
+  const results: object[] = [];
+  for (const [, cases] of namedCases(casesByModel, networks))
+    results.push(...(await inFolder((folder) => measure(folder, videos, cases, print))));
+  return results;
 }
 
-async function prove(folder: string): Promise<void> {
+async function measure(folder: string, videos: number, cases: readonly Case[], print: Print): Promise<object[]> {
   await writeTinyModel(path.join(folder, 'model'));
-  const films = await manyVideos(folder);
+  const films = await manyVideos(folder, videos);
   const server = await startS3Server(path.join(folder, 'buckets'), {
     ...Object.fromEntries(films.map((film, i) => [`videos/${i}.mp4`, film])),
-    ...Object.fromEntries(cases.map(({ stretches }) => [`videos/${stretches}.csv`, listOf(stretches)])),
+    ...Object.fromEntries(cases.map(({ stretches }) => [`videos/${stretches}.csv`, listOf(videos, stretches)])),
     'features/about.txt': 'what trainers share',
   });
   if (typeof server === 'string') throw new Error(server);
-  endings.push(() => server.stop());
   const bytes = films.reduce((sum, { length }) => sum + length, 0);
-  process.stdout.write(`${videos} videos of ${megabytes(bytes)} MB\n`);
+  print(`${videos} videos of ${megabytes(bytes)} MB`);
   const { accessKeyId, secretAccessKey } = server.reader;
   const env = {
     AWS_ENDPOINT_URL: server.endpoint,
@@ -69,12 +75,18 @@ async function prove(folder: string): Promise<void> {
     AWS_SECRET_ACCESS_KEY: secretAccessKey,
     THAW_STAGE_BYTES: '0',
   };
-  for (const one of cases) process.stdout.write(`${await passOver(folder, one, env)}\n`);
-  if (network) process.stdout.write(`${await torchPass(folder)}\n`);
+  try {
+    const results: object[] = [];
+    for (const one of cases) results.push(await passOver(folder, one, env, print));
+    if (cases.includes(plain)) results.push(await torchPass(folder, print));
+    return results;
+  } finally {
+    await server.stop();
+  }
 }
 
 /** Repeated excerpts of one video, each made unique by its trailing bytes. */
-async function manyVideos(folder: string): Promise<readonly Buffer[]> {
+async function manyVideos(folder: string, videos: number): Promise<readonly Buffer[]> {
   const film = `testsrc2=s=240x180:r=25:d=${piecesMax * videoSeconds},noise=alls=12:allf=t`;
   const cut = ['-f', 'segment', '-segment_time', `${videoSeconds}`, '-reset_timestamps', '1'];
   const keys = ['-preset', 'veryfast', '-force_key_frames', `expr:gte(t,n_forced*${videoSeconds})`];
@@ -103,7 +115,7 @@ async function manyVideos(folder: string): Promise<readonly Buffer[]> {
   });
 }
 
-function listOf(stretches: number): string {
+function listOf(videos: number, stretches: number): string {
   const each = videoSeconds / stretches;
   const rows = Array.from({ length: videos * stretches }, (_, i) => {
     const [video, from] = [Math.floor(i / stretches), (i % stretches) * each];
@@ -113,9 +125,10 @@ function listOf(stretches: number): string {
 }
 
 /** Runs the job with one local trainer. The other machines' trainers join immediately. */
-async function passOver(folder: string, { views, stretches }: Case, env: NodeJS.ProcessEnv): Promise<string> {
+async function passOver(folder: string, given: Case, env: NodeJS.ProcessEnv, print: Print): Promise<object> {
+  const { views, stretches } = given;
   const out = `views-${views}-of-${stretches}`;
-  await writeFile(path.join(folder, `${out}.yaml`), jobFor({ views, stretches }));
+  await writeFile(path.join(folder, `${out}.yaml`), jobFor(given));
   const onMachine = (machine: number, args: readonly string[]): Promise<ThawProcess> => {
     const port = metricsPort + (machine === 0 ? 0 : 1 + machine);
     return startThaw(args, { cwd: folder, env: { ...env, THAW_METRICS_LISTEN: `127.0.0.1:${port}` } });
@@ -130,11 +143,12 @@ async function passOver(folder: string, { views, stretches }: Case, env: NodeJS.
     if (status !== 0) throw new Error(`thaw join exited with ${status}: ${said}`);
   }
   const { trainer, coordinator } = most.memory;
-  return (
+  print(
     `${views} views of ${stretches} time ranges: ${most.fetched.map(megabytes).join(', ')} MB; ` +
-    `${passSeconds(ended).toFixed(1)} s, CPU time ${most.passSeconds.toFixed(1)} s after ${most.startSeconds.toFixed(1)} s of startup; ` +
-    `coordinator ${megabytes(coordinator)} MB, trainer ${megabytes(trainer)} MB`
+      `${passSeconds(ended).toFixed(1)} s, CPU time ${most.passSeconds.toFixed(1)} s after ${most.startSeconds.toFixed(1)} s of startup; ` +
+      `coordinator ${megabytes(coordinator)} MB, trainer ${megabytes(trainer)} MB`,
   );
+  return { ...given, ...most, seconds: passSeconds(ended) };
 }
 
 interface TorchPass {
@@ -145,9 +159,8 @@ interface TorchPass {
 }
 
 /** One epoch over the same training and validation videos, from the same weights. */
-async function torchPass(folder: string): Promise<string> {
-  const python = await videoPython();
-  if (typeof python === 'string') throw new Error(python);
+async function torchPass(folder: string, print: Print): Promise<TorchPass> {
+  const python = await requirePython(videoPython());
   const baseDir = path.join(folder, 'buckets', 'videos');
   const jobText = jobFor(plain, 'file:1.csv');
   const place = { fileName: 'job.yaml', baseDir, cacheDirectory: cacheDirectory(process.env) };
@@ -168,7 +181,8 @@ async function torchPass(folder: string): Promise<string> {
   });
   const [seconds, processor] = [peer.seconds, peer.processorSeconds].map(([first]) => first?.toFixed(1));
   const memory = `largest process ${megabytes(peer.peakBytes)} MB`;
-  return `PyTorch ${peer.version}, ${rows.length} videos: ${seconds} s, CPU time ${processor} s; ${memory}`;
+  print(`PyTorch ${peer.version}, ${rows.length} videos: ${seconds} s, CPU time ${processor} s; ${memory}`);
+  return peer;
 }
 
 /** Seconds until the first epoch was trained, which takes a moment once the pass is over. */
@@ -182,11 +196,11 @@ function megabytes(bytes: number): string {
   return (bytes / 1e6).toFixed(1);
 }
 
-function jobFor({ views, stretches }: Case, source = `s3://videos/${stretches}.csv`): string {
+function jobFor({ network, views, stretches }: Case, source = `s3://videos/${stretches}.csv`): string {
   return aTinyJob({
     spec: {
       task: 'videoClassification',
-      model: network ? resnet : { input: { frames: 4, framesPerSecond: 10 } },
+      model: network === 'resnet18' ? resnet : { input: { frames: 4, framesPerSecond: 10 } },
       data: {
         source,
         augment: views === 1 ? [] : [{ moment: {} }, { crop: { area: [0.8, 1] } }],

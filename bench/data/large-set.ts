@@ -2,8 +2,7 @@
 // run` until its trainers start. The images are tiny, so only their number matters.
 
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { stringify } from 'yaml';
@@ -12,6 +11,7 @@ import { bitmapFile } from '../../test/support/fixtures/bitmap-file.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import { startThaw, type ThawProcess } from '../../test/support/thaw-process.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder } from '../harness/benchmark.ts';
 
 export interface LargeSetResult {
   readonly what: string;
@@ -24,8 +24,7 @@ const classes = 100;
 const side = 8;
 
 export async function benchLargeSet({ images = 1_000_000 }: BenchmarkOptions, print: Print): Promise<LargeSetResult[]> {
-  const folder = await mkdtemp(path.join(tmpdir(), 'thaw-large-set-'));
-  try {
+  return inFolder(async (folder) => {
     print(`writing ${images} images to ${folder}`);
     writeImages(path.join(folder, 'set'), images);
     await writeFile(path.join(folder, 'job.yaml'), jobOver('file:set'));
@@ -44,9 +43,7 @@ export async function benchLargeSet({ images = 1_000_000 }: BenchmarkOptions, pr
       await measure('thaw plan', ['plan', 'job.yaml']),
       await measure('thaw run, until its trainers begin', ['run', 'job.yaml', '--json'], '"stageStarted"'),
     ];
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }
 
 /** Writes distinct bitmaps. */

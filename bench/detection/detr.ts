@@ -1,25 +1,23 @@
-// Object detection quality at equal CPU time: Thaw's example versus transformers' DETR on the same images. Takes about
-// ten minutes on two idle cores, and downloads 5 GB of packages the first time.
-// Usage: `node --import tsx bench/detection/detr.ts`
-
-import assert from 'node:assert/strict';
-import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { exampleScenes } from '@thaw/datasets/examples/scenes.ts';
 import { detectionPython } from '../../test/support/torch.ts';
-import { inFolder } from '../text/text-accuracy.ts';
-import { timedRun } from './timed-run.ts';
+import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder, reportFailure } from '../harness/benchmark.ts';
+import { requirePython, runScript } from '../harness/peer.ts';
+import { testMetric, timedExample } from '../harness/thaw-run.ts';
 
-const python = await detectionPython();
-assert.ok(typeof python !== 'string', String(python));
-const scenes = await exampleScenes(cacheDirectory(process.env));
-await inFolder(async (folder) => {
-  const { test, seconds } = await timedRun('find-objects', folder);
-  const own = test.map50 as number;
-  const said = await python.run(path.join(import.meta.dirname, 'detr.py'), [scenes, String(seconds)]);
-  const { map50, steps } = JSON.parse(said.trim().split('\n').at(-1) ?? '') as { map50: number; steps: number };
-  console.log(
-    `after ${seconds.toFixed(0)} s of CPU time: Thaw mAP50 ${own.toFixed(3)}, DETR ${map50.toFixed(3)} (${steps} steps)`,
+export async function benchDetr(_: BenchmarkOptions, print: Print): Promise<object[]> {
+  const python = await requirePython(detectionPython());
+  const scenes = await exampleScenes(cacheDirectory(process.env));
+  const { report, cpuSeconds } = await inFolder((folder) => timedExample('find-objects', folder));
+  const thaw = { map50: testMetric(report, 'map50') };
+  const detr = await runScript<{ map50: number; steps: number }>(python, 'detection/detr.py', [
+    scenes,
+    String(cpuSeconds),
+  ]);
+  print(
+    `mAP50 after ${cpuSeconds.toFixed(0)} s of CPU time: Thaw ${thaw.map50.toFixed(3)}, DETR ${detr.map50.toFixed(3)}`,
   );
-  assert.ok(own > map50);
-});
+  if (thaw.map50 <= detr.map50) reportFailure("expected a higher mAP50 than DETR's");
+  return [{ cpuSeconds, thaw, detr }];
+}

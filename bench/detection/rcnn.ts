@@ -1,8 +1,7 @@
 // The instance segmentation and keypoint examples versus a simple baseline, and versus torchvision's Mask R-CNN and
 // Keypoint R-CNN on the same backbone, at equal and at four times the CPU time. pycocotools scores all of them and must
 // agree with Thaw's report. Runs with two and four trainers, one of them killed, must then be bitwise identical to a
-// single trainer. Takes 15 minutes per example.
-// Usage: `node --import tsx bench/detection/rcnn.ts [object-masks] [poses]`
+// single trainer.
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
@@ -13,22 +12,56 @@ import { exampleScenes } from '@thaw/datasets/examples/scenes.ts';
 import { assertBitwiseIdentical, reportIn } from '../../test/support/determinism.ts';
 import { oneOf } from '../../test/support/endless-run.ts';
 import { hubFolder } from '../../test/support/hub-logits.ts';
-import { eventsOf, runThaw, startThaw, until } from '../../test/support/thaw-process.ts';
+import { eventsOf, startThaw, until } from '../../test/support/thaw-process.ts';
 import { detectionPython } from '../../test/support/torch.ts';
-import { inFolder } from '../text/text-accuracy.ts';
-import { timedRun } from './timed-run.ts';
+import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder, namedCases } from '../harness/benchmark.ts';
+import { requirePython, runScript } from '../harness/peer.ts';
+import { runCommand, testMetric, timedExample } from '../harness/thaw-run.ts';
 
 const examples = {
   'object-masks': { kind: 'segm', metric: 'maskMap', network: 'timm/resnet50.a1_in1k', dataIn: exampleScenes },
   poses: { kind: 'keypoints', metric: 'keypointMap', network: 'timm/resnet18.a1_in1k', dataIn: exampleDolls },
 };
 
-const python = await detectionPython();
-assert.ok(typeof python !== 'string', String(python));
+export interface RcnnResult {
+  readonly example: string;
+  /** CPU time of Thaw's whole command. */
+  readonly cpuSeconds: number;
+  /** By method. */
+  readonly scores: Readonly<Record<string, { readonly map: number; readonly map50: number }>>;
+}
 
-type Run = Awaited<ReturnType<typeof timedRun>>;
+export async function benchRcnn({ cases }: BenchmarkOptions, print: Print): Promise<RcnnResult[]> {
+  const results: RcnnResult[] = [];
+  for (const [example, { kind, metric, network, dataIn }] of namedCases(examples, cases)) {
+    const python = await requirePython(detectionPython());
+    await inFolder(async (folder) => {
+      const data = await dataIn(cacheDirectory(process.env));
+      const run = await timedExample(example, folder);
+      const predicted = await runCommand(
+        ['predict', 'one', path.join(data, 'test'), '--json', '--score', '0'],
+        run.options,
+      );
+      const answers = path.join(folder, 'answers.jsonl');
+      await writeFile(answers, predicted.stdout);
+      const args = [kind, data, answers, await hubFolder(network, folder), String(run.cpuSeconds)];
+      const scores = await runScript<RcnnResult['scores']>(python, 'detection/rcnn.py', args);
+      const own = { map: testMetric(run.report, metric), map50: testMetric(run.report, `${metric}50`) };
+      print(`${example}: ${JSON.stringify(own)} in the report, after ${run.cpuSeconds.toFixed(0)} s of CPU time`);
+      for (const [method, score] of Object.entries(scores)) print(`  ${method}: ${JSON.stringify(score)}`);
+      for (const key of ['map', 'map50'] as const)
+        assert.ok(Math.abs((scores.Thaw?.[key] as number) - own[key]) < 1e-6);
+      for (const trainers of [2, 4]) await requireSameWeights(run, trainers);
+      results.push({ example, cpuSeconds: run.cpuSeconds, scores });
+    });
+  }
+  return results;
+}
 
-async function requireSameBits({ job, options, report }: Run, trainers: number): Promise<void> {
+type Run = Awaited<ReturnType<typeof timedExample>>;
+
+async function requireSameWeights({ job, options, report }: Run, trainers: number): Promise<void> {
   const out = path.join(options.cwd, `by-${trainers}`);
   const thaw = await startThaw(['run', job, '--fresh', '--json', '--trainers', `${trainers}`, '--out', out], options);
   await until(thaw, () => eventsOf(thaw.stdout()).find(({ kind }) => kind === 'epochEvaluated'));
@@ -38,27 +71,4 @@ async function requireSameBits({ job, options, report }: Run, trainers: number):
   const found = await reportIn(out);
   assertBitwiseIdentical(found, report);
   assert.equal(found.generations > 1, trainers > 2);
-  console.log(
-    `${job}: ${found.weightsDigest.slice(0, 15)} with ${trainers} trainers in ${found.generations} generations`,
-  );
-}
-
-const wanted = process.argv.slice(2);
-for (const [example, { kind, metric, network, dataIn }] of Object.entries(examples)) {
-  if (wanted.length > 0 && !wanted.includes(example)) continue;
-  await inFolder(async (folder) => {
-    const data = await dataIn(cacheDirectory(process.env));
-    const run = await timedRun(example, folder);
-    const predicted = await runThaw(['predict', 'one', path.join(data, 'test'), '--json', '--score', '0'], run.options);
-    const answers = path.join(folder, 'answers.jsonl');
-    await writeFile(answers, predicted.stdout);
-    const args = [kind, data, answers, await hubFolder(network, folder), String(run.seconds)];
-    const said = await python.run(path.join(import.meta.dirname, 'rcnn.py'), args);
-    const rows = JSON.parse(said) as Record<string, { map: number; map50: number }>;
-    const own = { map: run.test[metric] as number, map50: run.test[`${metric}50`] as number };
-    console.log(`${example}: ${JSON.stringify(own)} in the report, after ${run.seconds.toFixed(0)} s of CPU time`);
-    for (const [name, row] of Object.entries(rows)) console.log(`  ${name}: ${JSON.stringify(row)}`);
-    for (const key of ['map', 'map50'] as const) assert.ok(Math.abs((rows.Thaw?.[key] as number) - own[key]) < 1e-6);
-    for (const trainers of [2, 4]) await requireSameBits(run, trainers);
-  });
 }

@@ -12,7 +12,7 @@ import type { EngineModel } from '@thaw/trainer/engine/engine.ts';
 import { digitsJob } from '../../test/support/digits-job.ts';
 import { imageSettingsOf } from '../../test/support/fixtures/image-settings.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { type Spread, spreadOf } from '../harness/statistics.ts';
+import { cpuMilliseconds, type Spread, spreadOf } from '../harness/statistics.ts';
 
 export interface EngineResult {
   readonly work: string;
@@ -40,7 +40,7 @@ export async function benchEngines({ passes = 3 }: BenchmarkOptions, print: Prin
         const times = measured.get(work) ?? { tensorflow: [], wasm: [] };
         measured.set(work, times);
         run(); // warms up
-        for (let round = 0; round < roundsPerPass; round++) times[kind].push(processorMilliseconds(run));
+        for (let round = 0; round < roundsPerPass; round++) times[kind].push(cpuMilliseconds(run));
       }
       model.dispose();
     }
@@ -83,12 +83,4 @@ function* worksOf({ graph, job }: PreparedJob, model: EngineModel): Generator<[w
     yield [`gradients of ${what}, ${microBatch} pictures`, () => program.gradients(batch)];
     program.dispose();
   }
-}
-
-/** CPU time of this process, which runs nothing else. */
-function processorMilliseconds(run: () => void): number {
-  const before = process.cpuUsage();
-  run();
-  const { user, system } = process.cpuUsage(before);
-  return (user + system) / 1000;
 }

@@ -3,7 +3,6 @@
 
 import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { cudaLibraryPaths } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
@@ -15,7 +14,9 @@ import { writeWorkload } from '../../test/gpu/workloads.ts';
 import { pythonWith } from '../../test/support/python.ts';
 import { eventsOf, killAll, startThaw, until } from '../../test/support/thaw-process.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder } from '../harness/benchmark.ts';
 import { type Checkout, checkOut } from '../harness/checkout.ts';
+import { requirePython } from '../harness/peer.ts';
 import { spreadOf } from '../harness/statistics.ts';
 import { type GpuCase, gpuCases, shards } from './gpu-cases.ts';
 
@@ -61,16 +62,13 @@ export async function benchGpu(options: BenchmarkOptions, print: Print): Promise
   const unknown = networks.filter((name) => !known.includes(name));
   if (unknown.length > 0) throw new Error(`no case for ${unknown.join(', ')}; expected some of: ${known.join(', ')}`);
   if (members.some((count) => shards % count !== 0)) throw new Error(`--members must divide the ${shards} shards`);
-  const folder = await mkdtemp(path.join(tmpdir(), 'thaw-bench-gpu-'));
   const results: GpuResult[] = [];
-  try {
+  await inFolder(async (folder) => {
     for await (const result of measureAll(folder, { ...options, networks, members })) {
       results.push(result);
       print(lineOf(result));
     }
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
   return results;
 }
 
@@ -164,8 +162,7 @@ function estimatedA100Ms(cost: Cost): number {
 }
 
 async function measureKeras(folder: string): Promise<KerasResult> {
-  const python = await pythonWith(['tensorflow==2.21.0', 'keras==3.15.1']);
-  if (typeof python === 'string') throw new Error(python);
+  const python = await requirePython(pythonWith(['tensorflow==2.21.0', 'keras==3.15.1']));
   const gpu = await nullGpu(folder, threadPerElement);
   const nvidia = path.join(engineDirectory({ ...gpu.env, THAW_TENSORFLOW_GPU: '1' }), 'nvidia');
   const standIns = cudaLibraryPaths.map((name) => path.dirname(path.join(nvidia, name)));

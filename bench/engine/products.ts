@@ -2,8 +2,7 @@
 // and the gradients of the last two blocks for a micro-batch. Measures single-thread CPU time, alternating both
 // precisions in one process.
 
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
@@ -15,7 +14,8 @@ import { programOptions } from '@thaw/trainer/train/stage/job-context.ts';
 import { loadJobModel } from '@thaw/trainer/train/stage/load-job-model.ts';
 import { microBatchOf } from '@thaw/trainer/train/stage/micro-batch.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { spreadOf } from '../harness/statistics.ts';
+import { inFolder } from '../harness/benchmark.ts';
+import { cpuMilliseconds, spreadOf } from '../harness/statistics.ts';
 import { type StartCase, startCases, writeStartJob } from './start-cases.ts';
 
 interface Compared {
@@ -35,8 +35,7 @@ export async function benchProducts(options: BenchmarkOptions, print: Print): Pr
   const { networks = ['mobilenetV2', 'resnet50', 'distilbert', 'vjepa2'], passes = 5 } = options;
   const results: ProductsResult[] = [];
   for (const one of startCases.filter(({ network }) => networks.includes(network))) {
-    const folder = await mkdtemp(path.join(tmpdir(), 'thaw-bench-products-'));
-    try {
+    await inFolder(async (folder) => {
       await writeStartJob(folder, one);
       const [wide, narrow] = [await worksOf(folder, one, 'float32'), await worksOf(folder, one, 'bfloat16')];
       const [frozen, gradients] = [
@@ -46,9 +45,7 @@ export async function benchProducts(options: BenchmarkOptions, print: Print): Pr
       results.push({ network: one.network, frozen, gradients });
       print(JSON.stringify(results.at(-1)));
       for (const { dispose } of [wide, narrow]) dispose();
-    } finally {
-      await rm(folder, { recursive: true, force: true });
-    }
+    });
   }
   return results;
 }
@@ -85,14 +82,7 @@ function compared(wide: () => Float32Array, narrow: () => Float32Array, passes: 
   const distance = Math.sqrt(
     squares((value, i) => value - (found[i] as number)) / squares((value, i) => (value === found[i] ? 0 : value)),
   );
-  const times = Array.from({ length: passes }, () => [wide, narrow].map(processorTime));
+  const times = Array.from({ length: passes }, () => [wide, narrow].map(cpuMilliseconds));
   const median = (kind: number): number => spreadOf(times.map((pair) => pair[kind] as number)).median;
   return { ratio: median(1) / median(0), distance };
-}
-
-function processorTime(run: () => void): number {
-  const before = process.cpuUsage();
-  run();
-  const { user, system } = process.cpuUsage(before);
-  return user + system;
 }

@@ -3,8 +3,7 @@
 // pass counts. Both use all cores; with more than two, run under `taskset -c 0,1`. The baseline loads a local folder,
 // while `thaw run` queries the Hub for the latest commit.
 
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -12,8 +11,8 @@ import { hubFolder } from '../../test/support/hub-logits.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import { runThaw, startThaw } from '../../test/support/thaw-process.ts';
 import { peftPython, videoPython } from '../../test/support/torch.ts';
-import { type BenchmarkOptions, chosenCases, type Print } from '../harness/benchmark.ts';
-import { runPeer } from '../harness/peer.ts';
+import { type BenchmarkOptions, chosenCases, inFolder, type Print } from '../harness/benchmark.ts';
+import { requirePython, runPeer } from '../harness/peer.ts';
 import { spreadOf } from '../harness/statistics.ts';
 import { type StartCase, startCases, writeStartJob } from './start-cases.ts';
 
@@ -43,10 +42,7 @@ export interface Start {
 export async function benchStart(options: BenchmarkOptions, print: Print): Promise<Start[]> {
   const results: Start[] = [];
   for (const one of chosenCases(startCases, options)) {
-    const folder = await mkdtemp(path.join(tmpdir(), 'thaw-bench-start-'));
-    const result = await measure(folder, one, options.passes ?? 3).finally(() =>
-      rm(folder, { recursive: true, force: true }),
-    );
+    const result = await inFolder((folder) => measure(folder, one, options.passes ?? 3));
     for (const what of ['step', 'answer'] as const) {
       const { thawFirstSeconds: first, thawSeconds, peerSeconds, ratio } = result[what];
       const seconds = `${thawSeconds.toFixed(1)} s (first run ${first.toFixed(1)} s) vs. ${peerSeconds.toFixed(1)} s`;
@@ -125,8 +121,7 @@ async function answered(place: Place, { kind }: StartCase, asked: readonly strin
 }
 
 async function peerSeconds(folder: string, options: StartCase & { work: string; samples: readonly string[] }) {
-  const python = await (options.kind === 'clips' ? videoPython() : peftPython());
-  if (typeof python === 'string') throw new Error(python);
+  const python = await requirePython(options.kind === 'clips' ? videoPython() : peftPython());
   const began = Date.now();
   const { doneAt } = await runPeer<{ doneAt: number }>(python, 'engine/start.py', folder, options);
   return (doneAt - began) / 1000;

@@ -1,13 +1,28 @@
-// Runs a baseline (peer) script from this folder in its Python environment, and parses its last line as JSON.
+// Runs the Python scripts of the baselines (peers). Each prints its result as JSON in its last line.
 
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Python } from '../../test/support/python.ts';
 
-/** `program` is relative to this folder. If it fails, the error contains its output. */
+/** A test skips when Python is unavailable, but a benchmark fails. */
+export async function requirePython(installing: Promise<Python | string>): Promise<Python> {
+  const python = await installing;
+  if (typeof python === 'string') throw new Error(python);
+  return python;
+}
+
+/** `program` is relative to bench/. If it fails, the error contains its output. */
+export async function runScript<T>(python: Python, program: string, args: readonly string[]): Promise<T> {
+  return lastJsonLine<T>(await python.run(path.join(import.meta.dirname, '..', program), args));
+}
+
+/** Runs a script that reads its options from a JSON file, which is written to `folder`. */
 export async function runPeer<T>(python: Python, program: string, folder: string, options: object): Promise<T> {
   const file = path.join(folder, `${path.basename(program, '.py')}.json`);
   await writeFile(file, JSON.stringify(options));
-  const stdout = await python.run(path.join(import.meta.dirname, '..', program), [file]);
-  return JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as T;
+  return runScript<T>(python, program, [file]);
+}
+
+export function lastJsonLine<T>(output: string): T {
+  return JSON.parse(output.trim().split('\n').at(-1) ?? '') as T;
 }

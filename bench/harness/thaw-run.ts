@@ -4,7 +4,10 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { runThaw, type ThawOptions } from '../../test/support/thaw-process.ts';
+import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { reportIn } from '../../test/support/determinism.ts';
+import { ownCache } from '../../test/support/own-cache.ts';
+import { type Ended, runThaw, type ThawOptions } from '../../test/support/thaw-process.ts';
 
 export interface ThawRun {
   /** Wall time of the whole command. */
@@ -32,7 +35,7 @@ export async function timedRun(folder: string): Promise<ThawRun> {
   const files = resultFiles(path.join(folder, 'out'));
   const lines = (await readFile(files.events, 'utf8')).trim().split('\n');
   const events = lines.map((line) => JSON.parse(line) as Event);
-  const report = JSON.parse(await readFile(files.report, 'utf8')) as Report;
+  const report = await reportIn(path.join(folder, 'out'));
   const first = events.find(({ kind }) => kind === 'stageStarted');
   return {
     seconds,
@@ -44,14 +47,33 @@ export async function timedRun(folder: string): Promise<ThawRun> {
   };
 }
 
+/** Runs an example with one trainer into the subfolder `one`. Its cache is empty, so feature extraction counts. */
+export async function timedExample(example: string, folder: string) {
+  const job = path.join(repositoryRoot, 'examples', `${example}.yaml`);
+  const options = { cwd: folder, env: { THAW_CACHE: await ownCache(path.join(folder, 'cache')) } };
+  const { processorSeconds } = await timedCommand(['run', job, '--trainers', '1', '--out', 'one'], options);
+  return { job, options, report: await reportIn(path.join(folder, 'one')), cpuSeconds: processorSeconds };
+}
+
+export function testMetric({ test }: Report, name: string): number {
+  const value = new Map<string, unknown>(Object.entries(test)).get(name);
+  if (typeof value !== 'number') throw new Error(`the report has no test metric ${name}`);
+  return value;
+}
+
 /** Runs a `thaw` command, and throws if it fails. */
+export async function runCommand(args: readonly string[], options: ThawOptions): Promise<Ended> {
+  const ended = await runThaw(args, options);
+  if (ended.status !== 0) throw new Error(`thaw ${args[0]} exited with ${ended.status}:\n${ended.said}`);
+  return ended;
+}
+
 export async function timedCommand(
   args: readonly string[],
   options: ThawOptions,
 ): Promise<Pick<ThawRun, 'seconds' | 'processorSeconds'>> {
   const counted = path.join(options.cwd, 'processor-time');
-  const { status, stderr, seconds } = await runThaw(args, { ...options, through: [...counting, counted] });
-  if (status !== 0) throw new Error(`thaw ${args[0]} exited with ${status}:\n${stderr}`);
+  const { seconds } = await runCommand(args, { ...options, through: [...counting, counted] });
   return { seconds, processorSeconds: processorSecondsIn(await readFile(counted, 'utf8')) };
 }
 

@@ -2,12 +2,11 @@
 // files as its guide recommends. Keras runs the frozen backbone in every epoch, Thaw only once. Thaw has two
 // single-thread trainers and Keras has all cores; with more than two cores, run under `taskset -c 0,1`.
 
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { pythonWith } from '../../test/support/python.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { runPeer } from '../harness/peer.ts';
+import { inFolder } from '../harness/benchmark.ts';
+import { requirePython, runPeer } from '../harness/peer.ts';
+import { meanOf } from '../harness/statistics.ts';
 import { timedRun } from '../harness/thaw-run.ts';
 import { weightsFile, writeBenchJob } from './bench-job.ts';
 import { writeImages } from './synthetic-images.ts';
@@ -32,16 +31,12 @@ export interface EpochTimeResult {
 const [shards, microBatch] = [4, 8];
 
 export async function benchEpochTime(options: BenchmarkOptions, print: Print): Promise<EpochTimeResult[]> {
-  const python = await pythonWith(['tensorflow-cpu==2.21.0', 'keras==3.15.1', 'safetensors==0.8.0']);
-  if (typeof python === 'string') throw new Error(python);
+  const python = await requirePython(pythonWith(['tensorflow-cpu==2.21.0', 'keras==3.15.1', 'safetensors==0.8.0']));
   const results: EpochTimeResult[] = [];
   for (const size of options.sizes ?? [224]) {
-    const folder = await mkdtemp(path.join(tmpdir(), 'thaw-epochs-'));
-    try {
+    await inFolder(async (folder) => {
       results.push(await measure(folder, { ...options, size }, python));
-    } finally {
-      await rm(folder, { recursive: true, force: true });
-    }
+    });
   }
   for (const line of results.flatMap(linesOf)) print(line);
   return results;
@@ -74,10 +69,6 @@ async function measure(
     laterRatio: meanOf(thawSeconds.slice(1)) / meanOf(peer.seconds.slice(1)),
     ...{ thawStartSeconds: startSeconds, thawAccuracy: accuracy, peerAccuracy: peer.accuracy },
   };
-}
-
-function meanOf(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
 function linesOf(result: EpochTimeResult): string[] {

@@ -1,8 +1,7 @@
 // Catastrophic forgetting: a MobileNetV2 is trained on digits 0 to 4, then on 5 to 9 with four strategies. After each,
 // the previous classifier is evaluated on held-out digits 0 to 4. Prints accuracies per strategy over several seeds.
 
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import os from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import type { Report } from '@thaw/common/results/report.ts';
@@ -11,6 +10,7 @@ import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
 import { stringify } from 'yaml';
 import { runThaw } from '../../test/support/thaw-process.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder } from '../harness/benchmark.ts';
 
 export interface ForgettingResult {
   readonly way: string;
@@ -62,9 +62,8 @@ const ways: Readonly<Record<string, (epochs: number) => { stages: readonly objec
 
 export async function benchForgetting(options: BenchmarkOptions, print: Print): Promise<readonly object[]> {
   const sizes = { images: options.images ?? 60, size: options.sizes?.[0] ?? 96, epochs: options.epochs ?? 6 };
-  const folder = await mkdtemp(path.join(os.tmpdir(), 'thaw-forgetting-'));
   const rows: ForgettingResult[] = [];
-  try {
+  await inFolder(async (folder) => {
     for (let seed = 1; seed <= (options.passes ?? 3); seed++) {
       const first = await learn({ folder, name: `old-${seed}`, source, digits: oldDigits, seed, sizes });
       print(`seed ${seed}: trained on the previous task, accuracy ${percent(first.test.accuracy ?? 0)}`);
@@ -75,9 +74,7 @@ export async function benchForgetting(options: BenchmarkOptions, print: Print): 
         print(lineOf(rows.at(-1) as ForgettingResult));
       }
     }
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
   print(`\nmeans over ${new Set(rows.map(({ seed }) => seed)).size} seeds (range)`);
   for (const way of Object.keys(ways)) print(summaryOf(rows.filter((row) => row.way === way)));
   return rows;

@@ -4,16 +4,13 @@
 // measured. The sides alternate over two passes, so that background load affects both.
 
 import { type ChildProcess, fork } from 'node:child_process';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../test/support/free-ports.ts';
 import { natsServerFile, startNatsServer } from '../../test/support/nats-server.ts';
 import type { Python } from '../../test/support/python.ts';
 import { torchPython } from '../../test/support/torch.ts';
-import { type BenchmarkOptions, chosenCases, type Print } from '../harness/benchmark.ts';
-import { runPeer } from '../harness/peer.ts';
+import { type BenchmarkOptions, chosenCases, inFolder, type Print } from '../harness/benchmark.ts';
+import { requirePython, runPeer } from '../harness/peer.ts';
 import { type Spread, spreadOf } from '../harness/statistics.ts';
 import { type NetworkName, weightsFile, writeBenchJob } from './bench-job.ts';
 import type { StepMemberOptions, StepTimes } from './step-member.ts';
@@ -47,21 +44,17 @@ const cases: readonly Case[] = [
 const [processes, microBatch, warmSteps, passes] = [2, 32, 3, 2];
 
 export async function benchStep(options: BenchmarkOptions, print: Print): Promise<StepResult[]> {
-  const python = await torchPython();
-  if (typeof python === 'string') throw new Error(python);
+  const python = await requirePython(torchPython());
   const { steps = 10 } = options;
   const chosen = chosenCases(cases, options);
   const results: StepResult[] = [];
   print('model          size   prefix ms: PyTorch    Thaw   ratio   rest ms: PyTorch    Thaw   ratio');
   for (const one of chosen) {
-    const folder = await mkdtemp(path.join(tmpdir(), 'thaw-step-'));
-    try {
+    await inFolder(async (folder) => {
       const result = await measure(folder, one, { steps, python });
       print(lineOf(result));
       results.push(result);
-    } finally {
-      await rm(folder, { recursive: true, force: true });
-    }
+    });
   }
   return results;
 }

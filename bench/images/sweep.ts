@@ -3,16 +3,15 @@
 // search space, weights, images and cores) until it finds an equally good trial. Downloads are cached beforehand. Each
 // method runs once.
 
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, mkdir, mkdtemp, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
 import { stringify } from 'yaml';
 import { cacheDirectory } from '../../services/setup/locations.mjs';
 import { runThaw } from '../../test/support/thaw-process.ts';
 import { tuningPython } from '../../test/support/torch.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { runPeer } from '../harness/peer.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
+import { requirePython, runPeer } from '../harness/peer.ts';
 
 export interface SweepTime {
   readonly what: string;
@@ -36,15 +35,13 @@ export async function benchSweep(
   { images = 500, networks = ways }: BenchmarkOptions,
   print: Print,
 ): Promise<SweepTime[]> {
-  const python = networks.includes('Optuna') ? await tuningPython() : null;
-  if (typeof python === 'string') throw new Error(python);
-  const folder = await mkdtemp(path.join(tmpdir(), 'thaw-sweep-'));
+  const python = networks.includes('Optuna') ? await requirePython(tuningPython()) : null;
   const times: SweepTime[] = [];
   const add = (time: SweepTime): void => {
     times.push(time);
     print(`${time.what.padEnd(34)} ${time.seconds.toFixed(0).padStart(6)} s   accuracy ${time.accuracy.toFixed(3)}`);
   };
-  try {
+  return inFolder(async (folder) => {
     await writeDigits(path.join(folder, 'digits'), images);
     await writeFile(path.join(folder, 'grid.yaml'), stringify(sweepOf({})));
     await writeFile(path.join(folder, 'halving.yaml'), stringify(sweepOf({ halving: {} })));
@@ -66,9 +63,7 @@ export async function benchSweep(
       `Optuna's seconds to the accuracy of the sweep with halving: ${peer.reachedSeconds?.toFixed(0) ?? 'not reached'}`,
     );
     return times;
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }
 
 function sweepOf(more: object): object {

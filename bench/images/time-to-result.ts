@@ -3,14 +3,11 @@
 // and batches are the same, and startup, training, validation and testing all count. With more than two cores, run
 // under `taskset -c 0,1`. Each side runs once, so noise is not measured.
 
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { freePorts } from '../../test/support/free-ports.ts';
 import type { Python } from '../../test/support/python.ts';
 import { torchPython } from '../../test/support/torch.ts';
-import { type BenchmarkOptions, chosenCases, type Print } from '../harness/benchmark.ts';
-import { runPeer } from '../harness/peer.ts';
+import { type BenchmarkOptions, chosenCases, inFolder, type Print } from '../harness/benchmark.ts';
+import { requirePython, runPeer } from '../harness/peer.ts';
 import { timedRun } from '../harness/thaw-run.ts';
 import { type BenchStage, type NetworkName, weightsFile, writeBenchJob } from './bench-job.ts';
 import { writeImages } from './synthetic-images.ts';
@@ -43,21 +40,17 @@ const processes = 2;
 const [shards, microBatch] = [4, 8];
 
 export async function benchTimeToResult(options: BenchmarkOptions, print: Print): Promise<TimeToResult[]> {
-  const python = await torchPython();
-  if (typeof python === 'string') throw new Error(python);
+  const python = await requirePython(torchPython());
   const { images = 256 } = options;
   const chosen = chosenCases(casesOf(options), options);
   const results: TimeToResult[] = [];
   print('model          size  images   PyTorch s    Thaw s   Thaw / PyTorch   accuracy: PyTorch    Thaw');
   for (const one of chosen) {
-    const folder = await mkdtemp(path.join(tmpdir(), 'thaw-result-'));
-    try {
+    await inFolder(async (folder) => {
       const result = await measure(folder, one, { images, workers: options.workers ?? 1, python });
       for (const line of linesOf(result)) print(line);
       results.push(result);
-    } finally {
-      await rm(folder, { recursive: true, force: true });
-    }
+    });
   }
   return results;
 }

@@ -7,13 +7,10 @@ import sys
 def time(*command):
     import resource
     import subprocess
-    from time import monotonic
 
-    began = monotonic()
     status = subprocess.call(command)
     used = resource.getrusage(resource.RUSAGE_CHILDREN)
-    seconds = f"{used.ru_utime + used.ru_stime:.1f} s of CPU time in {monotonic() - began:.1f} s"
-    print(f"{seconds}, {used.ru_maxrss * 1024 / 1e6:.0f} MB", file=sys.stderr)
+    print(json.dumps({"cpuSeconds": used.ru_utime + used.ru_stime, "peakBytes": used.ru_maxrss * 1024}), file=sys.stderr)
     sys.exit(status)
 
 

@@ -3,7 +3,7 @@
 // multithreaded process, or one process per core.
 
 import { readdirSync, readFileSync } from 'node:fs';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -13,6 +13,7 @@ import { freePorts } from '../../test/support/free-ports.ts';
 import { type Python, pythonWith } from '../../test/support/python.ts';
 import { runThaw, startThaw, until } from '../../test/support/thaw-process.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder } from '../harness/benchmark.ts';
 import { writeImages } from '../images/synthetic-images.ts';
 import { askOften, type LoadResult } from './load.ts';
 
@@ -52,9 +53,8 @@ export async function benchServing(options: BenchmarkOptions, print: Print): Pro
     ...['pillow==13.0.0', 'numpy==2.4.6'],
   ]);
   if (typeof python === 'string') throw new Error(python);
-  const folder = await mkdtemp(path.join(os.tmpdir(), 'thaw-bench-serving-'));
   const results: ServingResult[] = [];
-  try {
+  return inFolder(async (folder) => {
     await writeImages(path.join(folder, 'images'), 64);
     const bodies = await imagesIn(path.join(folder, 'images', 'test'));
     for (const network of networks) {
@@ -74,9 +74,7 @@ export async function benchServing(options: BenchmarkOptions, print: Print): Pro
       }
     }
     return results;
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }
 
 async function imagesIn(folder: string): Promise<readonly Uint8Array[]> {

@@ -1,10 +1,4 @@
-// Compares published models with timm and transformers: logits on twenty images, losses over 60 SGD steps with the last
-// blocks unfrozen, and single-thread CPU time. Takes 15 minutes.
-// Usage: `node --import tsx bench/models/published.ts [PATTERN]`
-
-import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { blockSize } from '@thaw/common/model/block-size.ts';
@@ -15,6 +9,7 @@ import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { startingWeights } from '@thaw/models/sources/pretrained-head.ts';
 import { readTorchConfig } from '@thaw/models/torch/read-config.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import type { Engine } from '@thaw/trainer/engine/engine.ts';
 import { ofTimm, writeSyntheticModel } from '../../test/support/fixtures/synthetic-family.ts';
 import {
   emojiFiles,
@@ -24,7 +19,12 @@ import {
   openClassifier,
   pixelsOf,
 } from '../../test/support/hub-logits.ts';
+import type { Python } from '../../test/support/python.ts';
 import { peftPython } from '../../test/support/torch.ts';
+import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder, namedCases, reportFailure } from '../harness/benchmark.ts';
+import { requirePython, runScript } from '../harness/peer.ts';
+import { cpuMilliseconds } from '../harness/statistics.ts';
 
 const [logitsApartMax, lossesApartMax] = [1e-3, 1e-3];
 const [steps, microBatch, classes] = [60, 10, 4];
@@ -66,48 +66,54 @@ interface Trained {
   readonly stepMs: number;
 }
 
-const python = await peftPython();
-assert.ok(typeof python !== 'string', String(python));
-const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
-const folder = await mkdtemp(path.join(tmpdir(), 'thaw-published-'));
-const files = await emojiFiles();
-const missed: string[] = [];
-try {
-  const names = [...Object.keys(networks), ...Object.keys(made)];
-  for (const name of names.filter((one) => new RegExp(process.argv[2] ?? '').test(one))) {
-    const [config, training] = [made[name], networks[name]];
-    const model = config ? path.join(folder, name) : await hubFolder(name, folder);
-    if (config) await writeSyntheticModel(model, config, size);
-    const classifier = await openClassifier(config ? `file:${model}` : `hf:${name}`);
-    const pixels = await pixelsOf(files, classifier);
-    const own = training && (await trained(classifier, { pixels, model, training }));
-    await writeFile(path.join(model, 'pixels'), Buffer.concat(pixels));
-    await writeFile(
-      path.join(model, 'asked.json'),
-      JSON.stringify({ ...classifier.preprocessing, training: own?.recipe }),
-    );
-    const said = await python.run(path.join(import.meta.dirname, 'published.py'), [model]);
-    const theirs = JSON.parse(said) as Trained & { readonly logits: number[][] };
-    const apart = Math.max(
-      ...logitsOf(classifier, pixels).map((row, i) =>
-        row.reduce((most, value, j) => Math.max(most, Math.abs(value - (theirs.logits[i]?.[j] ?? Number.NaN))), 0),
-      ),
-    );
-    if (!(apart <= logitsApartMax)) missed.push(`logits of ${name}`);
-    console.log(`${name}: logit difference ${apart.toExponential(1)}${own ? besidePyTorch(name, own, theirs) : ''}`);
-  }
-} finally {
-  await rm(folder, { recursive: true });
+export interface PublishedResult {
+  readonly name: string;
+  readonly logitDifference: number;
+  /** The largest relative difference of a loss, and Thaw's CPU times divided by PyTorch's. */
+  readonly training?: { readonly lossDifference: number; readonly frozenRatio: number; readonly stepRatio: number };
 }
-assert.deepEqual(missed, []);
 
-function besidePyTorch(name: string, own: Trained, theirs: Trained): string {
-  const apart = Math.max(...own.losses.map((loss, i) => Math.abs(loss / (theirs.losses[i] as number) - 1)));
-  if (!(apart <= lossesApartMax)) missed.push(`losses of ${name}`);
-  const times = (key: 'frozenMs' | 'stepMs'): string =>
-    `${own[key].toFixed(0)} / ${theirs[key].toFixed(0)} ms = ${(own[key] / theirs[key]).toFixed(2)}`;
-  const losses = `${own.losses[0]?.toFixed(3)} to ${own.losses.at(-1)?.toFixed(3)}`;
-  return `; losses ${losses}, ${(100 * apart).toPrecision(1)} % difference; frozen ${times('frozenMs')}; step ${times('stepMs')}`;
+export async function benchPublished(options: BenchmarkOptions, print: Print): Promise<PublishedResult[]> {
+  const cases = namedCases({ ...networks, ...made }, options.networks);
+  const python = await requirePython(peftPython());
+  const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
+  const results: PublishedResult[] = [];
+  for (const [name] of cases) {
+    const result = await inFolder((folder) => compare(name, folder, engine, python));
+    const { logitDifference, training } = result;
+    const values = Object.entries({ logitDifference, ...training }).map(
+      ([key, value]) => `${key} ${value.toPrecision(2)}`,
+    );
+    print(`${name}: ${values.join(', ')}`);
+    if (!(logitDifference <= logitsApartMax)) reportFailure(`the logits of ${name} differ`);
+    if (training && !(training.lossDifference <= lossesApartMax)) reportFailure(`the losses of ${name} differ`);
+    results.push(result);
+  }
+  return results;
+}
+
+async function compare(name: string, folder: string, engine: Engine, python: Python): Promise<PublishedResult> {
+  const [config, training] = [made[name], networks[name]];
+  const model = config ? path.join(folder, name) : await hubFolder(name, folder);
+  if (config) await writeSyntheticModel(model, config, size);
+  const classifier = await openClassifier(config ? `file:${model}` : `hf:${name}`);
+  const pixels = await pixelsOf(await emojiFiles(), classifier);
+  const own = training && (await trained(engine, classifier, { pixels, model, training }));
+  await writeFile(path.join(model, 'pixels'), Buffer.concat(pixels));
+  await writeFile(
+    path.join(model, 'asked.json'),
+    JSON.stringify({ ...classifier.preprocessing, training: own?.recipe }),
+  );
+  const theirs = await runScript<Trained & { readonly logits: number[][] }>(python, 'models/published.py', [model]);
+  const logitDifference = Math.max(
+    ...logitsOf(classifier, pixels).map((row, i) =>
+      row.reduce((most, value, j) => Math.max(most, Math.abs(value - (theirs.logits[i]?.[j] ?? Number.NaN))), 0),
+    ),
+  );
+  if (!own) return { name, logitDifference };
+  const lossDifference = Math.max(...own.losses.map((loss, i) => Math.abs(loss / (theirs.losses[i] as number) - 1)));
+  const [frozenRatio, stepRatio] = [own.frozenMs / theirs.frozenMs, own.stepMs / theirs.stepMs];
+  return { name, logitDifference, training: { lossDifference, frozenRatio, stepRatio } };
 }
 
 interface Training {
@@ -119,6 +125,7 @@ interface Training {
 
 /** Trains a new head and the last blocks, alternating between two halves of the images. Python follows `recipe`. */
 async function trained(
+  engine: Engine,
   { model: source, preprocessing }: HubClassifier,
   { pixels, model, training: [blocks, rate] }: Training,
 ) {
@@ -135,7 +142,7 @@ async function trained(
   const program = loaded.stageProgram({ trainable, seed: 1, blockSize, microBatch, task, loss: plainCrossEntropy });
   const block = Buffer.concat(Array.from({ length: blockSize }, (_, i) => pixels[i % pixels.length] as Uint8Array));
   const features = program.features(block);
-  const frozenMs = millisecondsOf(() => program.features(block)) / blockSize;
+  const frozenMs = cpuMilliseconds(() => program.features(block)) / blockSize;
   const values = new Map(trainable.map((one) => [one, Float32Array.from((weights.get(one) as Tensor).data)]));
   const losses: number[] = [];
   const times = Array.from({ length: steps }, (_, step) => {
@@ -146,7 +153,7 @@ async function trained(
       ...{ weights: new Float32Array(microBatch).fill(1), sampleIds: Array(microBatch).fill(''), epoch: 0 },
     };
     const gradient = new Float32Array(program.layout.length);
-    const time = millisecondsOf(() => losses.push(program.gradients(batch, gradient).loss / microBatch));
+    const time = cpuMilliseconds(() => losses.push(program.gradients(batch, gradient).loss / microBatch));
     for (const { name, shape, offset } of program.layout.entries) {
       const data = values.get(name) as Float32Array;
       for (let i = 0; i < data.length; i++)
@@ -165,11 +172,4 @@ async function trained(
   const kernel = [...(weights.get('head/output/kernel') as Tensor).data];
   const stepMs = times.toSorted((a, b) => a - b)[steps / 2] as number;
   return { losses, frozenMs, stepMs, recipe: { tensors, kernel, rate, steps, microBatch, classes, blockSize } };
-}
-
-function millisecondsOf(work: () => unknown): number {
-  const before = process.cpuUsage();
-  work();
-  const { user, system } = process.cpuUsage(before);
-  return (user + system) / 1000;
 }

@@ -2,8 +2,7 @@
 // takes hours, so each result is saved when it is measured, and results that are not measured again are kept.
 
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import os from 'node:os';
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { allFolds } from '@thaw/common/job/fold.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
@@ -15,8 +14,9 @@ import { ownCache } from '../../test/support/own-cache.ts';
 import type { Python } from '../../test/support/python.ts';
 import { qualityPython } from '../../test/support/torch.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder, UsageError } from '../harness/benchmark.ts';
 import { checkOut } from '../harness/checkout.ts';
-import { runPeer } from '../harness/peer.ts';
+import { requirePython, runPeer } from '../harness/peer.ts';
 import { readResults, writeResults } from '../harness/result-file.ts';
 import { timedCommand } from '../harness/thaw-run.ts';
 import { type Dataset, datasets, fetchDataset, recipes } from './datasets.ts';
@@ -48,11 +48,10 @@ interface Case {
 export async function benchQuality(options: BenchmarkOptions, print: Print): Promise<QualityResult[]> {
   const { baseline, passes = 3, methods = ['thaw', 'recipe', ...(baseline ? ['baseline'] : [])] } = options;
   const chosen = options.datasets?.map(datasetNamed) ?? datasets;
-  if (methods.includes('baseline') && !baseline) throw new Error('the method "baseline" requires --baseline COMMIT');
-  const python = await qualityPython();
-  if (typeof python === 'string') throw new Error(python);
-  const scratch = await mkdtemp(path.join(os.tmpdir(), 'thaw-quality-'));
-  try {
+  if (methods.includes('baseline') && !baseline)
+    throw new UsageError('the method "baseline" requires --baseline COMMIT');
+  const python = await requirePython(qualityPython());
+  await inFolder(async (scratch) => {
     const checkout = baseline && (await checkOut(baseline, scratch)).root;
     for (const dataset of chosen) {
       const folder = await fetchDataset(dataset, python);
@@ -65,16 +64,14 @@ export async function benchQuality(options: BenchmarkOptions, print: Print): Pro
         await save({ dataset: dataset.name, method, ...measured });
       }
     }
-  } finally {
-    await rm(scratch, { recursive: true });
-  }
+  });
   return readResults('quality');
 }
 
 function datasetNamed(wanted: string): Dataset {
   const dataset = datasets.find(({ name }) => name === wanted);
   if (dataset) return dataset;
-  throw new Error(`unknown dataset "${wanted}"; expected one of: ${datasets.map(({ name }) => name).join(', ')}`);
+  throw new UsageError(`unknown dataset "${wanted}"; expected one of: ${datasets.map(({ name }) => name).join(', ')}`);
 }
 
 async function save(result: QualityResult): Promise<void> {

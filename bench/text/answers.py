@@ -1,5 +1,5 @@
 """Question answering with transformers, before and after training, once per seed: `python answers.py OPTIONS.json`.
-The splits are JSONL files with question, context and answers. Prints {before: exact match, after: [exact match]} as
+The splits are JSONL files with question, context and answers. Prints {untrained, transformers: [...]} as
 JSON on the last line.
 """
 
@@ -105,4 +105,4 @@ def trained(seed, questions):
 torch.set_num_threads(1)
 train, test = read("train"), read("test")
 after = [exact_match(trained(seed, train), test) for seed in options["seeds"]]
-print(json.dumps({"before": exact_match(opened(), test), "after": after}))
+print(json.dumps({"untrained": exact_match(opened(), test), "transformers": after}))

@@ -1,5 +1,5 @@
 """Text classification with transformers' Trainer, once per seed, and with a bag of words: `python few_labels.py
-OPTIONS.json`. The splits are JSONL files with text and label. Prints {trainer: accuracies, words: accuracy} as JSON
+OPTIONS.json`. The splits are JSONL files with text and label. Prints {transformers: [...], bagOfWords} as JSON
 on the last line.
 """
 
@@ -56,4 +56,5 @@ names = sorted(set(sets["train"][1]))
 tokenizer = AutoTokenizer.from_pretrained(options["model"])
 train, test = (rows_of(*sets[name], names, tokenizer) for name in ("train", "test"))
 words = bag_of_words(sets["train"], sets["validation"], sets["test"])
-print(json.dumps({"trainer": [trained(seed, train, test, names) for seed in options["seeds"]], "words": words}))
+accuracies = [trained(seed, train, test, names) for seed in options["seeds"]]
+print(json.dumps({"transformers": accuracies, "bagOfWords": words}))

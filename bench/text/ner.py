@@ -72,4 +72,4 @@ torch.set_num_threads(1)
 sets = {name: read(name) for name in ("train", "test")}
 tags = ["O", *sorted({tag for text in sets["train"] for tag in text["tags"]} - {"O"})]
 train, test = (rows_of(sets[name], tags) for name in ("train", "test"))
-print(json.dumps([trained(seed, train, test, tags) for seed in options["seeds"]]))
+print(json.dumps({"transformers": [trained(seed, train, test, tags) for seed in options["seeds"]]}))

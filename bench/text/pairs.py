@@ -39,4 +39,4 @@ sets = {name: read(name) for name in ("train", "test")}
 names = sorted({one["label"] for one in sets["train"]})
 tokenizer = AutoTokenizer.from_pretrained(options["model"])
 train, test = (rows_of(sets[name], names, tokenizer) for name in ("train", "test"))
-print(json.dumps([trained(seed, train, test, names) for seed in options["seeds"]]))
+print(json.dumps({"transformers": [trained(seed, train, test, names) for seed in options["seeds"]]}))

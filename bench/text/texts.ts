@@ -4,8 +4,7 @@
 // the same weights, texts, learning rates and step count. Dropout is off. Tokenization is not measured: both sides read
 // the sequences from a file.
 
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
@@ -17,7 +16,8 @@ import { freePorts } from '../../test/support/free-ports.ts';
 import type { Python } from '../../test/support/python.ts';
 import { peftPython } from '../../test/support/torch.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { runPeer } from '../harness/peer.ts';
+import { inFolder } from '../harness/benchmark.ts';
+import { requirePython, runPeer } from '../harness/peer.ts';
 import { type Spread, spreadOf } from '../harness/statistics.ts';
 import { timedRun } from '../harness/thaw-run.ts';
 import { thawSteps } from '../images/step.ts';
@@ -68,8 +68,7 @@ export interface TextRun {
 }
 
 export async function benchTexts(options: BenchmarkOptions, print: Print): Promise<(TextStep | TextRun)[]> {
-  const python = await peftPython();
-  if (typeof python === 'string') throw new Error(python);
+  const python = await requirePython(peftPython());
   const { steps = 10, passes = 2, epochs = 3 } = options;
   const results: (TextStep | TextRun)[] = [];
   print('trained               PyTorch   Thaw   ratio   later epochs   ratio   (CPU ms per step)');
@@ -98,15 +97,6 @@ function linesOf(run: TextRun): string[] {
     `  CPU time       ${seconds(torch, thaw)}, ratio ${run.processorRatio.toFixed(2)}`,
     `  perplexity     ${run.perplexityBefore.toFixed(1)} before; PyTorch ${torchPerplexity.toFixed(1)}, Thaw ${thawPerplexity.toFixed(1)}`,
   ];
-}
-
-async function inFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
-  const folder = await mkdtemp(path.join(tmpdir(), 'thaw-texts-'));
-  try {
-    return await work(folder);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
 }
 
 interface Steps {

@@ -2,8 +2,8 @@
 // a torchcodec DataLoader. PyTorch decodes and runs the backbone in every epoch, Thaw only once. Both use all cores;
 // with more than two, run under `taskset -c 0,1`.
 
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { availableParallelism, tmpdir } from 'node:os';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
@@ -11,7 +11,9 @@ import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { ffmpeg } from '../../test/support/fixtures/small-video.ts';
 import { videoPython } from '../../test/support/torch.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { runPeer } from '../harness/peer.ts';
+import { inFolder } from '../harness/benchmark.ts';
+import { requirePython, runPeer } from '../harness/peer.ts';
+import { meanOf } from '../harness/statistics.ts';
 import { timedRun } from '../harness/thaw-run.ts';
 
 export interface ClipEpochs {
@@ -39,10 +41,8 @@ export async function clipEpochs(
   { images: clips = 200, epochs = 3 }: BenchmarkOptions,
   print: Print,
 ): Promise<ClipEpochs> {
-  const python = await videoPython();
-  if (typeof python === 'string') throw new Error(python);
-  const folder = await mkdtemp(path.join(tmpdir(), 'thaw-bench-clip-epochs-'));
-  try {
+  const python = await requirePython(videoPython());
+  return inFolder(async (folder) => {
     await writeVideos(folder, clips);
     const jobText = jobOf(epochs);
     await writeFile(path.join(folder, 'job.yaml'), jobText);
@@ -75,9 +75,7 @@ export async function clipEpochs(
     };
     for (const line of linesOf(result)) print(line);
     return result;
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }
 
 function jobOf(epochs: number): string {
@@ -133,10 +131,6 @@ async function encodedVideo(folder: string, { label, shift }: { label: string; s
   const pattern = `testsrc2=s=340x256:r=25:d=${videoSeconds},${tinted}`;
   await ffmpeg(['-f', 'lavfi', '-i', pattern, '-pix_fmt', 'yuv420p', '-c:v', 'libx264', file]);
   return readFile(file);
-}
-
-function meanOf(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
 function linesOf(result: ClipEpochs): string[] {

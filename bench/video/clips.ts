@@ -1,9 +1,3 @@
-// Single-thread CPU time of an inflated ResNet's forward pass on a 16 x 112 x 112 clip. Three variants alternate:
-// frozen layers (computed as 2D convolutions), the same layers unfrozen, and Keras' Conv3D on Thaw's export.
-// clip-epochs.ts then measures decoding and training.
-
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import * as tf from '@tensorflow/tfjs-core';
 import { type InflatedModel, inflate } from '@thaw/common/model/inflate.ts';
@@ -17,8 +11,9 @@ import { disposeFolded, foldWeights } from '@thaw/trainer/model/folded-weights.t
 import { kerasPython } from '../../test/support/keras.ts';
 import { timmGraph } from '../../test/support/synthetic-timm.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { runPeer } from '../harness/peer.ts';
-import { type Spread, spreadOf } from '../harness/statistics.ts';
+import { inFolder } from '../harness/benchmark.ts';
+import { requirePython, runPeer } from '../harness/peer.ts';
+import { cpuMilliseconds, type Spread, spreadOf } from '../harness/statistics.ts';
 import { type ClipEpochs, clipEpochs } from './clip-epochs.ts';
 
 export interface ClipsResult {
@@ -44,12 +39,10 @@ async function forwardPasses(
   { networks = Object.keys(builders), passes = 3 }: BenchmarkOptions,
   print: Print,
 ): Promise<ClipsResult[]> {
-  const python = await kerasPython();
-  if (typeof python === 'string') throw new Error(python);
+  const python = await requirePython(kerasPython());
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
-  const folder = await mkdtemp(path.join(tmpdir(), 'thaw-bench-clips-'));
   const results: ClipsResult[] = [];
-  try {
+  await inFolder(async (folder) => {
     for (const [network, build] of Object.entries(builders).filter(([name]) => networks.includes(name))) {
       const images = build({ height: 112, width: 112 });
       const inflated = inflate(images, initialWeights(images.layers, 1), 16);
@@ -66,9 +59,7 @@ async function forwardPasses(
       results.push(resultOf(network, { frozen, thawed, keras } as Record<keyof ClipsResult['seconds'], number[]>));
       print(lineOf(results.at(-1) as ClipsResult));
     }
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
   return results;
 }
 
@@ -101,12 +92,7 @@ function secondsOf({ graph, weights }: InflatedModel, { isFrozen }: { readonly i
     return [tf.mean(outputs.get(graph.output) as tf.Tensor)];
   });
   program.run(null); // warms up
-  const seconds = Array.from({ length: roundsPerPass }, () => {
-    const before = process.cpuUsage();
-    program.run(null);
-    const { user, system } = process.cpuUsage(before);
-    return (user + system) / 1e6 / clips;
-  });
+  const seconds = Array.from({ length: roundsPerPass }, () => cpuMilliseconds(() => program.run(null)) / 1000 / clips);
   program.dispose();
   if (constants) disposeFolded(constants);
   tf.dispose([...held.values()]);

@@ -2,8 +2,7 @@
 // separate processes. It also reports the pixel difference from PyAV. Wall time would depend on background load.
 
 import { readdirSync, readFileSync } from 'node:fs';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import os from 'node:os';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ClipDecoding } from '@thaw/common/modalities/clips/clip-decoding.ts';
 import type { ClipFrames } from '@thaw/common/modalities/clips/clip-frames.ts';
@@ -13,7 +12,8 @@ import { ffmpeg } from '../../test/support/fixtures/small-video.ts';
 import type { Python } from '../../test/support/python.ts';
 import { videoPython } from '../../test/support/torch.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { runPeer } from '../harness/peer.ts';
+import { inFolder } from '../harness/benchmark.ts';
+import { requirePython, runPeer } from '../harness/peer.ts';
 import { type Spread, spreadOf } from '../harness/statistics.ts';
 
 const wanted: ClipFrames = { height: 112, width: 112, resize: 'squash', frames: 16, framesPerSecond: 12.5 };
@@ -50,10 +50,8 @@ export async function benchDecoding(
   { images: clips = 21, passes = 5 }: BenchmarkOptions,
   print: Print,
 ): Promise<DecodingResult[]> {
-  const python = await videoPython();
-  if (typeof python === 'string') throw new Error(python);
-  const folder = await mkdtemp(path.join(os.tmpdir(), 'thaw-bench-clips-'));
-  try {
+  const python = await requirePython(videoPython());
+  return inFolder(async (folder) => {
     const results: DecodingResult[] = [];
     for (const { name, file, size, encoder } of videos) {
       const pattern = `testsrc2=s=${size}:r=25:d=${seconds},noise=alls=4:allf=t`;
@@ -68,9 +66,7 @@ export async function benchDecoding(
       print(lineOf({ video: name, ...measured }));
     }
     return results;
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }
 
 interface Measuring {

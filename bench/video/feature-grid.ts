@@ -1,9 +1,7 @@
 // Measures the accuracy cost of smaller cached features. V-JEPA 2's default head learns nine camera directions from
 // each form, in five folds grouped by scene. Layers, rounding, folds and updates match `thaw run --folds 5`, but run in
 // one process to avoid loading the model 25 times. Run feature-reuse.ts first.
-// Usage: `node --import tsx bench/video/feature-grid.ts FOLDER`
 
-import assert from 'node:assert/strict';
 import { openSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
@@ -16,7 +14,6 @@ import { addLayer } from '@thaw/common/model/infer.ts';
 import { type StoredFeatures, sampleBytesAt } from '@thaw/common/model/stored-features.ts';
 import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
 import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
-import { spreadText, testedMetrics } from '@thaw/common/sweep/tested-metrics.ts';
 import { fromFloat16, toFloat16 } from '@thaw/common/tensors/half-precision.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
@@ -24,9 +21,13 @@ import { bytesOfFile, indexPack, readPackRow } from '@thaw/trainer/cache/disk/pa
 import { packsOf, storedLevels } from '@thaw/trainer/cache/disk/pack-folder.ts';
 import { sampleKeys } from '@thaw/trainer/cache/sample-key.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import type { Engine } from '@thaw/trainer/engine/engine.ts';
 import { enterStage, type TrainState } from '@thaw/trainer/train/state/train-state.ts';
 import { applyUpdate } from '@thaw/trainer/train/state/update-rule.ts';
 import { reduce } from '../../test/support/production-step.ts';
+import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { UsageError } from '../harness/benchmark.ts';
+import { meanOf, percentage } from '../harness/statistics.ts';
 
 const [folds, epochs, batch] = [5, 10, 16];
 const forms: readonly StoredFeatures[] = [
@@ -41,27 +42,38 @@ interface Sample {
   readonly label: number;
 }
 
-const folder = path.resolve(process.argv[2] ?? '.');
-const cacheDirectory = path.join(folder, 'cache');
-const patches = storedPatches();
-const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
-const jobs: PreparedJob[] = [];
-for (let fold = 1; fold <= folds; fold++) {
-  const set = ['data.columns.label=move', `data.split.fold=${fold}/${folds}`];
-  const jobText = readFileSync(path.join(folder, 'job.yaml'), 'utf8');
-  jobs.push(await prepareJob({ jobText, fileName: 'job.yaml', set, baseDir: folder, cacheDirectory }));
+export interface GridResult {
+  readonly features: StoredFeatures;
+  readonly bytesPerClip: number;
+  /** One per fold. */
+  readonly accuracies: readonly number[];
 }
-for (const form of forms) {
-  const trials = jobs.map((job) => trained(job, form));
-  const figures = testedMetrics(trials).map((figure) => `${figure.name} ${spreadText(figure)}`);
-  const each = trials.map(({ test }) => (100 * test.accuracy).toFixed(1)).join(' ');
-  process.stdout.write(`${JSON.stringify(form)}, ${trials[0]?.bytes} bytes: ${figures.join(', ')} (${each})\n`);
+
+export async function benchFeatureGrid(options: BenchmarkOptions, print: Print): Promise<GridResult[]> {
+  if (options.folder === undefined) throw new UsageError('--folder must name the folder of a feature-reuse run');
+  const folder = path.resolve(options.folder);
+  const cacheDirectory = path.join(folder, 'cache');
+  const patches = storedPatches(cacheDirectory);
+  const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
+  const jobs: PreparedJob[] = [];
+  for (let fold = 1; fold <= folds; fold++) {
+    const set = ['data.columns.label=move', `data.split.fold=${fold}/${folds}`];
+    const jobText = readFileSync(path.join(folder, 'job.yaml'), 'utf8');
+    jobs.push(await prepareJob({ jobText, fileName: 'job.yaml', set, baseDir: folder, cacheDirectory }));
+  }
+  return forms.map((features) => {
+    const trials = jobs.map((job) => trained(engine, job, patches, features));
+    const accuracies = trials.map(({ accuracy }) => accuracy);
+    const bytesPerClip = trials[0]?.bytes ?? 0;
+    print(`${JSON.stringify(features)}, ${bytesPerClip} bytes: ${accuracies.map(percentage).join(', ')}`);
+    return { features, bytesPerClip, accuracies };
+  });
 }
 
 /** Every patch of every clip, by the clips' keys. */
-function storedPatches(): ReadonlyMap<string, Uint8Array> {
+function storedPatches(cacheDirectory: string): ReadonlyMap<string, Uint8Array> {
   const level = storedLevels(path.join(cacheDirectory, featureFolder)).find(({ name }) => name.endsWith('patch_grid'));
-  assert.ok(level, `found no features in ${folder}; run feature-reuse.ts first`);
+  if (!level) throw new UsageError(`found no features in ${cacheDirectory}; run feature-reuse first`);
   const { rowBytes } = JSON.parse(readFileSync(path.join(level.directory, 'level.json'), 'utf8'));
   const rows = new Map<string, Uint8Array>();
   for (const pack of packsOf(level.directory)) {
@@ -84,7 +96,12 @@ function headOf({ job, graph }: PreparedJob, form: StoredFeatures): Graph {
   return replaceHead(trunk, { cut: 'patches', head, inputShape });
 }
 
-function trained(prepared: PreparedJob, form: StoredFeatures) {
+function trained(
+  engine: Engine,
+  prepared: PreparedJob,
+  patches: ReadonlyMap<string, Uint8Array>,
+  form: StoredFeatures,
+) {
   const { job, manifest } = prepared;
   const { seed, loss } = job.train;
   const { optimizer, learningRate, name } = job.stages[0] as ResolvedStage;
@@ -124,16 +141,14 @@ function trained(prepared: PreparedJob, form: StoredFeatures) {
   }
   const answered = inBatches(samplesOf('test')).flatMap((samples) => {
     const { features, labels } = joined(samples);
-    const { answers, losses } = program.evaluate(features, labels);
+    const { answers } = program.evaluate(features, labels);
     const size = answers.length / batch;
     const told = (i: number): number => argmax(answers.subarray(i * size, (i + 1) * size));
-    return samples.map(({ label }, i) => ({ accuracy: Number(told(i) === label), loss: losses[i] as number }));
+    return samples.map(({ label }, i) => Number(told(i) === label));
   });
   program.dispose();
   model.dispose();
-  const mean = (of: 'accuracy' | 'loss'): number => answered.reduce((sum, one) => sum + one[of], 0) / answered.length;
-  const test = { accuracy: mean('accuracy'), loss: mean('loss'), count: answered.length };
-  return { test, bytes: sampleBytesAt(graph, partition) };
+  return { accuracy: meanOf(answered), bytes: sampleBytesAt(graph, partition) };
 }
 
 function inBatches<T>(all: readonly T[]): T[][] {

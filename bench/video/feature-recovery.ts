@@ -1,21 +1,21 @@
 // Measures the feature extraction work lost to killed trainers, on 450 clips of 16 x 112 x 112. Two and four trainers
 // share the pass, once undisturbed and once with all but one killed midway. Blocks are stored as soon as they are
 // computed, so their count measures the work.
-// Usage: `node --import tsx bench/video/feature-recovery.ts`
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { featureFolder } from '@thaw/common/data/feature-files.ts';
 import { blockSize } from '@thaw/common/model/block-size.ts';
-import type { Report } from '@thaw/common/results/report.ts';
 import { packsOf, storedLevels } from '@thaw/trainer/cache/disk/pack-folder.ts';
 import { stringify } from 'yaml';
+import { reportIn } from '../../test/support/determinism.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import { startThaw, until } from '../../test/support/thaw-process.ts';
+import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder } from '../harness/benchmark.ts';
 
 const clips = 450;
 const job = {
@@ -29,22 +29,29 @@ const job = {
   train: { schedule: { preset: 'linear-probe', epochs: 2 } },
 };
 
-const folder = await mkdtemp(path.join(tmpdir(), 'thaw-killed-pass-'));
-try {
-  await writeFile(path.join(folder, 'job.yaml'), stringify(job));
-  const alone = await passOf(1, 0);
-  for (const trainers of [2, 4]) {
-    const undisturbed = await passOf(trainers, 0);
-    const killed = await passOf(trainers, trainers - 1);
-    assert.deepEqual([undisturbed.digest, killed.digest], [alone.digest, alone.digest]);
-    assert.ok(killed.blocks <= undisturbed.blocks + trainers - 1, 'expected at most one extra block per kill');
-  }
-} finally {
-  await rm(folder, { recursive: true });
+export async function benchFeatureRecovery(_: BenchmarkOptions, print: Print): Promise<object[]> {
+  return inFolder(async (folder) => {
+    const results: object[] = [];
+    const measure = async (trainers: number, kills: number) => {
+      const pass = await extract(folder, trainers, kills);
+      print(`${trainers} trainers, ${kills} killed: ${pass.blocks} blocks, ${pass.digest}`);
+      results.push({ trainers, kills, ...pass });
+      return pass;
+    };
+    await writeFile(path.join(folder, 'job.yaml'), stringify(job));
+    const alone = await measure(1, 0);
+    for (const trainers of [2, 4]) {
+      const undisturbed = await measure(trainers, 0);
+      const killed = await measure(trainers, trainers - 1);
+      assert.deepEqual([undisturbed.digest, killed.digest], [alone.digest, alone.digest]);
+      assert.ok(killed.blocks <= undisturbed.blocks + trainers - 1, 'expected at most one extra block per kill');
+    }
+    return results;
+  });
 }
 
 /** Runs the job, and kills `kills` trainers once a third of the clips are cached. */
-async function passOf(trainers: number, kills: number): Promise<{ digest: string; blocks: number }> {
+async function extract(folder: string, trainers: number, kills: number): Promise<{ digest: string; blocks: number }> {
   const out = `out-${trainers}-${kills}`;
   const cache = await ownCache(path.join(folder, `cache-${trainers}-${kills}`));
   const args = ['run', 'job.yaml', '--out', out, '--json', '--trainers', String(trainers)];
@@ -54,9 +61,8 @@ async function passOf(trainers: number, kills: number): Promise<{ digest: string
   for (const { pid } of family.filter(({ role }) => role === 'trainer').slice(0, kills)) process.kill(pid, 'SIGKILL');
   const { status, said } = await run.ended;
   assert.equal(status, 0, said);
-  const { weightsDigest } = JSON.parse(await readFile(path.join(folder, out, 'report.json'), 'utf8')) as Report;
+  const { weightsDigest } = await reportIn(path.join(folder, out));
   const blocks = storedBlocks(cache);
-  process.stdout.write(`${trainers} trainers, ${kills} killed: ${blocks} blocks, ${weightsDigest}\n`);
   return { digest: weightsDigest, blocks };
 }
 

@@ -1,16 +1,18 @@
 // Runs a frozen V-JEPA 2 once over 450 clips of 16 x 112 x 112, then measures the cost of a second task on the cached
-// features. Takes 40 minutes on one core. FOLDER keeps the job and its features for feature-grid.ts.
-// Usage: `node --import tsx bench/video/feature-reuse.ts FOLDER`
+// features. --folder keeps the job and its features for feature-grid.ts.
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Report } from '@thaw/common/results/report.ts';
 import { stringify } from 'yaml';
+import { reportIn } from '../../test/support/determinism.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import { watchResourceUsage } from '../../test/support/resource-usage.ts';
+import type { ThawOptions } from '../../test/support/thaw-process.ts';
 import { startThaw } from '../../test/support/thaw-process.ts';
+import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { inFolder, reportFailure } from '../harness/benchmark.ts';
 
 const everything = '{precision: float32}';
 /** The second task has nine directions instead of five kinds of motion. */
@@ -27,25 +29,28 @@ const job = {
   trainers: { replicas: 1 },
 };
 
-const [, , named] = process.argv;
-assert.ok(named, 'missing argument FOLDER, which needs 2 GB of free space');
-const folder = path.resolve(named);
-const cache = path.join(folder, 'cache');
-const place = { cwd: folder, env: { THAW_CACHE: existsSync(cache) ? cache : await ownCache(cache) } };
-await writeFile(path.join(folder, 'job.yaml'), stringify(job));
-// Every reduced form is derived from the features of this pass.
-const first = await timed('first task', ['--set', `model.features=${everything}`]);
-await timed('first task with default features', []);
-const second = await timed('second task', directions);
-process.stdout.write(
-  `the second task's stages take 1/${(first.stages / second.stages).toFixed(0)} of the first task's CPU time\n`,
-);
-assert.equal(second.computed, 0);
-assert.ok(first.stages >= 50 * second.stages);
+export async function benchFeatureReuse(options: BenchmarkOptions, print: Print): Promise<object[]> {
+  return inFolder(async (folder) => {
+    const cache = path.join(folder, 'cache');
+    const location = { cwd: folder, env: { THAW_CACHE: existsSync(cache) ? cache : await ownCache(cache) } };
+    await writeFile(path.join(folder, 'job.yaml'), stringify(job));
+    // Every reduced form is derived from the features of this pass.
+    const first = await timed('first task', ['--set', `model.features=${everything}`], location, print);
+    const reduced = await timed('first task with default features', [], location, print);
+    const second = await timed('second task', directions, location, print);
+    print(
+      `the second task's stages take 1/${(first.stageCpuSeconds / second.stageCpuSeconds).toFixed(0)} of the first task's CPU time`,
+    );
+    assert.equal(second.computed, 0);
+    if (first.stageCpuSeconds < 50 * second.stageCpuSeconds)
+      reportFailure('the second task takes more than 1/50 of the CPU time');
+    return [first, reduced, second];
+  }, options.folder);
+}
 
 /** Runs the job, and prints the CPU time of all its processes before, during and after its stages and test. */
-async function timed(what: string, more: readonly string[]): Promise<{ stages: number; computed: number }> {
-  const run = await startThaw(['run', 'job.yaml', '--out', 'out', '--overwrite', '--json', ...more], place);
+async function timed(what: string, more: readonly string[], location: ThawOptions, print: Print) {
+  const run = await startThaw(['run', 'job.yaml', '--out', 'out', '--overwrite', '--json', ...more], location);
   const marks = new Map<string, number>();
   const { processorSeconds: total } = watchResourceUsage(run, ({ processorSeconds }) => {
     for (const kind of ['stageStarted', 'tested']) {
@@ -55,12 +60,12 @@ async function timed(what: string, more: readonly string[]): Promise<{ stages: n
   const { status, said } = await run.ended;
   assert.equal(status, 0, said);
   const [begun = 0, tested = 0] = marks.values();
-  const { test, featureCache } = JSON.parse(await readFile(path.join(folder, 'out/report.json'), 'utf8')) as Report;
+  const { test, featureCache } = await reportIn(path.join(location.cwd, 'out'));
   const [start, stages, end] = [begun, tested - begun, total() - tested].map((seconds) => seconds.toFixed(1));
   const { computed = 0, writtenBytes = 0 } = featureCache ?? {};
-  process.stdout.write(
+  print(
     `${what}: start ${start} s, stages and test ${stages} s, export ${end} s; ${computed} clips computed, ` +
-      `${(writtenBytes / 1e6).toFixed(1)} MB stored; accuracy ${test.accuracy}\n`,
+      `${(writtenBytes / 1e6).toFixed(1)} MB stored; accuracy ${test.accuracy}`,
   );
-  return { stages: tested - begun, computed };
+  return { what, cpuSeconds: total(), stageCpuSeconds: tested - begun, computed };
 }

@@ -49,11 +49,11 @@ export interface Look {
 
 const pointsWanted = 300;
 
-export function stepOf({ from, to }: Look): number {
+function stepOf({ from, to }: Look): number {
   return Math.max(1, Math.ceil((to - from) / pointsWanted));
 }
 
-export function filled(text: string, look: Look): string {
+function filled(text: string, look: Look): string {
   const step = stepOf(look);
   const values: Names = {
     // Grafana uses at least four scrape intervals.

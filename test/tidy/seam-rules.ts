@@ -150,7 +150,7 @@ const drawsItself = new Set(['services/cli/inference/progress-line.ts']);
 
 /** The entry points of npm scripts, launchers and users. */
 const program =
-  /^(services\/([^/]+\/main|api\/index)|test\/(sim|gpu|e2e\/chaos)\/main|test\/.+\.(parity|cluster|gpu|check)|test\/cluster\/scenarios\/[^/]+|bench\/.+|scripts\/[^/]+)\.ts$/;
+  /^(services\/([^/]+\/main|api\/index)|test\/(sim|gpu|e2e\/chaos)\/main|test\/.+\.(parity|cluster|gpu|check)|test\/cluster\/scenarios\/[^/]+|bench\/main|scripts\/[^/]+)\.ts$/;
 
 /** Returns unreachable files, and production code that only tests reach. */
 export function deadFiles(sources: readonly Source[]): string[] {

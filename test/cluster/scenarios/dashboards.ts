@@ -16,7 +16,7 @@ import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { parse } from 'yaml';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
-import { apply, clusterEnvironment, kubectl, readJob, until, untilCondition } from '../../cluster/kubectl.ts';
+import { apply, clusterEnvironment, kubectl, readJob, until, untilCondition } from '../kubectl.ts';
 import { failingJob, sweep, waitingJob, writeData } from './dashboards/jobs.ts';
 import { faultsAt, type Moment } from './dashboards/panel-checks.ts';
 import { runPrometheus } from './dashboards/prometheus.ts';

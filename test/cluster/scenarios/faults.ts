@@ -3,9 +3,9 @@
 // Usage: `node --import tsx test/cluster/scenarios/faults.ts [CASE…]`
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { apply, kubectl, readJob, until, untilCondition, watchJobs } from '../../cluster/kubectl.ts';
-import { smallJob } from '../../cluster/small-job.ts';
-import { brokenRules } from '../../cluster/status-rules.ts';
+import { apply, kubectl, readJob, until, untilCondition, watchJobs } from '../kubectl.ts';
+import { smallJob } from '../small-job.ts';
+import { brokenRules } from '../status-rules.ts';
 import { cases } from './faults/cases.ts';
 import { limitsIn, requireNothingLeft } from './faults/disruptions.ts';
 

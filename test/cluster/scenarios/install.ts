@@ -8,8 +8,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { parse, stringify } from 'yaml';
-import { apply, clusterEnvironment, kubectl, until } from '../../cluster/kubectl.ts';
-import { smallJob } from '../../cluster/small-job.ts';
+import { apply, clusterEnvironment, kubectl, until } from '../kubectl.ts';
+import { smallJob } from '../small-job.ts';
 import { differences, inventory } from './install/inventory.ts';
 import { byHelm, byThaw, overlay, thaw, type Way } from './install/methods.ts';
 

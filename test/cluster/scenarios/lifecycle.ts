@@ -2,7 +2,7 @@
 // job, and access control. Prints one line per case; the exit status shows whether all passed.
 // Usage: `node --import tsx test/cluster/scenarios/lifecycle.ts [CASE…]`
 
-import { kubectl } from '../../cluster/kubectl.ts';
+import { kubectl } from '../kubectl.ts';
 import { blockedCases } from './lifecycle/blocked.ts';
 import { endCases } from './lifecycle/ends.ts';
 import { refusals, rights } from './lifecycle/refusals.ts';

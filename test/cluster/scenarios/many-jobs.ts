@@ -3,8 +3,8 @@
 // Usage: `node --import tsx test/cluster/scenarios/many-jobs.ts`
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { apply, kubectl, readJob, until } from '../../cluster/kubectl.ts';
-import { smallJob } from '../../cluster/small-job.ts';
+import { apply, kubectl, readJob, until } from '../kubectl.ts';
+import { smallJob } from '../small-job.ts';
 
 const namespace = 'proof-hundred';
 const jobs = 100;

@@ -24,9 +24,9 @@ import {
   untilCondition,
   watchJobs,
   watchObjects,
-} from '../../cluster/kubectl.ts';
-import { smallJob } from '../../cluster/small-job.ts';
-import { brokenRules } from '../../cluster/status-rules.ts';
+} from '../kubectl.ts';
+import { smallJob } from '../small-job.ts';
+import { brokenRules } from '../status-rules.ts';
 
 const waitSeconds = 900;
 /** Bytes that a trainer must have sent before its routes are compared: those of several steps. */

@@ -9,9 +9,9 @@ import assert from 'node:assert/strict';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { conditionOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import { baseName, kueueLabels, labels } from '@thaw/common/cluster/names.ts';
-import { apply, kubectl, readJob, until, untilCondition, watchJobs } from '../../cluster/kubectl.ts';
-import { smallJob } from '../../cluster/small-job.ts';
-import { brokenRules } from '../../cluster/status-rules.ts';
+import { apply, kubectl, readJob, until, untilCondition, watchJobs } from '../kubectl.ts';
+import { smallJob } from '../small-job.ts';
+import { brokenRules } from '../status-rules.ts';
 import { requireNothingLeft } from './faults/disruptions.ts';
 
 const queue = 'proof';

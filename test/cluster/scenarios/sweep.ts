@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { apply, kubectl, readJob, until, untilCondition } from '../../cluster/kubectl.ts';
-import { smallJob } from '../../cluster/small-job.ts';
+import { apply, kubectl, readJob, until, untilCondition } from '../kubectl.ts';
+import { smallJob } from '../small-job.ts';
 
 const [namespace, alone] = ['proof-sweep', 'proof-sweep-alone'];
 const started = performance.now();

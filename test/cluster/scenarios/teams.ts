@@ -14,8 +14,8 @@ import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-jo
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { parse } from 'yaml';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
-import { apply, clusterEnvironment, kubectl, readJob, until, untilCondition } from '../../cluster/kubectl.ts';
 import { writeTinyJob } from '../../support/fixtures/tiny-job.ts';
+import { apply, clusterEnvironment, kubectl, readJob, until, untilCondition } from '../kubectl.ts';
 
 const [walled, team, stranger] = ['teams-walled', 'teams-own', 'teams-stranger'];
 const deploy = path.join(repositoryRoot, 'deploy', 'k8s');

@@ -7,14 +7,8 @@ import { execFileSync } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import {
-  assertSameDetr,
-  type DetrCase,
-  type DetrResult,
-  tinyCase,
-  trainDetr,
-} from '../../parity/torch/detr-training.ts';
 import { writeTinyDetr } from '../../support/fixtures/tiny-detr.ts';
+import { assertSameDetr, type DetrCase, type DetrResult, tinyCase, trainDetr } from './detr-training.ts';
 
 async function compare(folder: string, given: DetrCase): Promise<DetrResult> {
   const args = ['-B', path.join(import.meta.dirname, 'detr_model.py'), folder, JSON.stringify(given)];

@@ -1,7 +1,7 @@
 // Lists all objects in a cluster, one per line. Comparing two lists shows what a command added, removed or changed.
 
 import { createHash } from 'node:crypto';
-import { kubectl } from '../../../cluster/kubectl.ts';
+import { kubectl } from '../../kubectl.ts';
 
 interface Listed {
   readonly kind: string;

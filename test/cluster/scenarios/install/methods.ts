@@ -5,7 +5,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { repositoryRoot } from '../../../../services/setup/locations.mjs';
-import { clusterEnvironment } from '../../../cluster/kubectl.ts';
+import { clusterEnvironment } from '../../kubectl.ts';
 
 export interface Chosen {
   readonly image: string;

@@ -3,8 +3,8 @@
 
 import { type Condition, conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { Pod } from '../../../../services/operator/objects/kubernetes.ts';
-import { apply, kubectl, until, watchObjects } from '../../../cluster/kubectl.ts';
-import { smallJob } from '../../../cluster/small-job.ts';
+import { apply, kubectl, until, watchObjects } from '../../kubectl.ts';
+import { smallJob } from '../../small-job.ts';
 
 const secondsMax = 10;
 /** How long a job may take until its coordinator has started, on a busy machine. */

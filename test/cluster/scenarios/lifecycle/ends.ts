@@ -6,8 +6,8 @@ import path from 'node:path';
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, defaultClaim, resultFolder } from '@thaw/common/cluster/names.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { apply, kubectl, readJob, until, untilCondition } from '../../../cluster/kubectl.ts';
-import { smallJob } from '../../../cluster/small-job.ts';
+import { apply, kubectl, readJob, until, untilCondition } from '../../kubectl.ts';
+import { smallJob } from '../../small-job.ts';
 
 const startSeconds = 300;
 const endSeconds = 600;

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
-import { apply, kubectl } from '../../../cluster/kubectl.ts';
-import { changed, type RefusedJob, refusedChanges, refusedJobs } from '../../../cluster/refused-jobs.ts';
-import { smallJob } from '../../../cluster/small-job.ts';
+import { apply, kubectl } from '../../kubectl.ts';
+import { changed, type RefusedJob, refusedChanges, refusedJobs } from '../../refused-jobs.ts';
+import { smallJob } from '../../small-job.ts';
 
 export async function refusals(namespace: string): Promise<string> {
   // The job starts suspended, so it has no pods.

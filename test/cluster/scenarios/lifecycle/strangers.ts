@@ -7,9 +7,9 @@ import { readFile } from 'node:fs/promises';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { labels, type PodRole, ports } from '@thaw/common/cluster/names.ts';
 import { credentialsName } from '../../../../services/operator/objects/credentials.ts';
-import { apply, kubectl, readJob, until } from '../../../cluster/kubectl.ts';
-import { changed } from '../../../cluster/refused-jobs.ts';
-import { smallJob } from '../../../cluster/small-job.ts';
+import { apply, kubectl, readJob, until } from '../../kubectl.ts';
+import { changed } from '../../refused-jobs.ts';
+import { smallJob } from '../../small-job.ts';
 
 const trainingSeconds = 300;
 const policySeconds = 60;

@@ -10,8 +10,8 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
 import { repositoryRoot } from '../../../../services/setup/locations.mjs';
-import { clusterEnvironment } from '../../../cluster/kubectl.ts';
 import { writeTinyJob } from '../../../support/fixtures/tiny-job.ts';
+import { clusterEnvironment } from '../../kubectl.ts';
 
 export interface Release {
   /** Contains the tiny model, its images and `job.yaml`. */

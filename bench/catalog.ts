@@ -1,0 +1,314 @@
+// Every benchmark, by subject. Modules load on demand, so that one benchmark's imports never add to another's memory.
+
+import type { Benchmark, BenchmarkOptions } from './harness/benchmark.ts';
+
+export interface Entry {
+  readonly summary: string;
+  /** Prerequisites and cost. */
+  readonly note?: string;
+  /** The options that the benchmark takes, each with its default or an uppercase placeholder. */
+  readonly options?: { readonly [Name in keyof BenchmarkOptions]: string };
+  load(options: BenchmarkOptions): Promise<Benchmark>;
+  /** Gives a variant a result file of its own. */
+  fileSuffix?(options: BenchmarkOptions): string;
+  /** Results accumulate over invocations, so the options of the last one do not describe them. */
+  readonly accumulates?: boolean;
+}
+
+export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> = {
+  Quality: {
+    quality: {
+      summary: 'Default settings vs. standard recipes on public data',
+      note: 'Results accumulate. An hf: method is logistic regression on that model.',
+      options: {
+        datasets: 'banking,raccoons (default: all)',
+        methods: 'thaw,recipe (also: baseline, hf:OWNER/NAME)',
+        passes: '3 (seeds)',
+        baseline: 'COMMIT',
+      },
+      load: async () => (await import('./quality/quality.ts')).benchQuality,
+      accumulates: true,
+    },
+    'text-accuracy': {
+      summary: 'Text tasks with few labels vs. transformers',
+      note: 'Takes 100 minutes of CPU time.',
+      options: { cases: 'classes-200,classes-2000,ner,answers,pairs', passes: '3 (seeds)' },
+      load: async () => (await import('./text/text-accuracy.ts')).benchTextAccuracy,
+    },
+    detr: {
+      summary: 'Object detection vs. DETR at equal CPU time',
+      note: 'Takes 10 minutes.',
+      load: async () => (await import('./detection/detr.ts')).benchDetr,
+    },
+    rcnn: {
+      summary: 'Instance masks and keypoints vs. torchvision',
+      note: 'Takes 15 minutes per case.',
+      options: { cases: 'object-masks,poses' },
+      load: async () => (await import('./detection/rcnn.ts')).benchRcnn,
+    },
+    forgetting: {
+      summary: 'Accuracy on an earlier task after fine-tuning',
+      options: { images: '24', sizes: '96', epochs: '6', passes: '3 (seeds)' },
+      load: async () => (await import('./images/forgetting.ts')).benchForgetting,
+    },
+  },
+  'Training speed': {
+    start: {
+      summary: 'Time to the first step and prediction vs. Python',
+      options: {
+        networks: 'mobilenetV2,resnet50,vjepa2,distilbert,distilgpt2',
+        sizes: 'SIZES (only the models with these input sizes)',
+        passes: '3',
+      },
+      load: async () => (await import('./engine/start.ts')).benchStart,
+    },
+    'epoch-time': {
+      summary: 'Epochs on a frozen backbone vs. Keras',
+      options: { images: '256', sizes: '224', epochs: '4' },
+      load: async () => (await import('./images/epoch-time.ts')).benchEpochTime,
+    },
+    'time-to-result': {
+      summary: 'A whole staged job vs. PyTorch DDP',
+      options: {
+        images: '256',
+        networks: 'vgg16,mobilenetV2',
+        sizes: '96,224',
+        epochs: "10 (of VGG16's first stage, other stages have half)",
+        workers: '1 (DataLoader processes per PyTorch process)',
+      },
+      load: async () => (await import('./images/time-to-result.ts')).benchTimeToResult,
+    },
+    step: {
+      summary: 'One step of an image model vs. PyTorch',
+      options: { networks: 'vgg16,mobilenetV2', sizes: '96,224', steps: '10' },
+      load: async () => (await import('./images/step.ts')).benchStep,
+    },
+    texts: {
+      summary: 'Steps and epochs of distilgpt2 vs. PyTorch',
+      options: {
+        networks: "'the last 2 blocks,all blocks,adapters' (trained layers)",
+        steps: '10',
+        passes: '2',
+        epochs: '3 (0: steps only)',
+      },
+      load: async () => (await import('./text/texts.ts')).benchTexts,
+    },
+    sweep: {
+      summary: 'A sweep vs. separate runs and Optuna',
+      options: { images: '500 (per digit)', networks: 'halving,grid,alone,Optuna (halving always runs)' },
+      load: async () => (await import('./images/sweep.ts')).benchSweep,
+    },
+  },
+  'Models and engines': {
+    published: {
+      summary: 'Logits, losses and speed vs. timm and transformers',
+      note: 'Takes 15 minutes.',
+      options: { networks: 'timm/resnet34.a1_in1k (default: all)' },
+      load: async () => (await import('./models/published.ts')).benchPublished,
+    },
+    'onnx-import': {
+      summary: 'Architectures that load and train from ONNX',
+      options: {
+        cases: 'held-out,popular (model lists)',
+        networks: "'timm:resnet18 dynamo open 64' (instead of the lists)",
+        engine: 'tensorflow (or wasm)',
+        folder: 'FOLDER (keeps and reuses the ONNX files)',
+      },
+      load: async () => (await import('./models/onnx-import.ts')).benchOnnxImport,
+    },
+    products: {
+      summary: 'bfloat16 vs. float32 matmuls',
+      options: { networks: 'mobilenetV2,resnet50,distilbert,vjepa2', passes: '5' },
+      load: async () => (await import('./engine/products.ts')).benchProducts,
+    },
+    engines: {
+      summary: 'The WebAssembly engine vs. TensorFlow',
+      options: { passes: '3' },
+      load: async () => (await import('./engine/engines.ts')).benchEngines,
+    },
+    profile: {
+      summary: 'Time, memory and copies of one step in TensorFlow',
+      options: {
+        networks: 'mobilenetV2 (one built-in model)',
+        select: "'head/**,last(1)' (trainable layers)",
+        gpus: '0',
+      },
+      load: async () => (await import('./engine/profile.ts')).benchProfile,
+    },
+    gpu: {
+      summary: 'Transfers, launches and memory on a null CUDA driver',
+      options: {
+        networks: 'resnet50,distilbert,smollm2,frozen-resnet50,vjepa2,keras',
+        members: '1,2',
+        tflops: '1 (of the simulated GPU for vjepa2)',
+        baseline: 'COMMIT',
+      },
+      load: async () => (await import('./engine/gpu.ts')).benchGpu,
+    },
+  },
+  'Chat models': {
+    sft: {
+      summary: 'LoRA loss and step time vs. TRL',
+      load: async () => (await import('./chat/sft.ts')).benchSft,
+    },
+    'loss-masks': {
+      summary: 'Trained tokens of each chat template vs. TRL',
+      load: async () => (await import('./chat/loss-masks.ts')).benchLossMasks,
+    },
+    'chat-accuracy': {
+      summary: 'Exact matches after training with default settings',
+      note: 'Takes 20 minutes.',
+      load: async () => (await import('./chat/chat-accuracy.ts')).benchChatAccuracy,
+    },
+    'chat-exports': {
+      summary: 'Generated tokens vs. transformers and llama.cpp',
+      note: 'Needs llama-server on PATH.',
+      options: { folder: 'FOLDER (keeps and reuses the trained model)' },
+      load: async () => (await import('./chat/chat-exports.ts')).benchChatExports,
+    },
+    prefill: {
+      summary: 'Prefill and decoding time vs. transformers',
+      load: async () => (await import('./chat/prefill.ts')).benchPrefill,
+    },
+    memory: {
+      summary: 'Peak memory with large frozen models',
+      note: 'The limit case needs root.',
+      options: { cases: 'adapters,limit' },
+      load: async () => (await import('./chat/memory.ts')).benchMemory,
+    },
+  },
+  Video: {
+    clips: {
+      summary: 'Inflated ResNets vs. Keras and PyTorch',
+      options: {
+        networks: 'resnet18,resnet50',
+        passes: '3 (0: epochs only)',
+        images: '200 (videos, 0: no epochs)',
+        epochs: '3',
+      },
+      load: async () => (await import('./video/clips.ts')).benchClips,
+    },
+    decoding: {
+      summary: 'Video decoding vs. PyAV and torchcodec',
+      options: { images: '21 (clips per video)', passes: '5' },
+      load: async () => (await import('./video/decoding.ts')).benchDecoding,
+    },
+    'camera-moves': {
+      summary: 'Accuracy of V-JEPA 2 vs. an inflated ResNet-18',
+      load: async () => (await import('./video/camera-moves.ts')).benchCameraMoves,
+    },
+    'action-detection': {
+      summary: 'Temporal action detection vs. ActionFormer',
+      note: "Build the clone's libs/utils extension in place first.",
+      options: { folder: 'FOLDER (required: a clone of happyharrycn/actionformer_release)' },
+      load: async () => (await import('./video/action-detection.ts')).benchActionDetection,
+    },
+    'feature-reuse': {
+      summary: 'Cost of a second task on cached features',
+      note: 'Takes 40 minutes of CPU time.',
+      options: { folder: 'FOLDER (keeps 2 GB of features for feature-grid)' },
+      load: async () => (await import('./video/feature-reuse.ts')).benchFeatureReuse,
+    },
+    'feature-grid': {
+      summary: 'Accuracy by size of the cached features',
+      options: { folder: 'FOLDER (required: the folder of a feature-reuse run)' },
+      load: async () => (await import('./video/feature-grid.ts')).benchFeatureGrid,
+    },
+    'feature-recovery': {
+      summary: 'Feature extraction lost to killed trainers',
+      load: async () => (await import('./video/feature-recovery.ts')).benchFeatureRecovery,
+    },
+    retraining: {
+      summary: 'Cost of a scheduled run with 10% new clips',
+      note: 'Needs test/cluster with an installed operator. Takes 40 minutes.',
+      load: async () => (await import('./video/retraining.ts')).benchRetraining,
+    },
+  },
+  Inference: {
+    serving: {
+      summary: 'thaw serve vs. FastAPI with onnxruntime',
+      options: { networks: 'resnet18,mobilenetV2', seconds: '3', passes: '3' },
+      load: async () => (await import('./inference/serving.ts')).benchServing,
+    },
+    embeddings: {
+      summary: 'thaw embed vs. timm and sentence-transformers',
+      options: { cases: 'images,texts' },
+      load: async () => (await import('./inference/embeddings.ts')).benchEmbeddings,
+    },
+    search: {
+      summary: 'thaw nearest vs. NumPy',
+      load: async () => (await import('./inference/embeddings.ts')).benchSearch,
+    },
+  },
+  'Distributed training': {
+    allreduce: {
+      summary: 'All-reduce vs. Gloo',
+      note: 'Simulated hosts need root.',
+      options: {
+        members: '2,4 (between hosts: 2,4,8,16)',
+        megabytes: '1,4,16,64 (between hosts: 8)',
+        seconds: '1',
+        passes: '3',
+        megabits: 'SPEED (of links between simulated hosts, 0: unlimited)',
+        networks: 'mesh,broker,cluster (topologies between hosts)',
+      },
+      load: async ({ megabits }) =>
+        megabits === undefined
+          ? (await import('./allreduce/allreduce.ts')).benchAllreduce
+          : (await import('./allreduce/allreduce-links.ts')).benchAllreduceLinks,
+      fileSuffix: ({ megabits }) => (megabits === undefined ? '' : megabits === 0 ? '-topologies' : '-links'),
+    },
+    scaling: {
+      summary: 'Throughput of a whole job on simulated hosts',
+      note: 'Needs root.',
+      options: { members: '1,2,4,8', megabits: '40', steps: '7', baseline: 'COMMIT' },
+      load: async () => (await import('./allreduce/scaling.ts')).benchScaling,
+    },
+    switch: {
+      summary: 'Time lost when the number of trainers changes',
+      options: { megabytes: '1,500 (of training state)', passes: '3' },
+      load: async () => (await import('./coordination/switch.ts')).benchSwitch,
+    },
+    goodput: {
+      summary: 'Progress while trainers are killed',
+      options: { seconds: '200' },
+      load: async () => (await import('./coordination/goodput.ts')).benchGoodput,
+    },
+    outage: {
+      summary: 'Progress while the coordinator is down',
+      options: { passes: '5' },
+      load: async () => (await import('./coordination/outage.ts')).benchOutage,
+    },
+    'control-plane': {
+      summary: 'Coordinator load with many simulated trainers',
+      options: { members: '8,64,256', seconds: '15' },
+      load: async () => (await import('./coordination/control-plane.ts')).benchControlPlane,
+    },
+    broadcast: {
+      summary: 'Sending the initial weights to trainers',
+      options: { members: '1,4,8', megabytes: '500' },
+      load: async () => (await import('./coordination/broadcast.ts')).benchBroadcast,
+    },
+  },
+  Datasets: {
+    'large-set': {
+      summary: 'Validating and starting on a million images',
+      options: { images: '1000000' },
+      load: async () => (await import('./data/large-set.ts')).benchLargeSet,
+    },
+    downloads: {
+      summary: 'Share of a remote dataset that each trainer reads',
+      options: { members: '1,2,4' },
+      load: async () => (await import('./data/downloads.ts')).benchDownloads,
+    },
+    bucket: {
+      summary: 'Feature extraction from videos in an S3 bucket',
+      options: { images: '60 (videos)', networks: 'tiny (or resnet18, which adds a PyTorch baseline)' },
+      load: async () => (await import('./data/bucket.ts')).benchBucket,
+    },
+  },
+};
+
+export const benchmarks: ReadonlyMap<string, Entry> = new Map(
+  Object.values(catalog).flatMap((group) => Object.entries(group)),
+);

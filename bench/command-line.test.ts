@@ -1,0 +1,42 @@
+// The command line of the benchmarks, and its agreement with the docs.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { repositoryRoot } from '../services/setup/locations.mjs';
+import { textFiles } from '../test/tidy/text-files.ts';
+import { benchmarks } from './catalog.ts';
+import { parseCommand } from './command-line.ts';
+
+test('options become numbers and lists', () => {
+  const command = parseCommand(['step', '--sizes', '96,224', '--steps=2', '--networks', 'vgg16']);
+  assert.deepEqual('options' in command && command.options, { sizes: [96, 224], steps: 2, networks: ['vgg16'] });
+});
+
+test('a mistake is named before anything runs', () => {
+  const mistakes = {
+    alreduce: /mean allreduce/,
+    'step --stpes 2': /mean --steps/,
+    'step --megabits 2': /--megabits/,
+    'step --steps': /--steps needs/,
+    'step --sizes 96,x': /--sizes: /,
+    'step vgg16': /"vgg16"/,
+  };
+  for (const [line, expected] of Object.entries(mistakes)) assert.throws(() => parseCommand(line.split(' ')), expected);
+});
+
+test('all help fits 80 columns', () => {
+  for (const args of [[], ...Array.from(benchmarks.keys(), (name) => [name, '--help'])]) {
+    const command = parseCommand(args);
+    assert.ok('help' in command);
+    assert.doesNotMatch(command.help, /.{81}/);
+  }
+});
+
+test('the docs cite every benchmark, and only with valid commands', async () => {
+  const docs = (await textFiles(repositoryRoot, 'docs')).map(({ text }) => text).join('\n');
+  const cited = Array.from(docs.matchAll(/`npm run bench -- ([a-z][^`]*)`/g), ([, line = '']) => {
+    const command = parseCommand(line.match(/'[^']*'|\S+/g) ?? []);
+    return 'name' in command && command.name;
+  });
+  assert.deepEqual(new Set(cited), new Set(benchmarks.keys()));
+});
