@@ -4,33 +4,59 @@
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
-import { benchmarkTables, headlineTable } from './benchmark-tables.ts';
+import { benchmarkTables, headlineTable } from './benchmarks/benchmark-tables.ts';
 import { tableOf } from './markdown-table.ts';
 import { modelTable } from './model-table.ts';
 import { sweepFields } from './schemas/sweep-fields.ts';
 
-const marked = /(<!-- generated: (.+?) -->\n)[\s\S]*?(<!-- end -->)/g;
+const marked = /<!-- (generated|transcribed): (.+?) -->\n[\s\S]*?<!-- end -->/g;
+const benchmarkPage = 'docs/benchmarks.md';
+
+/**
+ * Tables that were copied from a benchmark's printed output and have no result file. Each becomes a generated table
+ * when its benchmark next runs. Do not add to this list.
+ */
+const transcribed = new Set(
+  [
+    'action-detection',
+    'allreduce-topologies',
+    'feature-grid',
+    'published',
+    'rcnn',
+    'search',
+    'sft',
+    'text-accuracy',
+  ].map((name) => `benchmark ${name}`),
+);
 
 /** Returns the path and updated text of each page that has generated tables. */
 export async function docTables(root: string): Promise<[string, string][]> {
   const docs = (await readdir(path.join(root, 'docs'))).filter((name) => name.endsWith('.md')).sort();
   const names = ['README.md', ...docs.map((name) => `docs/${name}`)];
   const pages = await Promise.all(names.map((name) => readFile(path.join(root, name), 'utf8')));
-  const tables: ReadonlyMap<string, string> = new Map([
+  const tables = new Map<string, string>([
     ['error codes', errorTable()],
     ['fields of a sweep', tableOf(['field', 'default', 'meaning'], sweepFields())],
     ['networks', modelTable()],
-    ['headline benchmarks', await headlineTable(root)],
     ...(await benchmarkTables(root)),
   ]);
-  return names.flatMap((name, i) => {
+  const benchmarks = fillTables(benchmarkPage, await readFile(path.join(root, benchmarkPage), 'utf8'), tables);
+  tables.set('headline benchmarks', await headlineTable(root, benchmarks));
+  return names.flatMap((name, i): [string, string][] => {
     const page = pages[i] as string;
-    const filled = page.replace(marked, (_, begin: string, table: string, end: string) => {
-      const text = tables.get(table);
-      if (text === undefined) throw new Error(`${name} has a marker for the unknown table "${table}"`);
-      return `${begin}\n${text}\n${end}`;
-    });
-    return page.includes('<!-- generated: ') ? [[name, filled] as [string, string]] : [];
+    return page.includes('<!-- generated: ') ? [[name, fillTables(name, page, tables)]] : [];
+  });
+}
+
+/** Throws for a marker without a table, and for a table without a marker on the benchmark page. */
+export function fillTables(name: string, page: string, tables: ReadonlyMap<string, string>): string {
+  const [row] = /^ *\|.*/m.exec(page.replace(marked, '')) ?? [];
+  if (row && name === benchmarkPage) throw new Error(`${name} has a hand-written table (see bench/README.md): ${row}`);
+  return page.replace(marked, (block, kind: string, table: string) => {
+    const text = tables.get(table);
+    if (text !== undefined) return `<!-- generated: ${table} -->\n\n${text}\n<!-- end -->`;
+    if (kind === 'transcribed' && transcribed.has(table)) return block;
+    throw new Error(`${name} has a marker for the unknown table "${table}"`);
   });
 }
 

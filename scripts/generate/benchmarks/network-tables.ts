@@ -1,7 +1,7 @@
 // Tables of the benchmarks on simulated hosts.
 
-import type { LinkResult } from '../../bench/allreduce/allreduce-links.ts';
-import type { ScalingResult } from '../../bench/allreduce/scaling.ts';
+import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
+import type { ScalingResult } from '../../../bench/allreduce/scaling.ts';
 
 const fixed = (value: number | undefined): string => value?.toFixed(2) ?? '';
 const hostCounts = (results: readonly { readonly hosts: number }[]): number[] => [

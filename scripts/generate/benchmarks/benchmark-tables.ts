@@ -3,29 +3,30 @@
 
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { AllreduceResult } from '../../bench/allreduce/allreduce.ts';
-import type { BroadcastResult } from '../../bench/coordination/broadcast.ts';
-import type { ControlPlaneResult } from '../../bench/coordination/control-plane.ts';
-import type { GoodputResult } from '../../bench/coordination/goodput.ts';
-import type { OutageResult } from '../../bench/coordination/outage.ts';
-import type { SwitchResult } from '../../bench/coordination/switch.ts';
-import type { LargeSetResult } from '../../bench/data/large-set.ts';
-import type { EngineResult } from '../../bench/engine/engines.ts';
-import type { ProductsResult } from '../../bench/engine/products.ts';
-import type { Start } from '../../bench/engine/start.ts';
-import type { BenchmarkOptions } from '../../bench/harness/benchmark.ts';
-import { spreadOf } from '../../bench/harness/statistics.ts';
-import type { EpochTimeResult } from '../../bench/images/epoch-time.ts';
-import type { ForgettingResult } from '../../bench/images/forgetting.ts';
-import type { StepResult } from '../../bench/images/step.ts';
-import type { SweepTime } from '../../bench/images/sweep.ts';
-import type { TimeToResult } from '../../bench/images/time-to-result.ts';
-import type { ServingResult } from '../../bench/inference/serving.ts';
-import type { TextRun, TextStep } from '../../bench/text/texts.ts';
-import type { ClipsResult } from '../../bench/video/clips.ts';
-import type { DecodingResult } from '../../bench/video/decoding.ts';
+import type { AllreduceResult } from '../../../bench/allreduce/allreduce.ts';
+import type { BroadcastResult } from '../../../bench/coordination/broadcast.ts';
+import type { ControlPlaneResult } from '../../../bench/coordination/control-plane.ts';
+import type { GoodputResult } from '../../../bench/coordination/goodput.ts';
+import type { OutageResult } from '../../../bench/coordination/outage.ts';
+import type { SwitchResult } from '../../../bench/coordination/switch.ts';
+import type { LargeSetResult } from '../../../bench/data/large-set.ts';
+import type { EngineResult } from '../../../bench/engine/engines.ts';
+import type { ProductsResult } from '../../../bench/engine/products.ts';
+import type { Start } from '../../../bench/engine/start.ts';
+import type { BenchmarkOptions } from '../../../bench/harness/benchmark.ts';
+import { spreadOf } from '../../../bench/harness/statistics.ts';
+import type { EpochTimeResult } from '../../../bench/images/epoch-time.ts';
+import type { ForgettingResult } from '../../../bench/images/forgetting.ts';
+import type { StepResult } from '../../../bench/images/step.ts';
+import type { SweepTime } from '../../../bench/images/sweep.ts';
+import type { TimeToResult } from '../../../bench/images/time-to-result.ts';
+import type { ServingResult } from '../../../bench/inference/serving.ts';
+import type { TextRun, TextStep } from '../../../bench/text/texts.ts';
+import type { ClipsResult } from '../../../bench/video/clips.ts';
+import type { DecodingResult } from '../../../bench/video/decoding.ts';
+import { type Row, tableOf } from '../markdown-table.ts';
+import { comparisonTables } from './comparison-tables.ts';
 import { gpuTables } from './gpu-tables.ts';
-import { type Row, tableOf } from './markdown-table.ts';
 import { networkTables } from './network-tables.ts';
 import { qualityTables } from './quality-tables.ts';
 
@@ -177,6 +178,7 @@ const tables = {
     percent(accuracy),
   ]),
   ...networkTables,
+  ...comparisonTables,
   allreduce: {
     header: ['trainers', '1 MB', '4 MB', '16 MB', '64 MB', 'throughput relative to Gloo'],
     rows: (results: readonly AllreduceResult[]) => {
@@ -282,7 +284,9 @@ const severalTables: Readonly<Record<string, (results: readonly never[]) => stri
 
 /** Returns every table with its marker name, such as `benchmark step`. */
 export async function benchmarkTables(root: string): Promise<[string, string][]> {
-  const names = (await readdir(path.join(root, folder))).filter((name) => name.endsWith('.json'));
+  // Some benchmarks are cited only in prose.
+  const known = Object.keys({ ...tables, ...severalTables }).map((key) => `${key}.json`);
+  const names = (await readdir(path.join(root, folder))).filter((name) => known.includes(name));
   return Promise.all(
     names.map(async (name): Promise<[string, string]> => {
       const { benchmark, machine, options, results } = await readResults(root, name);
@@ -298,12 +302,11 @@ export async function benchmarkTables(root: string): Promise<[string, string][]>
   );
 }
 
-/** Returns the README's table. The accuracy comparison has no result file, so its row comes from docs/benchmarks.md. */
-export async function headlineTable(root: string): Promise<string> {
+/** Returns the README's table. Its accuracy row comes from `page`, the updated text of docs/benchmarks.md. */
+export async function headlineTable(root: string, page: string): Promise<string> {
   const times: readonly TimeToResult[] = (await readResults(root, 'time-to-result.json')).results;
   const time = times.find(({ network, size }) => network === 'mobilenetV2' && size === 224);
   const [faults] = (await readResults(root, 'goodput.json')).results as readonly GoodputResult[];
-  const page = await readFile(path.join(root, 'docs', 'benchmarks.md'), 'utf8');
   const [, accuracy, baseline] = /DistilBERT \| 2,000 \| (\S+) \| (\S+) \|/.exec(page) ?? [];
   if (!time || !faults || !accuracy) {
     throw new Error(`README.md needs a benchmark that is missing from ${folder} or docs/benchmarks.md`);

@@ -1,7 +1,7 @@
 // Formats the results of the GPU benchmark. A cell shows the baseline's value, if there is one, and the current one.
 
-import type { GpuResult, UnitResult } from '../../bench/engine/gpu.ts';
-import { tableOf } from './markdown-table.ts';
+import type { GpuResult, UnitResult } from '../../../bench/engine/gpu.ts';
+import { tableOf } from '../markdown-table.ts';
 
 type Columns = Readonly<Record<string, (result: UnitResult) => string>>;
 

@@ -1,9 +1,9 @@
 // Tables of the quality benchmark.
 
 import path from 'node:path';
-import { datasets } from '../../bench/quality/datasets.ts';
-import type { QualityResult } from '../../bench/quality/quality.ts';
-import { tableOf } from './markdown-table.ts';
+import { datasets } from '../../../bench/quality/datasets.ts';
+import type { QualityResult } from '../../../bench/quality/quality.ts';
+import { tableOf } from '../markdown-table.ts';
 
 /** The mean of each metric over the seeds, in percent. */
 function scoreText({ runs }: QualityResult): string {
