@@ -15,7 +15,7 @@ test('options become numbers and lists', () => {
 test('a mistake is named before anything runs', () => {
   const mistakes = {
     alreduce: /mean allreduce/,
-    'step --stpes 2': /mean --steps/,
+    'step --stpes 2': /--stpes/,
     'step --megabits 2': /--megabits/,
     'step --steps': /--steps needs/,
     'step --sizes 96,x': /--sizes: /,

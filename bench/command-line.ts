@@ -17,7 +17,8 @@ export function parseCommand(args: readonly string[]): Command {
   if (name === undefined) return { help: listing() };
   const entry = benchmarks.get(name);
   if (!entry) {
-    const hint = suggestion(name, [...benchmarks.keys()]);
+    const [near] = nearest(name, [...benchmarks.keys()]);
+    const hint = near === undefined ? '' : `; did you mean ${near}?`;
     throw new UsageError(`unknown benchmark "${name}"${hint}\n\`npm run bench\` lists all benchmarks.`);
   }
   const help = usage(name, entry);
@@ -27,18 +28,13 @@ export function parseCommand(args: readonly string[]): Command {
   const flags = Object.keys(entry.options ?? {}).map((key) => `--${key}`);
   for (const [key, value] of Object.entries(values)) {
     const flag = `--${key}`;
-    if (!flags.includes(flag)) throw misuse(`${name} has no option ${flag}${suggestion(flag, flags)}`);
+    if (!flags.includes(flag)) throw misuse(`${name} has no option ${flag}`);
     if (typeof value !== 'string' || value.startsWith('--')) throw misuse(`${flag} needs a value`);
   }
   if (extra !== undefined) throw misuse(`unexpected argument "${extra}"`);
   const parsed = optionsSchema.safeParse(values);
   if (parsed.success) return { name, entry, options: parsed.data };
   throw misuse(parsed.error.issues.map(({ path, message }) => `--${String(path[0])}: ${message}`).join('\n'));
-}
-
-function suggestion(given: string, known: readonly string[]): string {
-  const [near] = nearest(given, known);
-  return near === undefined ? '' : `; did you mean ${near}?`;
 }
 
 function listing(): string {

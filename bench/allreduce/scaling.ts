@@ -1,3 +1,6 @@
+// Throughput of a whole job as simulated hosts join it: `thaw run` on the first and `thaw join` on the others, with
+// mutual TLS. Compute is simulated by waiting, and sending the gradient once takes a fifth of a one-trainer step.
+
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -5,8 +8,7 @@ import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { stepLog } from '../../test/support/step-log.ts';
 import { eventsOf, killAll, runThaw, startThaw, type ThawProcess } from '../../test/support/thaw-process.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { type Checkout, checkOut } from '../harness/checkout.ts';
 import { spreadOf } from '../harness/statistics.ts';
 import { type Host, withHosts } from './hosts.ts';

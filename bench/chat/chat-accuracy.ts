@@ -9,8 +9,7 @@ import { exampleCountryChat } from '@thaw/datasets/examples/country-chat.ts';
 import { parseConversation } from '@thaw/datasets/testing/parse-conversation.ts';
 import { openModel } from '@thaw/trainer/inference/model-runner.ts';
 import { cacheDirectory } from '../../services/setup/locations.mjs';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { runCommand } from '../harness/thaw-run.ts';
 
 /** Multiples of four, because four consecutive questions share a passage. */

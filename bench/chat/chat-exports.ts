@@ -13,8 +13,7 @@ import { cacheDirectory } from '../../services/setup/locations.mjs';
 import { withReplaced } from '../../test/support/replaced-bytes.ts';
 import { runThaw } from '../../test/support/thaw-process.ts';
 import { textPython } from '../../test/support/torch.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { requirePython } from '../harness/peer.ts';
 import { runCommand } from '../harness/thaw-run.ts';
 

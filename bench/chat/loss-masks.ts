@@ -14,8 +14,7 @@ import { openChatTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
 import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
 import { cacheDirectory, repositoryRoot } from '../../services/setup/locations.mjs';
 import { trlPython } from '../../test/support/torch.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder, reportFailure } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print, reportFailure } from '../harness/benchmark.ts';
 import { requirePython } from '../harness/peer.ts';
 
 const chatMl = { kind: 'lines', bos: '<|im_start|>', eos: '<|im_end|>' };

@@ -22,8 +22,7 @@ import {
 import { hierarchy, moveTo } from '../../test/support/memory-groups.ts';
 import { watchResourceUsage } from '../../test/support/resource-usage.ts';
 import { startThaw, until } from '../../test/support/thaw-process.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder, namedCases } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 
 const limitBytes = 1.2e9;
 const gigabytes = (bytes: number): string => `${(bytes / 1e9).toFixed(2)} GB`;

@@ -12,8 +12,7 @@ import { ownCache } from '../../test/support/own-cache.ts';
 import { watchResourceUsage } from '../../test/support/resource-usage.ts';
 import { eventsOf, startThaw } from '../../test/support/thaw-process.ts';
 import { trlPython } from '../../test/support/torch.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { requirePython } from '../harness/peer.ts';
 
 const recipe = {

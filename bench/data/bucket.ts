@@ -15,8 +15,7 @@ import { writeTinyModel } from '../../test/support/fixtures/tiny-model.ts';
 import { startS3Server } from '../../test/support/s3/s3-server.ts';
 import { type Ended, eventsOf, startThaw, type ThawProcess, until } from '../../test/support/thaw-process.ts';
 import { videoPython } from '../../test/support/torch.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder, namedCases } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { watchPass } from './watch-pass.ts';
 

@@ -12,8 +12,7 @@ import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { exampleData } from '@thaw/datasets/examples/example-data.ts';
 import { stringify } from 'yaml';
 import { startThaw } from '../../test/support/thaw-process.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { percentage } from '../harness/statistics.ts';
 
 const perClass = 100;

@@ -10,8 +10,7 @@ import { cpuSeconds } from '../../test/support/cpu-seconds.ts';
 import { bitmapFile } from '../../test/support/fixtures/bitmap-file.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import { startThaw, type ThawProcess } from '../../test/support/thaw-process.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 
 export interface LargeSetResult {
   readonly what: string;

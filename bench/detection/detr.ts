@@ -1,8 +1,9 @@
+// Object detection quality at equal CPU time: Thaw's example versus transformers' DETR on the same images.
+
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { exampleScenes } from '@thaw/datasets/examples/scenes.ts';
 import { detectionPython } from '../../test/support/torch.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder, reportFailure } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print, reportFailure } from '../harness/benchmark.ts';
 import { requirePython, runScript } from '../harness/peer.ts';
 import { testMetric, timedExample } from '../harness/thaw-run.ts';
 

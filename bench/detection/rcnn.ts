@@ -14,8 +14,7 @@ import { oneOf } from '../../test/support/endless-run.ts';
 import { hubFolder } from '../../test/support/hub-logits.ts';
 import { eventsOf, startThaw, until } from '../../test/support/thaw-process.ts';
 import { detectionPython } from '../../test/support/torch.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder, namedCases } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { requirePython, runScript } from '../harness/peer.ts';
 import { runCommand, testMetric, timedExample } from '../harness/thaw-run.ts';
 

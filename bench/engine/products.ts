@@ -13,8 +13,7 @@ import { contextOfJob } from '@thaw/trainer/inference/measure-times.ts';
 import { programOptions } from '@thaw/trainer/train/stage/job-context.ts';
 import { loadJobModel } from '@thaw/trainer/train/stage/load-job-model.ts';
 import { microBatchOf } from '@thaw/trainer/train/stage/micro-batch.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { cpuMilliseconds, spreadOf } from '../harness/statistics.ts';
 import { type StartCase, startCases, writeStartJob } from './start-cases.ts';
 

@@ -15,8 +15,7 @@ import { architectureOf } from '@thaw/models/builtin/architectures.ts';
 import { classifierCut } from '@thaw/models/sources/classifier-cut.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorflow.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { UsageError } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, type Print, UsageError } from '../harness/benchmark.ts';
 import { spreadOf } from '../harness/statistics.ts';
 
 const microBatch = 16;

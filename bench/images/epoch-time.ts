@@ -3,8 +3,7 @@
 // single-thread trainers and Keras has all cores; with more than two cores, run under `taskset -c 0,1`.
 
 import { pythonWith } from '../../test/support/python.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { meanOf } from '../harness/statistics.ts';
 import { timedRun } from '../harness/thaw-run.ts';

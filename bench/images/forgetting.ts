@@ -9,8 +9,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
 import { stringify } from 'yaml';
 import { runThaw } from '../../test/support/thaw-process.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 
 export interface ForgettingResult {
   readonly way: string;

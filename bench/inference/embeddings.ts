@@ -17,8 +17,7 @@ import { hubFolder } from '../../test/support/hub-logits.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import type { Python } from '../../test/support/python.ts';
 import { embeddingPython } from '../../test/support/torch.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder, namedCases } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { lastJsonLine, requirePython } from '../harness/peer.ts';
 import { runCommand } from '../harness/thaw-run.ts';
 

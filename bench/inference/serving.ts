@@ -12,8 +12,7 @@ import { cpuSeconds } from '../../test/support/cpu-seconds.ts';
 import { freePorts } from '../../test/support/free-ports.ts';
 import { type Python, pythonWith } from '../../test/support/python.ts';
 import { runThaw, startThaw, until } from '../../test/support/thaw-process.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { writeImages } from '../images/synthetic-images.ts';
 import { askOften, type LoadResult } from './load.ts';
 

@@ -1,3 +1,6 @@
+// Compares published models with timm and transformers: logits on twenty images, losses over 60 SGD steps with the last
+// blocks unfrozen, and single-thread CPU time.
+
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
@@ -21,8 +24,7 @@ import {
 } from '../../test/support/hub-logits.ts';
 import type { Python } from '../../test/support/python.ts';
 import { peftPython } from '../../test/support/torch.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder, namedCases, reportFailure } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, namedCases, type Print, reportFailure } from '../harness/benchmark.ts';
 import { requirePython, runScript } from '../harness/peer.ts';
 import { cpuMilliseconds } from '../harness/statistics.ts';
 

@@ -1,4 +1,4 @@
-"""Trains the last blocks and the head with transformers' Trainer, using a validation script's options."""
+"""Trains the last blocks and the head with transformers' Trainer, using the benchmark's options."""
 
 import os
 

@@ -1,10 +1,11 @@
+// Accuracy on text tasks with few labels: Thaw versus transformers, with the same data and hyperparameters.
+
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { stringify } from 'yaml';
 import { reportIn } from '../../test/support/determinism.ts';
 import { textPython } from '../../test/support/torch.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder, namedCases, reportFailure } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, namedCases, type Print, reportFailure } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { meanOf, percentage } from '../harness/statistics.ts';
 import { runCommand, testMetric } from '../harness/thaw-run.ts';

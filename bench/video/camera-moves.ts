@@ -11,8 +11,7 @@ import { ffmpegProgram } from '@thaw/common/environment/ffmpeg-program.ts';
 import { exampleData } from '@thaw/datasets/examples/example-data.ts';
 import { parse, stringify } from 'yaml';
 import { reportIn } from '../../test/support/determinism.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { meanOf, percentage } from '../harness/statistics.ts';
 import { runCommand, testMetric } from '../harness/thaw-run.ts';
 

@@ -1,3 +1,7 @@
+// Single-thread CPU time of an inflated ResNet's forward pass on a 16 x 112 x 112 clip. Three variants alternate:
+// frozen layers (computed as 2D convolutions), the same layers unfrozen, and Keras' Conv3D on Thaw's export.
+// clip-epochs.ts then measures decoding and training.
+
 import path from 'node:path';
 import * as tf from '@tensorflow/tfjs-core';
 import { type InflatedModel, inflate } from '@thaw/common/model/inflate.ts';
@@ -10,8 +14,7 @@ import { compile, execute } from '@thaw/trainer/model/execute.ts';
 import { disposeFolded, foldWeights } from '@thaw/trainer/model/folded-weights.ts';
 import { kerasPython } from '../../test/support/keras.ts';
 import { timmGraph } from '../../test/support/synthetic-timm.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { cpuMilliseconds, type Spread, spreadOf } from '../harness/statistics.ts';
 import { type ClipEpochs, clipEpochs } from './clip-epochs.ts';

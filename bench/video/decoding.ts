@@ -11,8 +11,7 @@ import { DecodingShells, decodingLimits } from '@thaw/common/modalities/ffmpeg/d
 import { ffmpeg } from '../../test/support/fixtures/small-video.ts';
 import type { Python } from '../../test/support/python.ts';
 import { videoPython } from '../../test/support/torch.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { type Spread, spreadOf } from '../harness/statistics.ts';
 

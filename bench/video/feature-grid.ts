@@ -25,8 +25,7 @@ import type { Engine } from '@thaw/trainer/engine/engine.ts';
 import { enterStage, type TrainState } from '@thaw/trainer/train/state/train-state.ts';
 import { applyUpdate } from '@thaw/trainer/train/state/update-rule.ts';
 import { reduce } from '../../test/support/production-step.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { UsageError } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, type Print, UsageError } from '../harness/benchmark.ts';
 import { meanOf, percentage } from '../harness/statistics.ts';
 
 const [folds, epochs, batch] = [5, 10, 16];

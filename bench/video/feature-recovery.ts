@@ -14,8 +14,7 @@ import { stringify } from 'yaml';
 import { reportIn } from '../../test/support/determinism.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import { startThaw, until } from '../../test/support/thaw-process.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 
 const clips = 450;
 const job = {

@@ -9,10 +9,8 @@ import { stringify } from 'yaml';
 import { reportIn } from '../../test/support/determinism.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import { watchResourceUsage } from '../../test/support/resource-usage.ts';
-import type { ThawOptions } from '../../test/support/thaw-process.ts';
-import { startThaw } from '../../test/support/thaw-process.ts';
-import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { inFolder, reportFailure } from '../harness/benchmark.ts';
+import { startThaw, type ThawOptions } from '../../test/support/thaw-process.ts';
+import { type BenchmarkOptions, inFolder, type Print, reportFailure } from '../harness/benchmark.ts';
 
 const everything = '{precision: float32}';
 /** The second task has nine directions instead of five kinds of motion. */

@@ -11,13 +11,11 @@ export interface Panel {
   readonly id?: number;
   readonly type: string;
   readonly title: string;
-  readonly gridPos: { readonly x: number; readonly y: number; readonly w: number; readonly h: number };
   readonly targets?: readonly Target[];
   readonly panels?: readonly Panel[];
   readonly fieldConfig?: {
     readonly defaults?: { readonly unit?: string; readonly mappings?: readonly { readonly options: Options }[] };
   };
-  readonly transformations?: readonly { readonly id: string; readonly options: { readonly renameByName?: Names } }[];
 }
 type Options = Readonly<Record<string, { readonly text: string }>>;
 type Names = Readonly<Record<string, string>>;

@@ -1,5 +1,4 @@
-// Computes a hub model's logits as trainers do, and provides the images that tests and validation scripts compare them
-// on.
+// Computes a hub model's logits as trainers do, and provides the images that tests and benchmarks compare them on.
 
 import { mkdir, readdir, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';

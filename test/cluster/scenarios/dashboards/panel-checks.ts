@@ -116,9 +116,8 @@ export async function faultsAt(moment: Moment): Promise<{ readonly queries: numb
 async function panelsOf(file: string): Promise<readonly Panel[]> {
   const text = await readFile(path.join(repositoryRoot, 'grafana', `${file}.json`), 'utf8');
   const dashboard = JSON.parse(text) as Dashboard;
-  const gridPos = { x: 0, y: 0, w: 0, h: 0 };
   const marks = (dashboard.annotations.list ?? []).flatMap(({ name, expr }) =>
-    expr ? [{ type: 'marks', title: name, gridPos, targets: [{ expr }] }] : [],
+    expr ? [{ type: 'marks', title: name, targets: [{ expr }] }] : [],
   );
   return [...allPanels(dashboard), ...marks];
 }
