@@ -13,25 +13,11 @@ function startWith(env: NodeJS.ProcessEnv) {
   });
 }
 
-const refused = [
-  { env: {}, message: /THAW_COORDINATOR is not set; expected the host:port/ },
-  {
-    env: { THAW_COORDINATOR: '127.0.0.1:1', THAW_METRICS_LISTEN: '9400' },
-    message: /THAW_METRICS_LISTEN: found "9400"; expected host:port/,
-  },
-  ...['abc', '1e9', '-1', '12 MB', '9007199254740993'].map((bytes) => ({
-    env: { THAW_COORDINATOR: '127.0.0.1:1', THAW_FEATURE_BYTES: bytes },
-    message: new RegExp(`THAW_FEATURE_BYTES: found "${bytes}"`),
-  })),
-];
-
-for (const { env, message } of refused) {
-  test(`a trainer does not start with ${JSON.stringify(env)}`, () => {
-    const { status, stderr } = startWith(env);
-    assert.equal(status, 1, stderr);
-    assert.match(stderr, message);
-  });
-}
+test('a trainer does not start with an invalid environment', () => {
+  const { status, stderr } = startWith({});
+  assert.equal(status, 1, stderr);
+  assert.match(stderr, /THAW_COORDINATOR is not set; expected the host:port/);
+});
 
 test('a trainer does not start if its metrics port is busy', async (context) => {
   const busy = await webServer(context, (_, response) => response.end());

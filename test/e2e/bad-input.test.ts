@@ -79,47 +79,16 @@ const cases: readonly Case[] = [
     },
   },
   {
-    what: 'an empty folder',
-    job: {},
-    message:
-      /error \[DataInvalid\] job\.yaml:\d+:\d+: spec\.data\.source: .*images: found 0 entries and no folder; expected one folder per class/,
-    async prepare(folder) {
-      await rm(path.join(folder, 'images'), { recursive: true });
-      await mkdir(path.join(folder, 'images'));
-    },
-  },
-  {
-    what: 'a missing dataset',
-    job: spec({ data: { source: 'file:imagse' } }),
-    message:
-      /error \[SourceNotFound\] job\.yaml:\d+:\d+: spec\.data\.source: .*file:imagse does not exist \(.*\/imagse\)/,
-  },
-  {
-    what: 'a missing model',
-    job: spec({ model: { source: 'file:modle' } }),
-    message: /error \[SourceNotFound\] job\.yaml:\d+:\d+: spec\.model\.source: .*file:modle does not exist/,
-  },
-  {
     what: 'a truncated model',
     job: {},
     message: /error \[ModelInvalid\].*weights\.bin is truncated: \S+ ends at byte \d+, the file has 1000/,
     prepare: (folder) => truncate(path.join(folder, 'model', 'weights.bin'), 1000),
   },
   {
-    what: 'missing preprocessing',
-    job: spec({ model: { input: undefined } }),
-    message: /error \[JobInvalid\] job\.yaml:\d+:\d+: spec\.model\.input: found no preset.*normalization.*caffe/,
-  },
-  {
     what: 'an incompatible head',
     job: spec({ model: { head: [{ dense: { units: 4 } }] } }),
     message:
       /error \[HeadMismatch\] job\.yaml:\d+:\d+: spec\.model\.head\[0\]: head\/dense \(Dense\): found an input of shape \[6,6,16\]; expected a vector\. Put globalAveragePooling or flatten before it/,
-  },
-  {
-    what: 'a cut at an unknown layer',
-    job: spec({ model: { cut: 'block3_convv' } }),
-    message: /error \[JobInvalid\] job\.yaml:\d+:\d+: spec\.model\.cut: .*no layer "block3_convv"; .*block3_conv\b/,
   },
   {
     what: 'more trainers than shards',

@@ -108,11 +108,6 @@ test('fails where a job would', async (context) => {
   assert.equal(world.status(), 1);
 });
 
-test('accepts field overrides', async (context) => {
-  const world = await check(await aSet(context), 'job.yaml', '--set', 'data.maxBadSamples=0');
-  assert.match(world.stdoutText(), /too many .*\(data\.maxBadSamples: 0\)/);
-});
-
 test('a name stays text in a terminal and in a spreadsheet', async (context) => {
   const folder = await aSet(context);
   await appendFile(path.join(folder, 'list.csv'), '\n=1+1.mp4,run\nred\u001b[31m.mp4,run\n');

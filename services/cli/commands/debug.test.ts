@@ -9,6 +9,7 @@ import yauzl from 'yauzl';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { serveMetrics } from '../debug/testing/metrics-server.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
+import { scriptedModels } from '../testing/scripted-processes.ts';
 import { serveRun } from '../testing/served-run.ts';
 import { debugCommand } from './debug.ts';
 
@@ -16,7 +17,9 @@ const secret = 'k3pt-t0-yourself';
 
 async function aWorld(context: TestContext): Promise<CapturedWorld> {
   const folder = await temporaryFolder(context);
-  return capturedWorld({ cwd: folder, cacheDirectory: folder });
+  // A bundle includes the doctor's checks, which need no real engines or tools here.
+  scriptedModels(context);
+  return { ...capturedWorld({ cwd: folder, cacheDirectory: folder }), env: { PATH: folder } };
 }
 
 async function bundle(world: CapturedWorld): Promise<Map<string, string>> {

@@ -7,6 +7,7 @@ import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import { cachedNatsServer } from '../../setup/locations.mjs';
 import type { Check } from '../doctor/check.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
+import { scriptedModels } from '../testing/scripted-processes.ts';
 import { doctorCommand } from './doctor.ts';
 
 const skip = await skipWithoutTensorflow();
@@ -34,8 +35,9 @@ async function examine(env: NodeJS.ProcessEnv, cacheDirectory: string): Promise<
   return { ...(JSON.parse(world.stdoutText()) as Findings), status: world.status() };
 }
 
-it('lists every part with its version where all is set up', { skip }, async () => {
+it('lists every part with its version where all is set up', { skip }, async (context) => {
   const { ok, parts, status } = await examine(process.env, folder);
+  scriptedModels(context);
   const text = (await doctor(process.env, folder)).stdoutText();
   assert.deepEqual([ok, status, parts.filter(({ state }) => state === 'missing')], [true, 0, []]);
   const expected: readonly (readonly [string, RegExp])[] = [
@@ -67,7 +69,8 @@ it('lists every part with its version where all is set up', { skip }, async () =
   assert.match(text, /\nEverything .* available\.\n$/);
 });
 
-it('reports what to do about what is missing, and ends with status 1', async () => {
+it('reports what to do about what is missing, and ends with status 1', async (context) => {
+  scriptedModels(context);
   const empty = path.join(folder, 'not', 'there');
   const env = { THAW_CACHE: empty, PATH: folder };
   const { ok, parts, status } = await examine(env, empty);
@@ -84,8 +87,9 @@ it('reports what to do about what is missing, and ends with status 1', async () 
   assert.match(text, /\n2 components missing\.\n$/);
 });
 
-it('passes without TensorFlow if it is disabled', async () => {
-  const env = { THAW_CACHE: path.join(folder, 'without'), PATH: process.env.PATH, THAW_WITHOUT_TENSORFLOW: '1' };
+it('passes without TensorFlow if it is disabled', async (context) => {
+  scriptedModels(context);
+  const env = { THAW_CACHE: path.join(folder, 'without'), PATH: folder, THAW_WITHOUT_TENSORFLOW: '1' };
   const { parts } = await examine(env, folder);
   const engine = parts.find(({ part }) => part === 'TensorFlow engine');
   assert.deepEqual([engine?.state, engine?.found], ['note', 'none: THAW_WITHOUT_TENSORFLOW is 1']);
@@ -100,7 +104,8 @@ it('survives an engine that crashes on load', { skip }, async () => {
   assert.match(engine?.advice ?? '', /^remove \/.*\/engine\//);
 });
 
-it('distinguishes a broken nats-server from a missing one', async () => {
+it('distinguishes a broken nats-server from a missing one', async (context) => {
+  scriptedModels(context);
   const env = { THAW_CACHE: path.join(folder, 'broken'), PATH: folder };
   await mkdir(path.dirname(cachedNatsServer(env)), { recursive: true });
   await writeFile(cachedNatsServer(env), 'no program');

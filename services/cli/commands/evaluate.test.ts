@@ -39,12 +39,16 @@ async function run(command: typeof evaluateCommand, ...args: string[]): Promise<
 
 const evaluate = (...args: string[]) => run(evaluateCommand, ...args);
 
-async function figuresOf(data: string): Promise<Evaluation> {
-  return JSON.parse((await evaluate('job/out', data, '--json')).stdoutText()) as Evaluation;
+let intactRun: Promise<CapturedWorld> | undefined;
+
+/** The evaluation of the intact images, computed once. */
+async function intactMetrics(): Promise<Evaluation> {
+  intactRun ??= evaluate('job/out', 'job/images', '--json');
+  return JSON.parse((await intactRun).stdoutText()) as Evaluation;
 }
 
 it('counts just what `thaw predict` predicts, file by file', async () => {
-  const { confusion, classes = [], count, accuracy, loss, badSamples, ...others } = await figuresOf('job/images');
+  const { confusion, classes = [], count, accuracy, loss, badSamples, ...others } = await intactMetrics();
   const world = await run(predictCommand, 'job/out', 'job/images', '--json');
   const expected = classes.map(() => classes.map(() => 0));
   let logs = 0;
@@ -69,10 +73,10 @@ it('counts just what `thaw predict` predicts, file by file', async () => {
 });
 
 it('prints metrics, classes and the confusion matrix within 80 columns', async () => {
-  const text = (await evaluate('job/out', 'file:job/images')).stdoutText();
+  const text = (await evaluate('job/out', 'file:torn')).stdoutText();
   assert.match(
     text,
-    /^samples +72\nloss +\d+\.\d{4}\naccuracy +\d+\.\d %\nbalanced accuracy +\d+\.\d %\nmacro-F1 +0\.\d{4}\nAUC +0\.\d{4}\n\nclass +precision/,
+    /^samples +72, 2 unreadable.*\nloss +\d+\.\d{4}\naccuracy +\d+\.\d %\nbalanced accuracy +\d+\.\d %\nmacro-F1 +0\.\d{4}\nAUC +0\.\d{4}\n\nclass +precision/,
   );
   assert.match(text, /\nconfusion.*\n\w+ +a +b +c\na = circle +[\d.]+ +[\d.]+ +[\d.]+\n/);
   for (const line of text.split('\n')) assert.ok(line.length <= 80, line);
@@ -81,7 +85,7 @@ it('prints metrics, classes and the confusion matrix within 80 columns', async (
 it('leaves out what cannot be decoded, counts it and names it', async () => {
   const world = await evaluate('job/out', 'torn', '--json');
   const { badSamples, ...figures } = JSON.parse(world.stdoutText()) as Evaluation & { data: string };
-  const whole = await figuresOf('job/images');
+  const whole = await intactMetrics();
   assert.deepEqual(
     badSamples.map(({ id }) => id),
     ['circle/100.png', 'square/100.png'],
@@ -90,7 +94,6 @@ it('leaves out what cannot be decoded, counts it and names it', async () => {
   const same = { data: '', badSamples: [], worstMistakes: [] };
   assert.deepEqual({ ...figures, ...same }, { ...whole, ...same });
   assert.match(world.stderrText(), /^circle\/100\.png cannot be decoded: .+\nsquare\/100\.png cannot be decoded/);
-  assert.match((await evaluate('job/out', 'torn')).stdoutText(), /^samples +72, 2 unreadable/);
 });
 
 describe('refuses', () => {

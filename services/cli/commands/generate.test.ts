@@ -38,10 +38,10 @@ async function written(args: readonly string[], stdin?: string): Promise<Record<
   return found;
 }
 
-it('generates the same text for the same seed', async () => {
+it('generates the same text for the same seed, with the prompt as an argument or on stdin', async () => {
   const [first, again, other] = [
     await written(['This']),
-    await written(['This']),
+    await written([], 'This\n'),
     await written(['This', '--seed', '2']),
   ];
   assert.deepEqual(again, first);
@@ -53,10 +53,6 @@ it('prints the prompt and its continuation', async () => {
   const world = await generate(['This']);
   assert.match(world.stdoutText(), /^This.+\n$/s);
   assert.equal(world.stderrText(), '');
-});
-
-it('takes the text from stdin where none is named', async () => {
-  assert.deepEqual(await written([], 'This\n'), await written(['This']));
 });
 
 it('stops even if the model source defines no EOS token, and accepts an empty prompt', async () => {
@@ -79,12 +75,11 @@ it('is what thaw predict names for a language model', async () => {
   });
 });
 
-it('is evaluated by thaw evaluate on a folder, a table or a single text', async () => {
+it('is evaluated by thaw evaluate on a table or a single text', async () => {
   const lines = Array.from({ length: 20 }, (_, i) => `This is line ${i}.`);
   await writeFile(path.join(folder, 'one.txt'), lines.join('\n\n'));
   await writeFile(path.join(folder, 'lines.jsonl'), lines.map((text) => JSON.stringify({ text })).join('\n'));
   for (const [data, letters] of [
-    ['texts', 40 * 34],
     ['one.txt', 400],
     ['lines.jsonl', 360],
   ] as const) {

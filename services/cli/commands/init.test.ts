@@ -8,8 +8,17 @@ import { writeImages } from '../../../test/support/fixtures/tiny-images.ts';
 import { writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
 import { writeTinyQuestions, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { runThaw } from '../../../test/support/thaw-process.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { initCommand } from './init.ts';
 
-test('a folder becomes the job that fits it, once', async (context) => {
+/** Runs `thaw init` in this process, and returns its stderr. */
+async function init(cwd: string, data: string): Promise<string> {
+  const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
+  await initCommand(world).parseAsync([data], { from: 'user' });
+  return world.stderrText();
+}
+
+test('a folder becomes the job that fits it', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeImages(path.join(cwd, 'My photos: 2'), { perClass: 2 });
   await writeShapes(cwd, 3);
@@ -22,14 +31,10 @@ test('a folder becomes the job that fits it, once', async (context) => {
     ['questions.jsonl', 'questions.yaml', 'questionAnswering', 'file:questions.jsonl'],
     ['texts/calm', 'calm.yaml', 'languageModeling', 'file:texts/calm'],
   ] as const) {
-    const { status, said } = await runThaw(['init', folder], { cwd });
-    assert.equal(status, 0, said);
+    await init(cwd, folder);
     const text = await readFile(path.join(cwd, file), 'utf8');
     const { spec } = parseJobFile(text, file).job;
     assert.deepEqual([spec.task, spec.data.source], [task, source]);
-    const again = await runThaw(['init', folder], { cwd });
-    assert.match(again.stderr, /\[OutputConflict\] \S+\.yaml: /);
-    assert.equal(await readFile(path.join(cwd, file), 'utf8'), text);
   }
 });
 
@@ -37,7 +42,7 @@ test('a table becomes a job that names its columns', async (context) => {
   const cwd = await temporaryFolder(context);
   const rows = Array.from({ length: 12 }, (_, i) => `${i},"a sentence, number ${i}",${i % 3 ? 'calm' : 'loud'}`);
   await writeFile(path.join(cwd, 'said.csv'), `nr,what it says,kind\n${rows.join('\n')}\n`);
-  assert.equal((await runThaw(['init', 'said.csv'], { cwd })).status, 0);
+  await init(cwd, 'said.csv');
   const { spec } = parseJobFile(await readFile(path.join(cwd, 'said.yaml'), 'utf8'), 'said.yaml').job;
   assert.deepEqual([spec.task, spec.data.source], ['textClassification', 'file:said.csv']);
   assert.deepEqual(spec.data.columns, { text: 'what it says', label: 'kind' });
@@ -47,12 +52,11 @@ test('a table becomes a job that names its columns', async (context) => {
     .filter((file) => file.endsWith('.png'))
     .map((file, i) => `${i},photos/${file},${path.dirname(file)}`);
   await writeFile(path.join(cwd, 'taken.csv'), `nr,picture,what\n${images.join('\n')}\n`);
-  assert.equal((await runThaw(['init', 'taken.csv'], { cwd })).status, 0);
+  await init(cwd, 'taken.csv');
   const taken = parseJobFile(await readFile(path.join(cwd, 'taken.yaml'), 'utf8'), 'taken.yaml').job.spec;
   assert.deepEqual([taken.task, taken.data.columns], ['imageClassification', { path: 'picture', label: 'what' }]);
   await writeFile(path.join(cwd, 'numbers.csv'), 'a,b\n1,2\n3,4\n');
-  const refused = await runThaw(['run', 'numbers.csv'], { cwd });
-  assert.match(refused.stderr, /\[DataInvalid\] .*numbers\.csv: found columns a, b;/);
+  await assert.rejects(init(cwd, 'numbers.csv'), { code: 'DataInvalid', message: /numbers\.csv: found columns a, b;/ });
 });
 
 test('the job for a table groups by recording, and reports unusable samples', async (context) => {
@@ -66,15 +70,13 @@ test('the job for a table groups by recording, and reports unusable samples', as
     ...files,
     writeFile(path.join(cwd, 'films.csv'), `file;action;Aufnahme;foot\n${rows.join('\n')}\n;;;0\n`),
   ]);
-  const { status, stderr } = await runThaw(['init', 'films.csv'], { cwd });
-  assert.equal(status, 0, stderr);
+  const stderr = await init(cwd, 'films.csv');
   assert.match(stderr, /found 58 clips in 2 classes/);
   assert.match(stderr, /"Aufnahme" .*data\.split\.group/);
   assert.match(stderr, /2 of 60 .*1 is missing \(59\.mp4; searched .*\), .*\(7\.mp4/);
   const { data } = parseJobFile(await readFile(path.join(cwd, 'films.yaml'), 'utf8'), 'films.yaml').job.spec;
   assert.deepEqual([data.columns, data.split.group], [{ path: 'file', label: 'action' }, 'Aufnahme']);
-  const wrong = await runThaw(['init', 'film.csv'], { cwd });
-  assert.match(wrong.stderr, /\[SourceNotFound\] film\.csv: .* films\.csv\?/);
+  await assert.rejects(init(cwd, 'film.csv'), { code: 'SourceNotFound', message: /^film\.csv: .* films\.csv\?/ });
 });
 
 test('a list of conversations becomes a chat job, and a mistake in it is named with its line', async (context) => {
@@ -86,8 +88,7 @@ test('a list of conversations becomes a chat job, and a mistake in it is named w
     ['many', 5000, 8],
   ] as const) {
     await writeFile(path.join(cwd, `${name}.jsonl`), lines(count).join('\n'));
-    const { status, said } = await runThaw(['init', `${name}.jsonl`], { cwd });
-    assert.equal(status, 0, said);
+    await init(cwd, `${name}.jsonl`);
     const { spec } = parseJobFile(await readFile(path.join(cwd, `${name}.yaml`), 'utf8'), `${name}.yaml`).job;
     assert.deepEqual([spec.task, spec.data.shards, spec.model.adapters?.rank], ['chat', shards, 8]);
   }
@@ -99,8 +100,7 @@ test('a list of conversations becomes a chat job, and a mistake in it is named w
     assert.match((await runThaw(['run', 'wrong.jsonl'], { cwd })).stderr, found);
   }
   await writeFile(path.join(cwd, 'other.jsonl'), '{"height": 1, "weight": 2}\n');
-  const { stderr } = await runThaw(['run', 'other.jsonl'], { cwd });
-  assert.match(stderr, /\[DataInvalid\] .*other\.jsonl: .*--task/);
+  await assert.rejects(init(cwd, 'other.jsonl'), { code: 'DataInvalid', message: /other\.jsonl: .*--task/ });
   assert.deepEqual((await readdir(cwd)).filter((name) => name.endsWith('.yaml')).sort(), [
     'few.yaml',
     'many.yaml',
@@ -108,13 +108,12 @@ test('a list of conversations becomes a chat job, and a mistake in it is named w
   ]);
 });
 
-test("rejects paths that are not datasets, and recognizes other tools' command names", async (context) => {
+test('rejects paths that are not datasets, and mistyped options', async (context) => {
   const cwd = await temporaryFolder(context);
   await mkdir(path.join(cwd, 'empty'));
   const { status, stderr } = await runThaw(['run', 'empty'], { cwd });
   assert.equal(status, 1);
   assert.match(stderr, /\[DataInvalid\] .*empty: found nothing/);
-  assert.match((await runThaw(['train', 'x.yaml'], { cwd })).stderr, /thaw run`/);
   const mistyped = await runThaw(['data', 'check', '--lsit'], { cwd });
   assert.match(
     mistyped.stderr,

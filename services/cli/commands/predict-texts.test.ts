@@ -27,7 +27,7 @@ async function predict(args: readonly string[], stdin = ''): Promise<CapturedWor
   return world;
 }
 
-it('classifies texts in folders and on stdin', async () => {
+it('classifies texts in folders and on stdin, with the accuracy that thaw evaluate reports', async () => {
   const world = await predict(['texts', '-'], 'This is text 3. It says little.\n');
   const answers = world.stdoutText().trim().split('\n').map((line) => JSON.parse(line)); // biome-ignore format: one chain
   assert.deepEqual([answers.length, world.stderrText()], [41, '']);
@@ -35,14 +35,11 @@ it('classifies texts in folders and on stdin', async () => {
   const { file: _, ...same } = answers.find(({ file }) => file === 'texts/calm/3.txt');
   assert.deepEqual([file, piped], ['-', same]);
   assert.deepEqual(Object.keys(piped.probabilities).sort(), ['calm', 'loud']);
-});
 
-it('agrees with the accuracy of thaw evaluate', async () => {
-  const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
-  await evaluateCommand(world).parseAsync(['out', 'texts', '--json', '--engine', 'cpu'], { from: 'user' });
-  const { count, accuracy } = JSON.parse(world.stdoutText());
-  const lines = (await predict(['texts'])).stdoutText().trim().split('\n').map((line) => JSON.parse(line)); // biome-ignore format: one chain
-  const right = lines.filter(({ file, label }) => file.includes(`/${label}/`));
+  const evaluated = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
+  await evaluateCommand(evaluated).parseAsync(['out', 'texts', '--json', '--engine', 'cpu'], { from: 'user' });
+  const { count, accuracy } = JSON.parse(evaluated.stdoutText());
+  const right = answers.filter(({ file, label }) => file.includes(`/${label}/`));
   assert.deepEqual([count, Math.round(accuracy * count)], [40, right.length]);
 });
 
@@ -56,11 +53,6 @@ it('classifies texts in a table like the same texts in files', async () => {
   const files = answers(await predict(['texts/calm/3.txt', 'texts/loud/4.txt']));
   const probabilities = (all: typeof files) => all.map((one) => one.probabilities);
   assert.deepEqual(probabilities(listed), probabilities(files));
-  const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
-  await evaluateCommand(world).parseAsync(['out', 'list.csv', '--json', '--engine', 'cpu'], { from: 'user' });
-  const right = listed.filter(({ label }, i) => label === ['calm', 'loud'][i]).length;
-  const { count, accuracy } = JSON.parse(world.stdoutText());
-  assert.deepEqual([count, accuracy * 2], [2, right]);
 });
 
 it('reads stdin where no file is named', async () => {

@@ -80,7 +80,7 @@ it('reports what cannot be read, predicts the others, and ends with status 1', a
 });
 
 it('writes a spreadsheet, also into a folder that is not there yet', async () => {
-  const world = await predict('job/out', 'job/images', '--csv', 'new/answers.csv');
+  const world = await predict('job/out', 'job/images/circle', '--csv', 'new/answers.csv');
   const [header, ...rows] = (await readFile(path.join(folder, 'new/answers.csv'), 'utf8')).trimEnd().split('\n');
   assert.match(header ?? '', /"file","label","probability"/);
   assert.equal(world.stderrText().includes(`${rows.length} predictions in new/answers.csv`), true, world.stderrText());

@@ -28,17 +28,15 @@ async function validate(change: (job: string) => string, ...flags: string[]): Pr
 const same = (job: string): string => job;
 const noModel = (job: string): string => job.replace('example:nsfwjs-mobilenet-v2', 'file:missing/model.json');
 
-test('a valid job has one line with what it is and its digest, and the summary of its data', async () => {
+test('a valid job is summarized with its digest and its data, as text and as JSON', async () => {
   const world = await validate(same);
   assert.match(
     world.stdoutText(),
     /^job\.yaml: valid: digits, imageClassification, 10 classes \(0: \d+, 1: \d+, .*, 9: \d+\), \d+ train \/ \d+ validation \/ \d+ test samples, 3 stages \(head, last-block, last-two-blocks\), sha256:[0-9a-f]{64}\n {2}format .*\n {2}labels .*\n {2}splits .*\n$/,
   );
   assert.equal(world.status(), 0);
-});
 
-test('--json reports the same as fields', async () => {
-  const line = (await validate(same)).stdoutText();
+  const line = world.stdoutText();
   const found = JSON.parse((await validate(same, '--json')).stdoutText()) as {
     samples: { train: number; validation: number; test: number };
     classSamples: { class: string; train: number }[];

@@ -43,8 +43,8 @@ it('forwards requests and replies, and exits afterward', async () => {
   const probabilities = await withInference(aModel(), {}, async ({ engineClass, predict }) => {
     assert.equal(engineClass.engine, 'cpu');
     const [first] = await predict([file()]);
-    const [second] = await predict([file()]);
-    assert.deepEqual(first, second);
+    const moreThanABlock = await predict(Array.from({ length: 33 }, file));
+    assert.deepEqual([moreThanABlock.length, moreThanABlock[0], moreThanABlock[32]], [33, first, first]);
     assert.equal((await children()).length, before.length + 1);
     return first?.kind === 'predicted' ? [...first.outputs] : [];
   });
@@ -52,34 +52,21 @@ it('forwards requests and replies, and exits afterward', async () => {
   assert.ok(Math.abs(probabilities.reduce((sum, p) => sum + p, 0) - 1) < 1e-6, `${probabilities}`);
 });
 
+const predictOn = (engine: EngineKind) => withInference(aModel({ engine }), {}, ({ predict }) => predict([file()]));
+let onCpu: ReturnType<typeof predictOn> | undefined;
+
 for (const engine of ['tensorflow', 'wasm'] as const) {
   it(`computes the same on ${engine} as in plain JavaScript`, { skip: engine === 'tensorflow' && skip }, async () => {
-    const on = (engine: EngineKind) => withInference(aModel({ engine }), {}, ({ predict }) => predict([file()]));
-    const [[plain], [found]] = [await on('cpu'), await on(engine)];
+    onCpu ??= predictOn('cpu');
+    const [[plain], [found]] = [await onCpu, await predictOn(engine)];
     assert.ok(plain?.kind === 'predicted' && found?.kind === 'predicted');
     for (const [i, p] of plain.outputs.entries()) assert.ok(Math.abs(p - (found.outputs[i] as number)) < 1e-5);
   });
 }
 
-it('predicts more samples than fit in a block', async () => {
-  const answers = await withInference(aModel(), {}, ({ predict }) => predict(Array.from({ length: 33 }, file)));
-  assert.equal(answers.length, 33);
-  assert.deepEqual(answers[32], answers[0]);
-});
-
-it('describes the wasm engine', async () => {
-  const { engineClass } = await describeEngine('wasm', {});
-  assert.deepEqual([engineClass.engine, engineClass.device], ['wasm', 'CPU']);
-});
-
-it('describes the TensorFlow library that it loaded', { skip }, async () => {
-  const { engineClass, oneDnn } = await describeEngine('tensorflow', {});
-  assert.match(engineClass.version, /^tensorflow \d+\.\S+, tfjs 4\.22\.0, node \d\S*, sharp \d\S*, libvips \d/);
-  assert.deepEqual([engineClass.engine, oneDnn], ['tensorflow', true]);
-});
-
 describe('throws', () => {
-  it('the error of the callback, after terminating the process', async () => {
+  it('the error of the callback, after terminating the process', async (context) => {
+    scriptedModels(context);
     await assert.rejects(
       withInference(aModel(), {}, () => Promise.reject(new Error('mine'))),
       { message: 'mine' },

@@ -81,6 +81,8 @@ test('a missing or invalid variable is rejected by name', () => {
   for (const [env, message] of [
     [{ THAW_COORDINATOR: '' }, /^THAW_COORDINATOR .*host:port/],
     [{ THAW_FEATURE_BYTES: '1e9' }, /^THAW_FEATURE_BYTES: found "1e9"/],
+    [{ THAW_FEATURE_BYTES: '12 MB' }, /^THAW_FEATURE_BYTES: found "12 MB"/],
+    [{ THAW_FEATURE_BYTES: '9007199254740993' }, /^THAW_FEATURE_BYTES: found "9007199254740993"/],
     [{ THAW_DISK_BYTES: '-1' }, /^THAW_DISK_BYTES: found "-1"/],
     [{ THAW_LOG_LEVEL: 'loud' }, /^THAW_LOG_LEVEL: found "loud"/],
     [{ THAW_METRICS_LISTEN: '9400' }, /^THAW_METRICS_LISTEN: found "9400"/],
