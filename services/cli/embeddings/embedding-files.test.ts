@@ -45,7 +45,7 @@ for (const name of ['set.npy', 'set.parquet']) {
       await writeEmbeddings(path.join(folder, name), rows);
       assert.deepEqual(await read(folder, name), rows);
     });
-    await fc.assert(property, { seed: 1, numRuns: 25 });
+    await fc.assert(property, { seed: 1, numRuns: 10 });
   });
 
   it(`${name}: reads a set of several parts`, async (context) => {

@@ -41,12 +41,16 @@ for (const [name, build, output] of outputs) {
 }
 
 test('a kernel is repeated along time and divided by its length there', () => {
-  const graph = timmGraph('resnet50')({ height: 64, width: 64 });
+  const graph = layerChain(
+    [8, 8, 3],
+    ['a', 'Conv2D', { filters: 2, kernel_size: 7 }],
+    ['b', 'Conv2D', { filters: 2, kernel_size: 1 }],
+  );
   const { weights } = inflated(graph, 8);
-  const kernel = weights.get('backbone/conv1_conv/kernel');
-  assert.deepEqual(kernel?.shape, [7, 7, 7, 3, 64]);
+  const kernel = weights.get('backbone/a/kernel');
+  assert.deepEqual(kernel?.shape, [7, 7, 7, 3, 2]);
   assert.ok(kernel?.data.every((value) => value === Math.fround(1 / 7)));
-  assert.deepEqual(weights.get('backbone/conv2_block1_1_conv/kernel')?.shape, [1, 1, 1, 64, 64]);
+  assert.deepEqual(weights.get('backbone/b/kernel')?.shape, [1, 1, 1, 2, 2]);
 });
 
 test('a separable convolution becomes two', () => {

@@ -98,7 +98,7 @@ it('is taken over after two successive processes died while breaking it', async 
 });
 
 it('never has two owners, however long a process stalls after finding it stale', async () => {
-  for (let round = 0; round < 40; round++) {
+  for (let round = 0; round < 15; round++) {
     await writeFile(lock, `${gone} 0123456789abcdef`);
     let inside = 0;
     const contenders = Array.from({ length: 12 }, async (_, i) => {

@@ -57,7 +57,7 @@ async function writeWeights(file: string, weights: Weights, rename = (name: stri
 }
 
 test('a file’s classifier is left out, and everything else taken by name', async () => {
-  const weights = initialWeights(graphOf('mobilenetV2', 10).layers, 3);
+  const weights = countedWeights(graphOf('mobilenetV2', 10));
   const plain = (name: string): string => name.replace('backbone/', '');
   const source = await writeWeights('top.safetensors', weights, plain);
   const opened = await open('mobilenetV2', { source });
@@ -69,24 +69,24 @@ test('a file’s classifier is left out, and everything else taken by name', asy
 });
 
 test('loads weights exported by Thaw, without the head', async () => {
-  const weights = new Map(initialWeights(graphOf('mobilenetV2').layers, 3));
+  const weights = new Map(countedWeights(graphOf('mobilenetV2')));
   weights.set('head/output/bias', { shape: [1], data: new Float32Array(1) });
   const opened = await open('mobilenetV2', { source: await writeWeights('thaw.safetensors', weights) });
   assert.equal(opened.weights.size, weights.size - 1);
 });
 
 test('a tfjs layers-model gives its weights', async () => {
-  const graph = graphOf('resnet50');
+  const graph = graphOf('mobilenetV2');
   const weights = countedWeights(graph);
   const { modelJson, weightPieces } = writeLayersModel(graph, weights, {});
   await mkdir(path.join(folder, 'tfjs'));
   await writeFile(path.join(folder, 'tfjs', 'model.json'), JSON.stringify(modelJson));
   await writeFile(path.join(folder, 'tfjs', weightsFileName), weightPieces);
-  assert.deepEqual([...(await open('resnet50', { source: 'file:tfjs' })).weights], [...weights]);
+  assert.deepEqual([...(await open('mobilenetV2', { source: 'file:tfjs' })).weights], [...weights]);
 });
 
 test('InceptionV3’s layer counters may start at any number', async () => {
-  const weights = initialWeights(graphOf('inceptionV3').layers, 3);
+  const weights = countedWeights(graphOf('inceptionV3'));
   const later = (name: string): string =>
     name.replace(/^backbone\/(conv2d|batch_normalization)(?:_(\d+))?\//, (_, base, count = 0) => {
       return `${base}_${Number(count) + 94}/`;
@@ -96,7 +96,7 @@ test('InceptionV3’s layer counters may start at any number', async () => {
 });
 
 test('EfficientNet with the published statistics of its input gets the Rescaling that goes with them', async () => {
-  const weights = new Map(initialWeights(graphOf('efficientnetB0').layers, 3));
+  const weights = new Map(countedWeights(graphOf('efficientnetB0')));
   const rescalings = async (file: string): Promise<number> => {
     const { graph } = await open('efficientnetB0', { source: await writeWeights(file, weights) });
     return graph.layers.filter(({ kind }) => kind === 'Rescaling').length;

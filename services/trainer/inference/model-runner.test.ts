@@ -198,9 +198,8 @@ for (const [what, milliseconds, expected] of costs) {
 async function sumsOfPredictions(): Promise<{ confusion: number[]; lossSum: number }> {
   const confusion = new Array<number>(9).fill(0);
   let lossSum = 0;
-  for (const [i, file] of samples.files.entries()) {
-    const [prediction] = await runner.predict([file]);
-    assert.ok(prediction?.kind === 'predicted');
+  for (const [i, prediction] of (await runner.predict(samples.files)).entries()) {
+    assert.ok(prediction.kind === 'predicted');
     const truth = samples.labels[i] as number;
     const cell = truth * 3 + argmax(prediction.outputs);
     confusion[cell] = (confusion[cell] as number) + 1;

@@ -31,8 +31,8 @@ function requireMoments(data: Float32Array, deviation: number, bound: number): v
 }
 
 test('a convolution is Glorot uniform over inputs, outputs and window', () => {
-  const limit = Math.sqrt(6 / (9 * 512 + 9 * 512));
-  requireMoments(values(resnet50(size), 'backbone/conv5_block1_2_conv/kernel'), limit / Math.sqrt(3), limit);
+  const limit = Math.sqrt(6 / (9 * 64 + 9 * 64));
+  requireMoments(values(resnet50(size), 'backbone/conv2_block1_2_conv/kernel'), limit / Math.sqrt(3), limit);
 });
 
 test('EfficientNet’s convolutions are normal over their outputs, truncated at two deviations', () => {
@@ -73,7 +73,7 @@ test('biases and means begin at 0, gammas and variances at 1', () => {
 test('values depend on seed and name alone', () => {
   const graph = resnet50(size);
   const name = 'backbone/conv2_block1_1_conv/kernel';
-  assert.deepEqual(initialWeights(graph.layers, 7).get(name)?.data, values(graph, name));
+  assert.deepEqual(initialWeights(graph.layers.slice(0, 20), 7).get(name)?.data, values(graph, name));
   assert.notDeepEqual(values(graph, name, 8), values(graph, name));
 });
 

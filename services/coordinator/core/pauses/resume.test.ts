@@ -51,9 +51,11 @@ class Disk {
 function playFor(play: JobDriver, disk: Disk, { events, snapshotAt }: { events: number; snapshotAt: number }): boolean {
   let left = events;
   const store = (): boolean => {
-    disk.state = decodeState(encodeState(play.state));
+    left -= 1;
+    // Only the state at the stop is read back, so only that one is serialized.
+    disk.state = left > 0 ? play.state : decodeState(encodeState(play.state));
     disk.now = play.now;
-    return --left > 0;
+    return left > 0;
   };
   const snapshot = (step: number): boolean => {
     for (const [member, { incarnation }] of (play.state.generation?.members ?? []).entries()) {

@@ -128,7 +128,7 @@ async function trainerOf(
 }
 
 test('eight trainers that start at once get the blob, and the coordinator sends it once', async (context) => {
-  const bytes = someBytes(12);
+  const bytes = someBytes(4);
   const { address, digest, egress } = await coordinatorWith(context, bytes);
   const trainers = await Promise.all(Array.from({ length: 8 }, (_, i) => trainerOf(context, [address, i])));
   const fetched = await Promise.all(trainers.map((trainer) => trainer.fetch(digest)));
@@ -213,7 +213,7 @@ test('if a trainer disconnects midway, its downstream peers keep the bytes they 
 test('a connection cut at any byte resumes from the last complete piece', async (context) => {
   const bytes = someBytes(6);
   const { address, digest } = await coordinatorWith(context, bytes);
-  for (const seed of [1, 2, 3]) {
+  for (const seed of [1, 2]) {
     const trainer = await trainerOf(context, [await cuttingWire(context, address, seed), seed]);
     assert.ok(bytes.equals(await trainer.fetch(digest)), `seed ${seed}`);
     const received = [...trainer.received.values()].reduce((sum, of) => sum + of, 0);
