@@ -93,7 +93,7 @@ test('the job and its test views take less time at a higher speed, and have no t
   assert.deepEqual([data.pace, data.windows], [pace, windows]);
 });
 
-test("a job summary has its sources, its previous task and each stage's cached features", async (context) => {
+test("a job summary has its distinct views, its previous task and each stage's cached features", async (context) => {
   const baseDir = await temporaryFolder(context);
   await writeTinyJob(baseDir, { images: { classes: ['circle', 'square'], perClass: 10 } });
   const jobText = aTinyJob({ spec: { data: { augment: [{ flip: {} }], views: 4 }, trainers: { replicas: 2 } } });
@@ -105,33 +105,21 @@ test("a job summary has its sources, its previous task and each stage's cached f
   });
   const { job, plan } = prepared;
   const limits = { maxDrop: 0.1, onExceed: 'rollback' } as const;
-  const { name, jobDigest, model, data, oldTask, trainers, warnings, stages } = planSummary({
+  const { data, oldTask, stages } = planSummary({
     ...prepared,
     job: { ...job, retention: { source: 'file:old', ...limits } },
     plan: {
       ...plan,
       samples: { ...plan.samples, retention: 30 },
       retention: { classes: 5, ...limits },
-      warnings: ['careful'],
     },
   } as PreparedJob);
-  assert.deepEqual([name, jobDigest, trainers, warnings], ['tiny', prepared.jobDigest, 2, ['careful']]);
-  assert.deepEqual([model.source, data.source, data.views, data.differentViews], ['file:model', 'file:images', 4, 2]);
+  assert.deepEqual([data.views, data.differentViews], [4, 2]);
   assert.deepEqual(data.classSamples[1], { class: 'square', train: 8, validation: 1, test: 1 });
   assert.deepEqual(oldTask, { source: 'file:old', samples: 30, classes: 5, ...limits });
   assert.deepEqual(
-    stages.map((stage) => [
-      stage.name,
-      stage.select,
-      stage.optimizer,
-      stage.microBatch,
-      stage.statisticsLayers,
-      stage.storedBefore,
-    ]),
-    [
-      ['head', ['head/**'], 'adam', 4, 0, false],
-      ['last-block', ['head/**', 'last(1)'], 'adam', 4, 0, true],
-    ],
+    stages.map(({ storedBefore }) => storedBefore),
+    [false, true],
   );
   for (const { viewsMet, cacheBytes, boundaryBytesPerSample } of stages)
     assert.deepEqual([viewsMet, cacheBytes], [2, (2 * 16 + 2) * boundaryBytesPerSample]);

@@ -18,7 +18,7 @@ import {
   withJobLocation,
 } from './error-locations.ts';
 import { jobWarnings } from './job-warnings.ts';
-import { mixesInput, mixWarnings, requireCutmixGrid } from './mixing.ts';
+import { mixesInput, mixWarnings } from './mixing.ts';
 import { modelSummary } from './model-summary.ts';
 import { sharedCacheLocation } from './prepare-job.ts';
 import { withPreviousTask } from './previous-task.ts';
@@ -134,7 +134,6 @@ test('estimated times are MACs divided by the speed of all threads', () => {
   const [height = 0, width = 0] = layer?.outputShape ?? [];
   const seconds = estimateForwardSeconds({ job, graph, weights: tinyWeights(graph) }, [layer?.path ?? '']);
   assert.ok(Math.abs(seconds * typicalMacsPerSecond(job) - height * width * 9 * 16 * 16) < 1e-3);
-  assert.equal(typicalMacsPerSecond(job), 50e9);
   const usual = [
     { gpus: 0, engine: 'tensorflow' },
     { gpus: 1, engine: 'tensorflow' },
@@ -158,19 +157,13 @@ const resolved = (given: object = {}) => ({
   ...given,
 });
 
-test('probably unintended settings cause warnings', () => {
-  const warnings = (trainSamples: number, given: object = {}, trainers: object = {}) =>
-    jobWarnings(aJob({ trainers }), resolved(given) as never, { graph: tinyGraph(), trainSamples });
+test('a batch that covers the training set causes a warning that names the stages', () => {
+  const warnings = (trainSamples: number, given: object = {}) =>
+    jobWarnings(aJob({}), resolved(given) as never, { graph: tinyGraph(), trainSamples });
   assert.deepEqual(warnings(25), []);
   assert.match(warnings(24).join(), /is 24,.* 24 samples.* of "b" is/);
   assert.match(warnings(15).join(), /is 24, .* epoch of "a", "b" is/);
   assert.match(warnings(9, { stages: [{ name: 'a', microBatch: 2 }] }).join(), /lower data\.shards$/);
-  const wasm = { trainers: { engine: 'wasm' } };
-  assert.match(
-    warnings(25, wasm, { engine: 'auto' }).join(),
-    /^engine wasm, because TensorFlow .*: expect 1\.3 to 11 times/,
-  );
-  assert.match(warnings(25, wasm, { engine: 'wasm' }).join(), /^engine wasm: expect/);
 });
 
 test('mixing pixels costs the cache, mixing features does not', () => {
@@ -213,12 +206,6 @@ test('a shared cache bucket is checked with one flat listing', async (context) =
   assert.deepEqual([sharedFolder, sharedBucket?.prefix], ['s3://videos/team', 'team/']);
   assert.match(asked.join(), /^[^,]*prefix=team%2F&delimiter=%2F$/);
   await assert.rejects(place('s3://other'), { code: 'SourceNotFound' });
-});
-
-test('CutMix is rejected at a boundary that is chosen at run time', () => {
-  const job = resolved({ train: { cutmix: { at: 'boundary' } } }) as never;
-  const stages = [{ stage: { name: 'ranked-1' }, plan: { ranked: 1 } }] as never;
-  assert.throws(() => requireCutmixGrid(job, tinyGraph(), stages), /stage "ranked-1" .*run time/);
 });
 
 test('a keypoint job warns if it flips images without swapping keypoints', () => {

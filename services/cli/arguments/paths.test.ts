@@ -7,7 +7,6 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { hasExplicitReplicas } from '../commands/job-to-run.ts';
-import { trackRefusals } from '../commands/refusals.ts';
 import { hasValidatedEpoch, outputFolder, resumeHint, shownPath, typedPath } from './paths.ts';
 
 const golden = goldenFile(import.meta.url);
@@ -57,18 +56,6 @@ test('replicas count as explicit only if the job file sets them', () => {
   assert.equal(hasExplicitReplicas(jobWith({ trainers: { replicas: 1 } })), true);
   assert.equal(hasExplicitReplicas(jobWith({ trainers: { replicas: undefined } })), false);
   assert.equal(hasExplicitReplicas(jobWith({ trainers: undefined })), false);
-});
-
-test('a trainer learns that it was refused, before or after it asks, and no other one', async () => {
-  const refusals = trackRefusals();
-  const refused = (trainer: string, sequence: number, code = 'EngineMismatch') =>
-    JSON.stringify({ kind: 'trainerRefused', sequence, trainer, code, message: `no ${trainer}` });
-  const first = refusals.of('trainer-1');
-  refusals.note([refused('trainer-2', 1, 'NoSuchCode'), JSON.stringify({ kind: 'trainerJoined', sequence: 2 })]);
-  assert.deepEqual(await refusals.of('trainer-2'), { code: 'Internal', message: 'no trainer-2' });
-  assert.equal(await Promise.race([first, Promise.resolve('waiting')]), 'waiting');
-  refusals.note([refused('trainer-1', 3, 'DataInvalid')]);
-  assert.deepEqual(await first, { code: 'DataInvalid', message: 'no trainer-1' });
 });
 
 test('a reused stage counts as validated, and a missing event log does not', async (context) => {

@@ -11,4 +11,6 @@ it('reports why a trainer was rejected, before or after the lookup', async () =>
   assert.deepEqual(await refusals.of('a'), { code: 'EngineClassMismatch', message: 'trainerRefused a' });
   refusals.note([line('trainerJoined', 'c'), line('trainerRefused', 'b', 2)]);
   assert.equal((await later).message, 'trainerRefused b');
+  refusals.note([line('trainerRefused', 'c', 3).replace('EngineClassMismatch', 'NoSuchCode')]);
+  assert.equal((await refusals.of('c')).code, 'Internal');
 });

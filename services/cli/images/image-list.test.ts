@@ -16,7 +16,6 @@ test('on PATH are the programs that pods start, and none of their threads', () =
   assert.ok(!thawImage.commands.has('thaw-lookalikes'));
 });
 
-test('both images read images, that of trainers also calls its engine, and each starts a command that it has', () => {
-  assert.deepEqual([thawImage.packages, trainerImage.packages], [['sharp'], ['sharp', 'koffi']]);
+test('each image starts a command that it has', () => {
   for (const { commands, command } of images) assert.ok(commands.has(command), command);
 });

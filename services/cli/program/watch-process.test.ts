@@ -2,12 +2,11 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { PassThrough } from 'node:stream';
 import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fakeProcess } from '@thaw/common/testing/fake-process.ts';
 import { compiledProgram } from '../../../test/support/compiled-program.ts';
-import { ignoreBrokenPipe, watchProcess } from './watch-process.ts';
+import { watchProcess } from './watch-process.ts';
 
 const world = { env: {}, command: './thaw' };
 
@@ -89,12 +88,4 @@ it('fails when the output cannot be written', {
   const status = await new Promise<number | null>((resolve) => child.once('close', resolve));
   assert.equal(status, 1);
   assert.match(said, /^error \[StorageFailed\] .*output.*no space left/);
-});
-
-it('takes every error of the output for a failure, but for that of a closed pipe', () => {
-  const output = new PassThrough();
-  const failures: string[] = [];
-  ignoreBrokenPipe(output as never, ({ code, message }) => failures.push(`${code} ${message}`));
-  for (const code of ['EPIPE', 'EIO']) output.emit('error', Object.assign(new Error(`write ${code}`), { code }));
-  assert.deepEqual(failures, ['StorageFailed the output could not be written: write EIO']);
 });

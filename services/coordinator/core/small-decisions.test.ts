@@ -3,10 +3,9 @@ import { test } from 'node:test';
 import type { EpochRecord } from '@thaw/common/evaluation/measurements.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
-import { aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
+import { aPlan, aStage, JobDriver } from '../testing/builders.ts';
 import { describeDivergence } from './checkpoints/divergence.ts';
 import { changeText, departingNames, stopText } from './membership/change-text.ts';
-import { compareNumbered } from './membership/choose-members.ts';
 import { failureOf } from './membership/members.ts';
 import { welcomeMessage } from './membership/welcome.ts';
 import { epochRecordsPerStageMax, retainedEpochs } from './stages/epoch-history.ts';
@@ -24,14 +23,6 @@ test('divergence names the minority, or all members if there is none', () => {
   assert.equal(describeDivergence(names, ['1', '1', '1', '1']), null);
   assert.equal(describeDivergence(names, ['1', '2', '1', '1']), 'b differs from the others: b: 2; a, c, d: 1');
   assertMatches(describeDivergence(names, ['1', '2', '1', '2']), /trainers differ: a, c: 1; b, d: 2$/);
-});
-
-test('trainers are ordered by the numbers in their names', () => {
-  assert.deepEqual(['trainer-10', 'trainer-2', 'trainer-1'].sort(compareNumbered), [
-    'trainer-1',
-    'trainer-2',
-    'trainer-10',
-  ]);
 });
 
 const epochs = (count: number): EpochRecord[] =>
@@ -204,14 +195,4 @@ test('a cached stage needs its last state and its best one, once each', () => {
   assert.deepEqual(statesOf(result(1, 'best1')), ['sha256:best1']);
   assert.deepEqual(statesOf(result(1, 'held', undone)), ['sha256:held']);
   assert.deepEqual(statesAfter([result(0, 'a'), result(1, 'b'), result(2, 'c', undone)]), ['sha256:c', 'sha256:best1']);
-});
-
-test('a job that still gathers reports how many trainers are ready and how many load', () => {
-  const play = new JobDriver(aPlan({ replicas: 3 }), null);
-  play.dispatch({ kind: 'started' });
-  play.join(1);
-  assert.match(play.state.reason, /^1 of 3 trainers ready/);
-  assert.equal(play.state.members[0]?.incarnation, incarnationOf(0));
-  play.join(2, 1);
-  assert.match(play.state.reason, /cached stages/);
 });

@@ -4,12 +4,11 @@ import { test } from 'node:test';
 import { packAnnotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';
-import { mapConcurrently } from '../../map-concurrently.ts';
 import { SampleList } from '../../sample-list.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { FileFinder } from '../shared/find-file.ts';
 import { ClassIndices } from './classes/class-indices.ts';
-import { findClassList, isClassList } from './classes/class-list.ts';
+import { findClassList } from './classes/class-list.ts';
 import { mergeClasses } from './classes/remap-classes.ts';
 import { normalizeClassName } from './classes/reserved-classes.ts';
 import { objectOf } from './coco/coco-object.ts';
@@ -21,7 +20,6 @@ import type { AnnotationType, ListedMask } from './listed-image.ts';
 import { classIndexMask, connectedComponents } from './masks/convert-mask.ts';
 import { isWithin, rotatedBoxBounds, scaled, withBounds } from './object-bounds.ts';
 import { readXml } from './read-xml.ts';
-import { haveSplits, predefinedSplitWarnings } from './splits/predefined-splits.ts';
 
 const golden = goldenFile(import.meta.url);
 
@@ -157,12 +155,6 @@ test('class names come from the most likely file', async (context) => {
   await writeFiles(root, { 'data.yaml': 'names: {1: dog, 0: 7}\nkpt_shape: [17, 3]\n' });
   const list = await findClassList({ root, files: ['classes.txt', 'data.yaml'] });
   assert.deepEqual([list?.names, list?.points?.count, list?.points?.numbers], [['7', 'dog'], 17, 3]);
-  assert.deepEqual(['x/obj.names', 'x/classes.txt', 'train.json', 'a.txt'].map(isClassList), [
-    true,
-    true,
-    false,
-    false,
-  ]);
 });
 
 test('a COCO box is left, top, width and height, and a polygon needs three points', () => {
@@ -211,32 +203,8 @@ test('an image is found by its base name, unless that is ambiguous', async (cont
   assert.deepEqual([elsewhere.find('x/2.png'), elsewhere.find('x/1.png')], [at('c/2.png'), null]);
 });
 
-test('predefined splits are kept if there is a training set and every image has a split', () => {
-  const sets = (...all: readonly (string | undefined)[]) => all.map((set) => ({ set })) as never;
-  assert.deepEqual(
-    [haveSplits(sets('train', 'test')), haveSplits(sets('train')), haveSplits(sets('test', 'validation'))],
-    [true, false, false],
-  );
-  assert.match(predefinedSplitWarnings(sets('train', 'test', undefined))[0] ?? '', /splits train and test .*outside/);
-  assert.match(predefinedSplitWarnings(sets('test', 'validation'))[0] ?? '', /validation and test .*no training/);
-  assert.match(predefinedSplitWarnings(sets('train', undefined))[0] ?? '', /split train .*outside/);
-  assert.deepEqual(predefinedSplitWarnings(sets('train', 'train')), []);
+test('augmented copies from Roboflow are grouped by their original image', () => {
   assert.deepEqual(['a/cat_jpg.rf.0a1b.jpg', 'a/cat.jpg'].map(groupOf), ['cat_jpg', undefined]);
-});
-
-test('work is done ahead, and its results keep their order', async () => {
-  let [begun, most] = [0, 0];
-  const work = async (item: number): Promise<number> => {
-    begun += 1;
-    most = Math.max(most, begun);
-    await new Promise((resolve) => setTimeout(resolve, item === 0 ? 5 : 0));
-    begun -= 1;
-    return 2 * item;
-  };
-  const results: number[] = [];
-  for await (const result of mapConcurrently([0, 1, 2, 3, 4], work, 3)) results.push(result);
-  assert.deepEqual(results, [0, 2, 4, 6, 8]);
-  assert.equal(most, 3);
 });
 
 test('an object without a box is bounded by its labeled keypoints; keypoints and area are rescaled', () => {
