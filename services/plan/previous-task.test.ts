@@ -2,12 +2,13 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { digestOf } from '@thaw/common/data/digest.ts';
 import { contentDigits } from '@thaw/common/data/manifest.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { tinyGraph, tinyWeights } from '../../test/support/fixtures/tiny-graph.ts';
-import { openPreviousTask } from './previous-task.ts';
+import { openPreviousTask, withPreviousTask } from './previous-task.ts';
 
 const graph = tinyGraph();
 const weights = tinyWeights(graph);
@@ -53,4 +54,25 @@ test('the previous task is known by the contents of its files, and has all class
   const { columns, plan } = (await opened(context, list)) ?? {};
   const contents = ['a', 'bb'].map((text) => hash('sha256', text).slice(0, contentDigits));
   assert.deepEqual([columns?.contents, plan?.classes], [contents, 3]);
+});
+
+test("the previous task's samples change the data digest, but not the other splits", () => {
+  const data = { manifest: { digest: 'sha256:a', sets: { train: 1 } }, warnings: ['x'] };
+  const columns = { ids: ['a'], labels: [1], contents: ['c'] };
+  const joined = (given: object) =>
+    withPreviousTask(data as never, { columns: { ...columns, ...given }, warnings: ['y'] } as never);
+  const one = joined({});
+  assert.deepEqual(
+    [one.warnings, Object.keys(one.manifest.sets)],
+    [
+      ['x', 'y'],
+      ['train', 'retention'],
+    ],
+  );
+  const digests = [{}, { labels: [2] }, { contents: ['d'] }, { ids: ['b'] }, { stretches: [] }].map(
+    (given) => joined(given).manifest.digest,
+  );
+  assert.equal(new Set([...digests, 'sha256:a']).size, 6);
+  assert.equal(joined({ paths: ['/elsewhere'] }).manifest.digest, one.manifest.digest);
+  assert.equal(one.manifest.digest, digestOf('["sha256:a","retention",["a"],[1],["c"]]'), 'stopped runs have it');
 });

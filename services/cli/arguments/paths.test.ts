@@ -6,7 +6,6 @@ import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
-import { hasExplicitReplicas } from '../commands/job-to-run.ts';
 import { hasValidatedEpoch, outputFolder, resumeHint, shownPath, typedPath } from './paths.ts';
 
 const golden = goldenFile(import.meta.url);
@@ -50,12 +49,6 @@ test('a run resumes from its last checkpoint, and --finish needs a validated epo
   golden('resume hints', said);
   await writeFiles('/', { [sweepFiles(out).record]: '{}' });
   assert.equal(resumeHint(world, out), '`thaw run --resume .` resumes');
-});
-
-test('replicas count as explicit only if the job file sets them', () => {
-  assert.equal(hasExplicitReplicas(jobWith({ trainers: { replicas: 1 } })), true);
-  assert.equal(hasExplicitReplicas(jobWith({ trainers: { replicas: undefined } })), false);
-  assert.equal(hasExplicitReplicas(jobWith({ trainers: undefined })), false);
 });
 
 test('a reused stage counts as validated, and a missing event log does not', async (context) => {

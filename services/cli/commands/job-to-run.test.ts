@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
+import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { writeSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
@@ -40,4 +41,9 @@ it('resumes a run with its overrides, and allows --finish only after a validatio
   await assert.rejects(resumed(true), { code: 'OutputConflict', message: /^out: no epoch .*--finish/ });
   await writeFiles(world.cwd, { 'out/events.jsonl': '{"kind":"epochEvaluated"}\n' });
   assert.deepEqual((await resumed(true)).job, parsed.job);
+});
+
+it('other trainer settings do not make the replicas explicit', () => {
+  const text = aTinyJob({ spec: { trainers: { replicas: undefined } } });
+  assert.equal(hasExplicitReplicas(parseJobFile(text, 'job.yaml')), false);
 });

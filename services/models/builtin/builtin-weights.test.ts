@@ -6,7 +6,7 @@ import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { floats, hdf5Bytes, putLegacyLayer, putTexts } from '../../../test/support/fixtures/hdf5-bytes.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { listeningPort } from '../../../test/support/loopback-proxy.ts';
-import { readStoredWeights } from './builtin-weights.ts';
+import { areTorchNames, readStoredWeights } from './builtin-weights.ts';
 
 const fileOf = (...names: readonly string[]): Uint8Array =>
   writeSafetensors(new Map(names.map((name) => [name, { shape: [1], data: new Float32Array(1) }])));
@@ -74,4 +74,11 @@ test('reads weights from a Keras file', async (context) => {
   await writeFiles(baseDirectory, { 'a.h5': file });
   const { layers, what } = await readStoredWeights('file:a.h5', { baseDirectory });
   assert.deepEqual([layers.map(({ name }) => name), what], [['conv'], 'a.h5']);
+});
+
+test('distinguishes PyTorch names from Keras names', () => {
+  assert.deepEqual(
+    [areTorchNames(['a.b.weight', 'bn.running_var']), areTorchNames(['a/kernel']), areTorchNames([])],
+    [true, false, false],
+  );
 });

@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { before, test } from 'node:test';
+import * as tf from '@tensorflow/tfjs-core';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { inKerasLayers } from './in-keras-layers.ts';
+import '@tensorflow/tfjs-backend-cpu';
+import { chain } from '../../../test/support/layer-cases.ts';
+import { caseValues, layerOutput } from '../../../test/support/layer-gradients.ts';
+import { relativeDistance } from '../../../test/support/tensor-distance.ts';
 
 test('only convolutions with replicate padding are rewritten', () => {
   const settings = { filters: 2, kernel_size: 3, padding: 'same' };
@@ -15,4 +20,26 @@ test('only convolutions with replicate padding are rewritten', () => {
     layers.slice(-2).map(({ path, config }) => `${path} ${config.padding}`),
     ['backbone/edge valid', 'backbone/zeros same'],
   );
+});
+
+before(() => tf.setBackend('cpu'));
+
+test('replicate padding of frames gives the same outputs with standard Keras layers', () => {
+  const conv = { filters: 3, kernel_size: 3, time_padding: 'edge' };
+  const configs = [
+    conv,
+    { ...conv, padding: 'same' },
+    { ...conv, kernel_size: [4, 1, 2], strides: [2, 1, 1], padding: 'same' },
+    { ...conv, dilation_rate: [2, 1, 1] },
+  ];
+  for (const config of configs) {
+    const one = chain(JSON.stringify(config), [['Conv3D', config]], [5, 6, 4, 2]);
+    const graph = inKerasLayers(one.graph);
+    assert.ok(graph.layers.every((layer) => layer.config.time_padding === undefined));
+    const values = caseValues(one);
+    const [found, expected] = [layerOutput({ ...one, graph }, values), layerOutput(one, values)];
+    assert.ok(relativeDistance(found.get('output') ?? [], expected.get('output') ?? []) < 1e-6, one.name);
+  }
+  const plain = chain('x', [['Conv3D', { filters: 3, kernel_size: 3 }]], [5, 6, 4, 2]).graph;
+  assert.equal(inKerasLayers(plain), plain);
 });

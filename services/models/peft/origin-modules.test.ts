@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { transformerFacts } from '../transformers/read-config.ts';
-import { loadedName, transformersOrigin } from './origin-modules.ts';
+import { fromOriginLayout, loadedName, originShape, toOriginLayout, transformersOrigin } from './origin-modules.ts';
 
 const sizes = { patch_size: 8, image_size: 32, hidden_size: 16, num_hidden_layers: 2, num_attention_heads: 2 };
 
@@ -33,4 +33,23 @@ test('output projections map to modules for ViT, but not for DINOv2, where Layer
   };
   assert.deepEqual(modulesOf('vit'), [{ name: 'vit.layers.1.attention.o_proj' }, { name: 'vit.layers.1.mlp.fc2' }]);
   assert.deepEqual(modulesOf('dinov2'), [null, null]);
+});
+
+test("matrices go to PyTorch's layout and back", () => {
+  const matrix = { shape: [2, 3], data: Float32Array.of(1, 2, 3, 4, 5, 6) };
+  const linear = { hasInputsFirst: false, moduleOf: () => null };
+  const turned = toOriginLayout(matrix, linear);
+  assert.deepEqual(
+    [turned.shape, [...turned.data]],
+    [
+      [3, 2],
+      [1, 4, 2, 5, 3, 6],
+    ],
+  );
+  assert.deepEqual(fromOriginLayout(turned, linear), matrix);
+  assert.equal(toOriginLayout(matrix, { hasInputsFirst: true }), matrix);
+  assert.equal(fromOriginLayout(matrix, { hasInputsFirst: true }), matrix);
+  assert.deepEqual(originShape([2, 3], { hasInputsFirst: true }), [2, 3]);
+  const shapes = [[5], [2, 3], [3, 4, 5, 6]].map((shape) => originShape(shape, linear));
+  assert.deepEqual(shapes, [[5], [3, 2], [6, 5, 3, 4]]);
 });

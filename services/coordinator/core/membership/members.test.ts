@@ -5,6 +5,7 @@ import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aHello, aPlan, aReady, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { assertIgnored, logged, membersOf, training } from '../../testing/driver-actions.ts';
 import type { CoreEvent } from '../state/events.ts';
+import { failureOf } from './members.ts';
 
 const failure = { code: 'EngineUnavailable', message: 'no addon', stage: 0, step: 0, tensor: '' };
 
@@ -156,4 +157,19 @@ it('a late trainer has its metrics port recorded, and recomputes features only a
   play.dispatch({ kind: 'scale', replicas: 2 });
   assert.equal(play.join(1, 5).state.members[1]?.metricsPort, 9000);
   assert.ok(logged(play, 'trainerReady').every((entry) => !('computesApart' in entry)));
+});
+
+it("a trainer's failure has only the location that it reports", () => {
+  const failure = { code: 'NonFinite', message: 'NaN', stage: 1, step: 7, tensor: '' };
+  const member = { name: 'trainer-1' } as Parameters<typeof failureOf>[0];
+  const named = { code: 'NonFinite', message: 'trainer-1: NaN', trainer: 'trainer-1' };
+  assert.deepEqual(failureOf(member, failure), { ...named, stage: 1, step: 7 });
+  assert.deepEqual(failureOf(member, { ...failure, tensor: 'a' }), { ...named, stage: 1, step: 7, tensor: 'a' });
+  assert.deepEqual(failureOf(member, { ...failure, stage: 0, step: 0 }), named);
+  assert.deepEqual(failureOf(member, { ...failure, step: 0, tensor: 'a' }), {
+    ...named,
+    stage: 1,
+    step: 0,
+    tensor: 'a',
+  });
 });

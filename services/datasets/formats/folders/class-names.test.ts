@@ -36,3 +36,15 @@ test('a final period or full-width letters make similar names, and non-Latin-1 t
   assert.match(classNameWarnings(column, ['cat', 'cat.', 'ｃａｔ']).join(), /^"cat" and "cat\.", "cat" and "ｃａｔ": /);
   assert.deepEqual(classNameWarnings(column, ['1', '1.', 'ŁÃ©']), []);
 });
+
+test('suspicious class names are reported, three of each kind', () => {
+  const warned = (...classes: readonly string[]) =>
+    classNameWarnings({ locationOf: (name) => `line of ${name}` }, classes);
+  assert.deepEqual(warned('a', 'A', 'cat', 'dog', '1', '2'), []);
+  assert.match(warned('Cat', 'cat')[0] ?? '', /^"Cat" and "cat": .*case/);
+  assert.match(warned('1', '1.0', 'b1', 'B1', 'b2', 'B2', 'b3', 'B3')[0] ?? '', /^"1" and "1\.0", .* and 1 more: /);
+  assert.match(warned('nan', 'x')[0] ?? '', /^"nan" \(line of nan\): .*missing label/);
+  assert.match(warned('caf\uFFFD', 'x')[0] ?? '', /lost characters/);
+  assert.match(warned('CafÃ©', 'x')[0] ?? '', /^"CafÃ©" for "Café": /);
+  assert.deepEqual(warned('Café', 'thé'), []);
+});

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
@@ -28,4 +29,16 @@ test('two paths that match one file equally are both missing, except under data 
   const searched = 'ROOT and its subfolders, where 1/a.mp4 and 2/a.mp4 both match ROOT/a.mp4';
   assert.deepEqual(await search(context, 'a.mp4', listed), { found: '- -', searched });
   assert.equal((await search(context, 'a.mp4', listed, 4)).found, 'a.mp4 a.mp4');
+});
+
+test('an image is found by its base name, unless that is ambiguous', async (context) => {
+  const folder = await temporaryFolder(context);
+  const at = (name: string) => path.join(folder, name);
+  await writeFiles(folder, { 'a/1.png': '', 'b/1.png': '', 'c/2.png': '', 'c/my cat.png': '' });
+  const others = ['a/1.png', 'b/1.png', 'c/2.png'].map(at);
+  const finder = new FileFinder({ folders: [at('c'), at('a')], others });
+  assert.equal(finder.find('C:\\data\\1.png'), at('a/1.png'));
+  assert.equal(finder.find('/upload/0a1b2c3d-my%20cat.png'), at('c/my cat.png'));
+  const elsewhere = new FileFinder({ folders: [], others });
+  assert.deepEqual([elsewhere.find('x/2.png'), elsewhere.find('x/1.png')], [at('c/2.png'), null]);
 });

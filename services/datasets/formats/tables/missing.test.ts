@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import {
   completeRows,
   incompleteRowText,
@@ -9,6 +10,7 @@ import {
   missingText,
   missingWarnings,
   requireCompleteRows,
+  requireFewMissing,
 } from './missing.ts';
 
 const columns = { path: 0, label: 1, hasInlineSamples: false, warnings: [] };
@@ -70,4 +72,30 @@ test('one skipped sample is reported in the singular, and three are all named', 
   const warned = (...missing: string[]) => missingWarnings({ length: 7, missing, lacking: [] }).join();
   assert.match(warned('a'), /1 is missing \(a\); skipping it$/);
   assert.match(warned('a', 'b', 'c'), /3 are missing \(a, b, c\); skipping them$/);
+});
+
+test('missing samples are skipped up to the allowed fraction', () => {
+  const missing = ['a', 'b', 'c', 'd'];
+  const few = { length: 96, missing, lacking: [] };
+  requireFewMissing(few, { missingMax: 0.04 });
+  assertMessages(missingWarnings(few), [/^4 of 100 .*4 are missing \(a, b, c and 1 more\)/]);
+  assert.throws(() => requireFewMissing({ ...few, length: 95 }, { missingMax: 0.04 }), {
+    code: 'SourceNotFound',
+    message: /4 of 99 .*at most 4 ?%.*`--set data\.maxBadSamples=0\.041`/,
+  });
+  const gap = { length: 9, missing: [], lacking: [{ id: 'a', column: 'label', line: 7 }] };
+  assert.throws(() => requireFewMissing(gap, {}), {
+    code: 'DataInvalid',
+    message: /1 lacks a value \(a has no "label" in line 7\)/,
+  });
+  assert.deepEqual(missingWarnings({ length: 0, missing: [], lacking: [] }), []);
+});
+
+test('misaligned answers are skipped up to the same fraction', () => {
+  const misplaced = [{ id: '7', reason: 'has "Ada" elsewhere' }];
+  assert.match(
+    misplacedWarnings({ length: 10, misplaced }, { missingMax: 0.1 })[0] ?? '',
+    /^1 of 10 questions has an answer .*: 7 has "Ada" elsewhere$/,
+  );
+  assert.throws(() => misplacedWarnings({ length: 9, misplaced }, { missingMax: 0.1 }), { code: 'DataInvalid' });
 });

@@ -63,3 +63,19 @@ test('the most likely class list wins, and the folder takes precedence over its 
   await writeFiles(folder, { 'classes.txt': 'dog' });
   assert.equal(await listAmong(['classes.txt']), `${folder}/set/classes.txt`);
 });
+
+test('class names come from the most likely file', async (context) => {
+  const root = await temporaryFolder(context);
+  const files = {
+    'a/classes.txt': 'deep\n',
+    'classes.txt': 'cat\r\ndog\n\n',
+    'labels/_classes.csv': 'Pixel Value, Class\n0, background\n2, road\n',
+  };
+  await writeFiles(root, files);
+  const listIn = async (...names: readonly string[]) => (await findClassList({ root, files: names }))?.names;
+  assert.deepEqual(await listIn(...Object.keys(files)), ['cat', 'dog']);
+  assert.deepEqual(Array.from((await listIn('labels/_classes.csv')) ?? []), ['background', undefined, 'road']);
+  await writeFiles(root, { 'data.yaml': 'names: {1: dog, 0: 7}\nkpt_shape: [17, 3]\n' });
+  const list = await findClassList({ root, files: ['classes.txt', 'data.yaml'] });
+  assert.deepEqual([list?.names, list?.points?.count, list?.points?.numbers], [['7', 'dog'], 17, 3]);
+});

@@ -30,3 +30,26 @@ test('the error for an unknown category lists ten known ones', () => {
   const classes = new Map([...'abcdefghijk'].map((id) => [id, id]));
   assert.throws(() => read({}, { classes }), /category_id 7; .*: a, b, c, d, e, f, g, h, i, j$/);
 });
+
+test('a COCO box is left, top, width and height, and a polygon needs three points', () => {
+  assert.deepEqual(read({ bbox: [1, 2, 3, 4], iscrowd: 1 }), { name: 'cat', isIgnored: true, edges: [1, 2, 4, 6] });
+  assert.deepEqual(
+    read({
+      segmentation: [
+        [1, 1, 2, 2],
+        [1, 1, 2, 2, 3, 3, 4],
+      ],
+    }).polygons,
+    [[1, 1, 2, 2, 3, 3]],
+  );
+  assert.deepEqual(read({ segmentation: { size: [2, 3], counts: [1, 5] } }).runs, {
+    width: 3,
+    height: 2,
+    counts: [1, 5],
+  });
+});
+
+test('COCO allows an unnested polygon, and RLE as a string', () => {
+  assert.deepEqual(read({ segmentation: [1, 1, 2, 2, 3, 1] }).polygons, [[1, 1, 2, 2, 3, 1]]);
+  assert.deepEqual(read({ segmentation: { size: [2, 3], counts: '15' } }).runs?.counts, [1, 5]);
+});

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LabelColumn } from '../../../sample-list.ts';
-import { parsePlainNumber, readNumbers } from './number-labels.ts';
+import { findOutliers, parsePlainNumber, readNumbers } from './number-labels.ts';
 
 function column(labels: readonly string[], separator?: string): LabelColumn {
   return { labels, separator, locationOf: (label) => `list.csv:${labels.indexOf(label) + 2}` };
@@ -145,4 +145,30 @@ test('the other labels and the delimiter decide whether three digits are thousan
     const { numberOf, warnings } = readNumbers(column(all, separator), 'x');
     assert.deepEqual([numberOf(all.at(-1) ?? ''), warnings.length > 0], [last, isReported], labels);
   }
+});
+
+test('an outlier is ten times as far from the median as the next value', () => {
+  const near = Array.from({ length: 11 }, (_, i) => 100 + i);
+  const far = (...others: readonly number[]) => findOutliers(Float64Array.from([...near, ...others]));
+  // The median is 105 or 106, and the others are within 6 of it.
+  assert.deepEqual([far(150), far(170)], [[], [170]]);
+  assert.deepEqual(far(100_000, 200_000, 300_000), [100_000, 200_000, 300_000]);
+  assert.deepEqual(far(100_000, 200_000, 300_000, 400_000), []);
+  assert.deepEqual(findOutliers(Float64Array.of(1, 2, 3, 4, 5, 6, 7, 8, 1e6)), []);
+});
+
+test('outliers are found on both sides, and reported once each', () => {
+  const far = (...others: readonly number[]) =>
+    findOutliers(Float64Array.of(...Array.from({ length: 11 }, (_, i) => 100 + i), ...others));
+  assert.deepEqual(far(-1e5, -2e5, -3e5), [-1e5, -2e5, -3e5]);
+  assert.deepEqual(far(170, 170, 170, 170, 170), [170]);
+  assert.deepEqual(far(156), [], 'the middle is 106, and 100 is 6 away from it');
+  assert.deepEqual(far(166), [166]);
+});
+
+test('nines are a missing-value code above twice the next value, and -1 if nothing else is negative', () => {
+  const far = (...others: readonly number[]) =>
+    findOutliers(Float64Array.of(...Array.from({ length: 11 }, (_, i) => 400 * i), ...others));
+  assert.deepEqual([far(9999), far(-1), far(9999, -99)], [[9999], [-1], [9999, -99]]);
+  assert.deepEqual([far(9998), far(5000, 9999), far(4999.5, 9999), far(-2), far(-9, -1)], [[], [], [], [], []]);
 });

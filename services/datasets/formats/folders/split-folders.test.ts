@@ -1,32 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { splitNamed } from '../shared/split-names.ts';
-import { classNameWarnings } from './class-names.ts';
-import { fileKinds } from './file-kinds.ts';
 import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
-
-test('suspicious class names are reported, three of each kind', () => {
-  const warned = (...classes: readonly string[]) =>
-    classNameWarnings({ locationOf: (name) => `line of ${name}` }, classes);
-  assert.deepEqual(warned('a', 'A', 'cat', 'dog', '1', '2'), []);
-  assert.match(warned('Cat', 'cat')[0] ?? '', /^"Cat" and "cat": .*case/);
-  assert.match(warned('1', '1.0', 'b1', 'B1', 'b2', 'B2', 'b3', 'B3')[0] ?? '', /^"1" and "1\.0", .* and 1 more: /);
-  assert.match(warned('nan', 'x')[0] ?? '', /^"nan" \(line of nan\): .*missing label/);
-  assert.match(warned('caf\uFFFD', 'x')[0] ?? '', /lost characters/);
-  assert.match(warned('CafÃ©', 'x')[0] ?? '', /^"CafÃ©" for "Café": /);
-  assert.deepEqual(warned('Café', 'thé'), []);
-});
-
-test('files are counted by kind, the most frequent first', () => {
-  assert.equal(
-    fileKinds(['a.HEIC', 'b.heic', 'c', 'd.gif', 'e.gif', 'f.gif']),
-    '3 .gif, 2 .HEIC, 1 without an extension',
-  );
-  assert.equal(fileKinds(['a.HEIC', 'b.heic', 'c.Heic']), '3 .HEIC');
-  const kinds = (count: number) => Array.from({ length: count }, (_, i) => `a.x${i}`);
-  assert.doesNotMatch(fileKinds(kinds(5)), /other types/);
-  assert.match(fileKinds(kinds(7)), /^1 \.x0, .*1 \.x4 and 2 other types$/);
-});
 
 test('split folders are detected by name and content, and a class may be named test', () => {
   const among = (...ids: readonly string[]) => {

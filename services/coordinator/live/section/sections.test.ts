@@ -3,19 +3,17 @@ import { test } from 'node:test';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import type { Markup } from '@thaw/pages/markup.ts';
-import { assertMatches } from '../../../test/support/assert-matches.ts';
-import { aPlan, aStage, JobDriver } from '../testing/builders.ts';
-import type { LiveData } from './live-data.ts';
-import { createRunLog } from './run-log.ts';
-import { curvesSection } from './section/curves.ts';
-import { delays } from './section/delays.ts';
-import { endingMarkup } from './section/ending.ts';
-import { eventsSection } from './section/events.ts';
-import { nowMarkup, pageTitle } from './section/now.ts';
-import { stagesSection } from './section/stages.ts';
-import { rangesText, trainersSection } from './section/trainers.ts';
-import { createStepLosses, pointsMax } from './step-losses.ts';
-import { createStragglerDetector } from './stragglers.ts';
+import { assertMatches } from '../../../../test/support/assert-matches.ts';
+import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
+import type { LiveData } from '../live-data.ts';
+import { createRunLog } from '../run-log.ts';
+import { curvesSection } from './curves.ts';
+import { delays } from './delays.ts';
+import { endingMarkup } from './ending.ts';
+import { eventsSection } from './events.ts';
+import { nowMarkup, pageTitle } from './now.ts';
+import { stagesSection } from './stages.ts';
+import { rangesText, trainersSection } from './trainers.ts';
 
 const textOf = (part: unknown): string =>
   ([part].flat(9) as (Markup | null)[])
@@ -25,64 +23,6 @@ const textOf = (part: unknown): string =>
     .replaceAll('&#39;', "'")
     .replace(/\s+/g, ' ')
     .trim();
-
-test('a curve of steps keeps its length, each point being the mean of as many steps as all others', () => {
-  const losses = createStepLosses();
-  losses.note(1, 4);
-  losses.note(1, 9);
-  losses.note(2, Number.NaN);
-  losses.note(2, 0);
-  assert.deepEqual(losses.points(), [{ x: 1, y: 4 }]);
-  for (let step = 2; step < pointsMax; step++) losses.note(step, step);
-  assert.equal(losses.points().length, pointsMax - 1);
-  losses.note(pointsMax, pointsMax);
-  assert.equal(losses.points().length, pointsMax / 2);
-  assert.deepEqual(losses.points().slice(0, 2), [
-    { x: 2, y: 3 },
-    { x: 4, y: 3.5 },
-  ]);
-  losses.note(pointsMax + 1, 1);
-  assert.equal(losses.points().length, pointsMax / 2);
-  losses.note(pointsMax + 2, 2);
-  assert.deepEqual(losses.points().at(-1), { x: pointsMax + 2, y: 1.5 });
-});
-
-test('the straggler is reported after a while with its share of the time, and reset on a membership change', () => {
-  const waits = createStragglerDetector();
-  const looks = (waitingFor: readonly string[], names = ['a', 'b', 'c']) =>
-    names.map((trainer) => ({ trainer, waitingFor: trainer === 'c' ? [] : waitingFor }));
-  for (let second = 0; second < 14; second++) waits.note(looks(['c']));
-  assert.equal(waits.longest(), null);
-  waits.note(looks([]));
-  assert.deepEqual(waits.longest(), { trainer: 'c', share: 14 / 15 });
-  for (let second = 0; second < 52; second++) waits.note(looks([]));
-  // Of the last 60 seconds it was waited for in 7: too few to be reported.
-  assert.equal(waits.longest(), null);
-  for (let second = 0; second < 14; second++) waits.note(looks(['c'], ['a', 'c']));
-  assert.equal(waits.longest(), null);
-});
-
-test('a trainer is reported from 15 % of the time on, and never one that trains alone', () => {
-  const [two, alone] = [createStragglerDetector(), createStragglerDetector()];
-  for (let second = 0; second < 20; second++) {
-    two.note([
-      { trainer: 'a', waitingFor: second < 3 ? ['b'] : [] },
-      { trainer: 'b', waitingFor: [] },
-    ]);
-    alone.note([{ trainer: 'a', waitingFor: [] }]);
-  }
-  assert.deepEqual([two.longest(), alone.longest()], [{ trainer: 'b', share: 0.15 }, null]);
-});
-
-test('seconds are counted again when the members change', () => {
-  const waits = createStragglerDetector();
-  const after = (seconds: number, other: string) => {
-    const looks = [other, 'slow'].map((trainer) => ({ trainer, waitingFor: trainer === other ? ['slow'] : [] }));
-    for (let second = 0; second < seconds; second++) waits.note(looks);
-    return waits.longest()?.trainer;
-  };
-  assert.deepEqual([after(15, 'a'), after(14, 'b'), after(1, 'b')], ['slow', undefined, 'slow']);
-});
 
 test('numbers are shown as ranges', () => {
   assert.deepEqual([[], [4], [0, 1, 2, 5, 7, 8]].map(rangesText), ['none', '4', '0–2, 5, 7–8']);

@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { aPlan, JobDriver } from '../../testing/builders.ts';
+import { welcomeMessage } from './welcome.ts';
+
+test('an admitted trainer receives the locations of all artifacts', () => {
+  const plan = aPlan();
+  const artifacts = { ...plan.artifacts, sharedFolder: '/shared', oldGraph: 'sha256:old' };
+  const { state } = new JobDriver({ ...plan, artifacts });
+  const { graph, job, manifest, weights, dataRoot } = artifacts;
+  assert.deepEqual(welcomeMessage(state, 'nats://here'), {
+    ...{ uid: '01TEST', name: 'digits', term: 1, runToken: 'f'.repeat(16), natsUrl: 'nats://here' },
+    ...{ jobDigest: job, graphDigest: graph, oldGraphDigest: 'sha256:old', manifestDigest: manifest },
+    ...{ weightsDigests: weights, dataRoot, sharedFolder: '/shared' },
+  });
+});

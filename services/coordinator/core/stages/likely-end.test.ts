@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { aStage } from '../../testing/builders.ts';
+import type { StageRecord } from '../state/state.ts';
+import { likelySteps } from './likely-end.ts';
+
+test('a stage without a rule trains all of its steps, one with a rule likely ends between its soonest and latest end', () => {
+  const advanceOn = { metric: 'loss', mode: 'min', patience: 3, minDelta: 0 } as const;
+  const plan = aStage({ advanceOn, stepsPerEpoch: 10, steps: 1000 });
+  const open = { plan, left: 1000, isFirst: true, record: undefined };
+  assert.equal(likelySteps({ ...open, plan: aStage() }), 1000);
+  const near = (found: number, expected: number) =>
+    assert.ok(Math.abs(found - expected) < 1e-9, `${found}, ${expected}`);
+  // The soonest end is after four epochs: 40 steps.
+  near(likelySteps(open), 40 ** 0.4 * 1000 ** 0.6);
+  near(likelySteps({ ...open, isFirst: false }), 40 ** 0.75 * 1000 ** 0.25);
+  const after = (losses: readonly number[], stale: number) => {
+    const validated = losses.map((loss) => ({ validation: { loss, count: 1 } }));
+    return { ...open, record: { epochs: validated, plateau: { best: 1, stale } } as unknown as StageRecord };
+  };
+  // Every epoch is better than the last: as late as it gets. None is: as soon.
+  near(likelySteps(after([5, 4, 3, 2], 0)), 30 ** 0.1 * 1000 ** 0.9);
+  near(likelySteps(after([1, 2, 2, 2], 2)), 10 ** 0.9 * 1000 ** 0.1);
+  // Only the newest ten epochs count.
+  near(likelySteps(after([9, 8, 7, ...new Array(10).fill(2)], 2)), 10 ** 0.9 * 1000 ** 0.1);
+  assert.equal(likelySteps({ ...open, left: 5 }), 5);
+});

@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { EpochRecord } from '@thaw/common/evaluation/measurements.ts';
+import { aPlan } from '../../testing/builders.ts';
+import { chosenWeights, entryOf, lastEpochOf } from './accepted-stages.ts';
+import { statesAfter, statesOf } from './cached-stage.ts';
+import { inputAfter } from './stage-key.ts';
+import type { JobState, StageRecord, StageResult, StoredState } from './state.ts';
+
+const epochs = (count: number): EpochRecord[] =>
+  Array.from({ length: count }, (_, epoch) => ({ epoch }) as EpochRecord);
+
+const stored = (name: string, epoch: number): StoredState =>
+  ({ digest: `sha256:${name}`, bytes: 1, epoch }) as StoredState;
+
+function aRecord(stage: number, given: Partial<StageRecord> = {}): StageRecord {
+  const best = { epoch: 10 * stage, value: 1, stored: stored(`best${stage}`, 10 * stage) };
+  return { stage, firstStep: 1 + 100 * stage, steps: 100, epochs: epochs(3), best, ...given } as StageRecord;
+}
+
+const undone = { best: { epoch: 20, value: 0, stored: null }, rolledBack: { toEpoch: 10 } } as Partial<StageRecord>;
+
+test('what comes next builds on the last stage that was not rolled back', () => {
+  const stages = [aRecord(0), aRecord(1), aRecord(2, undone)];
+  const held = stored('held', 12);
+  const state = { stages, held, plan: aPlan() } as unknown as JobState;
+  assert.equal(entryOf(state, { onEnter: 'continue' }), held);
+  assert.equal(entryOf(state, { onEnter: 'restoreBest' })?.digest, 'sha256:best1');
+  assert.deepEqual(chosenWeights(state), { stage: 1, epoch: 10, stored: stored('best1', 10) });
+  const last = { ...state, plan: aPlan({ weights: 'last' }) };
+  assert.deepEqual(chosenWeights(last), { stage: 1, epoch: 12, stored: held });
+  assert.deepEqual([lastEpochOf(aRecord(1), held), lastEpochOf(aRecord(2, undone), held)], [12, 2]);
+  // Of three stages of 100 steps the last one ends with step 300.
+  assert.deepEqual(inputAfter(stages, held), { state: 'sha256:held', best: 'sha256:best1', epoch: 2, step: 300 });
+  assert.equal(inputAfter([aRecord(0, undone)], held).best, 'sha256:held');
+});
+
+test('a cached stage needs its last state and its best one, once each', () => {
+  const result = (stage: number, held: string, given = {}) =>
+    ({ record: aRecord(stage, given), held: stored(held, 1) }) as StageResult;
+  assert.deepEqual(statesOf(result(1, 'held')), ['sha256:held', 'sha256:best1']);
+  assert.deepEqual(statesOf(result(1, 'best1')), ['sha256:best1']);
+  assert.deepEqual(statesOf(result(1, 'held', undone)), ['sha256:held']);
+  assert.deepEqual(statesAfter([result(0, 'a'), result(1, 'b'), result(2, 'c', undone)]), ['sha256:c', 'sha256:best1']);
+});

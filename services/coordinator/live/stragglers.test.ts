@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createStragglerDetector } from './stragglers.ts';
+
+test('the straggler is reported after a while with its share of the time, and reset on a membership change', () => {
+  const waits = createStragglerDetector();
+  const looks = (waitingFor: readonly string[], names = ['a', 'b', 'c']) =>
+    names.map((trainer) => ({ trainer, waitingFor: trainer === 'c' ? [] : waitingFor }));
+  for (let second = 0; second < 14; second++) waits.note(looks(['c']));
+  assert.equal(waits.longest(), null);
+  waits.note(looks([]));
+  assert.deepEqual(waits.longest(), { trainer: 'c', share: 14 / 15 });
+  for (let second = 0; second < 52; second++) waits.note(looks([]));
+  // Of the last 60 seconds it was waited for in 7: too few to be reported.
+  assert.equal(waits.longest(), null);
+  for (let second = 0; second < 14; second++) waits.note(looks(['c'], ['a', 'c']));
+  assert.equal(waits.longest(), null);
+});
+
+test('a trainer is reported from 15 % of the time on, and never one that trains alone', () => {
+  const [two, alone] = [createStragglerDetector(), createStragglerDetector()];
+  for (let second = 0; second < 20; second++) {
+    two.note([
+      { trainer: 'a', waitingFor: second < 3 ? ['b'] : [] },
+      { trainer: 'b', waitingFor: [] },
+    ]);
+    alone.note([{ trainer: 'a', waitingFor: [] }]);
+  }
+  assert.deepEqual([two.longest(), alone.longest()], [{ trainer: 'b', share: 0.15 }, null]);
+});
+
+test('seconds are counted again when the members change', () => {
+  const waits = createStragglerDetector();
+  const after = (seconds: number, other: string) => {
+    const looks = [other, 'slow'].map((trainer) => ({ trainer, waitingFor: trainer === other ? ['slow'] : [] }));
+    for (let second = 0; second < seconds; second++) waits.note(looks);
+    return waits.longest()?.trainer;
+  };
+  assert.deepEqual([after(15, 'a'), after(14, 'b'), after(1, 'b')], ['slow', undefined, 'slow']);
+});

@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { readXml } from './read-xml.ts';
+
+test('XML is read in the encoding that it names, or rejected with its location', async (context) => {
+  const root = await temporaryFolder(context);
+  const read = async (text: string): Promise<string> => {
+    await writeFiles(root, { 'a.xml': Buffer.from(text, 'latin1') });
+    return readXml(`${root}/a.xml`);
+  };
+  const head = '<?xml version="1.0" encoding="ISO-8859-1"?>';
+  assert.equal(await read(`${head}<b>Käfer</b>`), `${head}<b>Käfer</b>`);
+  for (const [text, found] of [
+    ['<a>\nKäfer</a>', 'a.xml:2: .*UTF-8'],
+    ['\x1f\x8b\b\0', 'a.xml: .*gzip'],
+  ] as const)
+    await assert.rejects(read(text), { message: new RegExp(`^${root}/${found}.*XML`) });
+});

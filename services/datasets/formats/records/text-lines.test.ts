@@ -1,0 +1,14 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { linesOf } from './text-lines.ts';
+
+test('lines are counted with the blank ones, which are skipped', () => {
+  assert.deepEqual(
+    [...linesOf('a\n\n  \nb')],
+    [
+      { content: 'a', line: 1 },
+      { content: 'b', line: 4 },
+    ],
+  );
+  assert.deepEqual([...linesOf('a\n')], [{ content: 'a', line: 1 }]);
+});

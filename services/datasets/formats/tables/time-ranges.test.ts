@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { areRangesInFiles, parseTimeRange, secondsFrom } from './time-ranges.ts';
+
+test('times are seconds, or hours, minutes and seconds', () => {
+  for (const [text, seconds] of [
+    ['12.5', 12.5],
+    ['0:00:12.5', 12.5],
+    ['1:02:03', 3723],
+    ['', Number.NaN],
+    [' ', Number.NaN],
+    ['1:30', Number.NaN],
+    ['0:60:00', Number.NaN],
+  ] as const) {
+    assert.equal(secondsFrom(text), seconds, text);
+  }
+  assert.deepEqual([parseTimeRange('0', '1'), parseTimeRange('3', '')], [{ start: 0, end: 1 }, { start: 3 }]);
+  for (const [start, end] of [
+    ['1', '1'],
+    ['2', '1'],
+    ['-1', '1'],
+    ['', '1'],
+    ['0', '4000000'],
+    ['x', ''],
+  ] as const) {
+    assert.equal(parseTimeRange(start, end), null, `${start} to ${end}`);
+  }
+});
+
+test('a file that ends before the middle of its time range was cut out of a longer one', async () => {
+  const columns = { path: 0, stretch: { start: 1, end: 2, isCertain: false } } as never;
+  const timeRanges = (seconds: number | null, ...rows: readonly (readonly string[])[]) =>
+    areRangesInFiles(
+      rows.map((values, i) => ({ values, line: i + 2 })),
+      columns,
+      async () => seconds,
+    );
+  assert.equal(await timeRanges(15.1, ['a', '10', '20']), true);
+  assert.equal(await timeRanges(15, ['a', '10', '20']), false);
+  assert.equal(await timeRanges(null, ['a', '10', '20']), null);
+  assert.equal(await timeRanges(1, ['a', '10', '20'], ['a', '20', '30']), true);
+});
+
+test('eight evenly spaced files are probed for their duration, and invalid times are ignored', async () => {
+  const rows = Array.from({ length: 20 }, (_, line) => ({ values: ['2', '1', String(line)], line }));
+  const asked: string[] = [];
+  const columns = { path: 2, stretch: { start: 0, end: 1, isCertain: false } } as never;
+  assert.equal(await areRangesInFiles(rows, columns, async (file) => asked.push(file)), null);
+  assert.equal(asked.join(), '0,2,5,7,10,12,15,17');
+});
