@@ -3,14 +3,14 @@
 
 import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
 import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
+import { annotationsOfLabel, isSpatial } from '@thaw/common/labels/annotations.ts';
 import type { Label, Mask } from '@thaw/common/labels/label.ts';
+import { labelCaption } from '@thaw/common/labels/label.ts';
 import type { Modality, Overlay } from '@thaw/common/modalities/modality.ts';
-import { noAnswer } from '@thaw/common/modalities/texts/question-text.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
 import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { background } from '@thaw/datasets/formats/annotations/classes/reserved-classes.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
 import { note, sectionMarkup } from '@thaw/pages/parts.ts';
 import { standalonePage } from '@thaw/pages/standalone-page.ts';
@@ -98,7 +98,7 @@ async function cardsOf(prepared: Previewed, set: keyof typeof shown, decoder: Ch
         names: manifest.classes,
         skeleton: manifest.skeleton,
       });
-      return card(seen, { id, text: isLabelled ? textOf(label, manifest.classes) : '' });
+      return card(seen, { id, text: isLabelled ? labelCaption(label, manifest.classes) : '' });
     }),
   );
 }
@@ -138,19 +138,8 @@ async function inputMarkup(
 
 function overlayOf(label: Label): Overlay | null {
   if (typeof label === 'number') return null;
-  const { width, height } = label;
-  if (label.kind === 'answer' || label.kind === 'tags') return null;
-  if (label.kind === 'mask') return { regions: { kind: 'mask', width, height, mask: label } };
-  return { regions: { kind: 'boxes', width, height, boxes: label.boxes } };
-}
-
-function textOf(label: Label, names: readonly string[]): string {
-  if (typeof label === 'number') return names.length > 0 ? (names[label] ?? '') : String(label);
-  if (label.kind === 'answer') return label.right[0] ?? noAnswer;
-  if (label.kind === 'tags') return label.tags.map((tag) => names[tag]).join(', ') || 'no label';
-  const labels = label.kind === 'boxes' ? label.boxes.map((box) => box.label) : label.classes;
-  const shown = [...new Set(labels)].flatMap((one) => names[one] ?? []);
-  return shown.filter((name) => name !== background).join(', ');
+  const regions = annotationsOfLabel(label);
+  return isSpatial(regions) ? { regions } : null;
 }
 
 function card(seen: Markup, { id, text }: { readonly id: string; readonly text: string }): Markup {

@@ -1,19 +1,32 @@
 // Serializes a sample's annotations for the manifest, independently of the dataset format. Objects use the sample's own
 // pixel coordinates, masks are run-length encoded row by row, and tags apply to the whole sample.
 
-import { invariant } from '../errors/thaw-error.ts';
+import { assertNever, invariant } from '../errors/thaw-error.ts';
 import type { SampleSize } from './affine.ts';
+import type { Label } from './label.ts';
 import { type AnswerSpan, ignoreIndex, type LabeledBox, type Mask, type Tags, tagSet } from './label.ts';
 import { packAnswer, unpackAnswer } from './packed-answer.ts';
 import { formOf, packObjects, unpackObjects } from './packed-objects.ts';
 import { PackedReader, pushVarint } from './varint.ts';
 
-/** The annotations of one sample of size `width` x `height`. A mask is scaled to that size. */
-export type Annotations =
+/** The annotations of one sample of size `width` x `height`. */
+export type Annotations = SpatialAnnotations | AnswerSpan | Tags;
+
+/** Annotations with coordinates, which follow flips and crops and can be drawn. A mask is scaled to the sample's size. */
+export type SpatialAnnotations =
   | (SampleSize & { readonly kind: 'boxes'; readonly boxes: readonly LabeledBox[] })
-  | (SampleSize & { readonly kind: 'mask'; readonly mask: Mask })
-  | AnswerSpan
-  | Tags;
+  | (SampleSize & { readonly kind: 'mask'; readonly mask: Mask });
+
+export function isSpatial(annotations: Annotations): annotations is SpatialAnnotations {
+  return annotations.kind !== 'answer' && annotations.kind !== 'tags';
+}
+
+/** Converts a label to annotations in the same coordinates. */
+export function annotationsOfLabel(label: Exclude<Label, number>): Annotations {
+  const { width, height } = label;
+  if (label.kind === 'mask') return { kind: 'mask', width, height, mask: label };
+  return label.kind === 'boxes' ? { kind: 'boxes', width, height, boxes: label.boxes } : label;
+}
 
 /** Maximum side length of a mask. No model predicts at a higher resolution. */
 export const maskSideMax = 1024;
@@ -47,15 +60,25 @@ export function unpackAnnotations(bytes: Uint8Array): Annotations {
   const size = { width: side(0), height: side(1) };
   const body = bytes.subarray(headerBytes);
   const kind = kinds[view.getUint8(0)];
-  if (kind === 'boxes' || kind === 'points' || kind === 'outlines')
-    return { kind: 'boxes', ...size, boxes: unpackObjects(body, kind, size.height) };
-  if (kind === 'answer') return { kind, ...size, ...unpackAnswer(body) };
-  if (kind === 'tags') return tagSet(tagsIn(body));
-  return {
-    kind: 'mask',
-    ...size,
-    mask: { kind: 'mask', width: side(2), height: side(3), classes: unpackRuns(body, side(2) * side(3)) },
-  };
+  invariant(kind !== undefined, 'packed annotations start with a known kind');
+  switch (kind) {
+    case 'boxes':
+    case 'points':
+    case 'outlines':
+      return { kind: 'boxes', ...size, boxes: unpackObjects(body, kind, size.height) };
+    case 'answer':
+      return { kind, ...size, ...unpackAnswer(body) };
+    case 'tags':
+      return tagSet(tagsIn(body));
+    case 'mask':
+      return {
+        kind,
+        ...size,
+        mask: { kind, width: side(2), height: side(3), classes: unpackRuns(body, side(2) * side(3)) },
+      };
+    default:
+      return assertNever(kind);
+  }
 }
 
 /** The distinct classes in a sample's annotations. */

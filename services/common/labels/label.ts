@@ -121,3 +121,22 @@ export interface TextWord {
   readonly start: number;
   readonly end: number;
 }
+
+/** Class name of the pixels that belong to no object. */
+export const background = 'background';
+
+/** Class name of an answer span. */
+export const answer = 'answer';
+
+/** Class name of an unanswerable question. */
+export const noAnswer = 'no answer';
+
+/** Summarizes a label in a few words. `names` are the class names. */
+export function labelCaption(label: Label, names: readonly string[]): string {
+  if (typeof label === 'number') return names.length > 0 ? (names[label] ?? '') : String(label);
+  if (label.kind === 'answer') return label.right[0] ?? noAnswer;
+  if (label.kind === 'tags') return label.tags.map((tag) => names[tag]).join(', ') || 'no label';
+  const labels = label.kind === 'boxes' ? label.boxes.map((box) => box.label) : label.classes;
+  const shown = [...new Set(labels)].flatMap((one) => names[one] ?? []);
+  return shown.filter((name) => name !== background).join(', ');
+}

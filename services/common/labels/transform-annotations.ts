@@ -1,12 +1,37 @@
 // Transforms annotations into model input coordinates, and predictions back into original coordinates.
 
-import { type InputTransform, inverse, transformPoint } from './affine.ts';
+import { assertNever } from '../errors/thaw-error.ts';
+import { composeAffine, type InputTransform, inverse, transformPoint } from './affine.ts';
+import type { SpatialAnnotations } from './annotations.ts';
 import { type InstanceMask, isInMask, maskWithinBox } from './instance-mask.ts';
+import type { Label } from './label.ts';
 import { type Boxes, ignoreIndex, type Keypoint, type LabeledBox, type Mask, type Pose } from './label.ts';
 import type { Skeleton } from './skeleton.ts';
 
 /** Minimum fraction of a box's area that must remain visible. A box with less is dropped. */
 const visibleFractionMin = 0.25;
+
+/** Applies the geometric transform of a sample's view to its annotations. */
+export function transformAnnotations(
+  annotations: SpatialAnnotations,
+  placement: InputTransform,
+  skeleton?: Skeleton,
+): Exclude<Label, number> {
+  const { width, height } = annotations;
+  switch (annotations.kind) {
+    case 'boxes': {
+      const { boxes } = annotations;
+      return { ...transformBoxes(boxes, placement, skeleton), original: { width, height, boxes, placement } };
+    }
+    case 'mask': {
+      const { mask } = annotations;
+      const maskToImage = { xx: width / mask.width, xy: 0, yx: 0, yy: height / mask.height, left: 0, top: 0 };
+      return transformMask(mask, { ...placement, map: composeAffine(maskToImage, placement.map) });
+    }
+    default:
+      return assertNever(annotations);
+  }
+}
 
 /**
  * Transforms boxes with their keypoints or instance masks. Each new box is the axis-aligned hull of the transformed

@@ -3,7 +3,8 @@
 // the table next to the image identify the classes.
 
 import type { Sharp } from 'sharp';
-import type { Annotations } from '../../labels/annotations.ts';
+import { assertNever } from '../../errors/thaw-error.ts';
+import { isSpatial } from '../../labels/annotations.ts';
 import { ignoreIndex, type Mask, type Pose } from '../../labels/label.ts';
 import { formOf } from '../../labels/packed-objects.ts';
 import { instanceId, instanceIdMap } from '../../objectives/instance-segmentation/instance-id-map.ts';
@@ -25,12 +26,7 @@ export async function drawAnnotations(
 ): Promise<Uint8Array> {
   const { data, info } = await (await openImage(bytes)).png().toBuffer({ resolveWithObject: true });
   const { default: sharp } = await import('sharp');
-  const layers = overlay.flatMap((one) => {
-    const { regions, isTruth = false } = one;
-    const mask = maskIn(regions);
-    const maskLayers = mask ? [maskLayer({ mask, isTruth }, info, sharp)] : [];
-    return regions.kind === 'mask' ? maskLayers : [...maskLayers, boxLayer(one, info, names)];
-  });
+  const layers = overlay.flatMap((one) => layersOf(one, { size: info, names, open: sharp }));
   return sharp(data)
     .composite((await Promise.all(layers)).map((input) => ({ input })))
     .png()
@@ -42,9 +38,26 @@ interface Size {
   readonly height: number;
 }
 
-function maskIn(regions: Annotations): Mask | null {
-  if (regions.kind === 'mask') return regions.mask;
-  return regions.kind === 'boxes' && formOf(regions.boxes) === 'outlines' ? instanceIdMap(regions) : null;
+interface Canvas {
+  readonly size: Size;
+  readonly names: readonly string[];
+  readonly open: (pixels: Uint8Array, options: object) => Sharp;
+}
+
+function layersOf(overlay: Overlay, { size, names, open }: Canvas): (Buffer | Promise<Buffer>)[] {
+  const { regions, isTruth = false } = overlay;
+  if (!isSpatial(regions)) return [];
+  switch (regions.kind) {
+    case 'mask':
+      return [maskLayer({ mask: regions.mask, isTruth }, size, open)];
+    case 'boxes': {
+      const boxes = boxLayer(overlay, size, names);
+      if (formOf(regions.boxes) !== 'outlines') return [boxes];
+      return [maskLayer({ mask: instanceIdMap(regions), isTruth }, size, open), boxes];
+    }
+    default:
+      return assertNever(regions);
+  }
 }
 
 function boxLayer(overlay: Overlay, { width, height }: Size, names: readonly string[]): Buffer {
@@ -99,7 +112,7 @@ function poseShapes({ points }: Pose, { skeleton, isTruth }: Overlay, lineWidth:
 function maskLayer(
   { mask, isTruth }: { readonly mask: Mask; readonly isTruth: boolean },
   { width, height }: Size,
-  open: (pixels: Uint8Array, options: object) => Sharp,
+  open: Canvas['open'],
 ): Promise<Buffer> {
   const pixels = isTruth ? contours(mask) : colorMask(mask);
   return open(pixels, { raw: { width: mask.width, height: mask.height, channels: 4 } })

@@ -3,9 +3,6 @@
 
 import { BadSample } from '../../errors/bad-sample.ts';
 
-/** The class names of an answer span and of an unanswerable question. */
-export const [answer, noAnswer] = ['answer', 'no answer'] as const;
-
 export interface QuestionWithContext {
   readonly question: string;
   /** The context. */

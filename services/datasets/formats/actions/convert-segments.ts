@@ -3,9 +3,10 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { LabeledBox } from '@thaw/common/labels/label.ts';
+import { background } from '@thaw/common/labels/label.ts';
 import { durationText, plural } from '@thaw/common/text/number-text.ts';
 import { ClassIndices } from '../annotations/classes/class-indices.ts';
-import { background, normalizeClassName } from '../annotations/classes/reserved-classes.ts';
+import { normalizeClassName } from '../annotations/classes/reserved-classes.ts';
 import { columnKey } from '../tables/column-names.ts';
 import type { FoundVideo } from './find-videos.ts';
 import type { ListedSegment, ListedVideos } from './listed-video.ts';

@@ -5,7 +5,7 @@
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
 import type { LabeledBox } from '@thaw/common/labels/label.ts';
-import { answer, noAnswer } from '@thaw/common/modalities/texts/question-text.ts';
+import { answer, noAnswer } from '@thaw/common/labels/label.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { SampleListing } from '../../sample-list.ts';

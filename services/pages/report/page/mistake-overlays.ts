@@ -3,9 +3,11 @@
 import { columnsOf, type DataManifest } from '@thaw/common/data/manifest.ts';
 import type { KeptSample } from '@thaw/common/evaluation/totals.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import { type Affine, composeAffine, type InputTransform, inverse } from '@thaw/common/labels/affine.ts';
-import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
-import { transformBoxes, transformMask } from '@thaw/common/labels/transform-annotations.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
+import { type InputTransform, inverse } from '@thaw/common/labels/affine.ts';
+import type { Annotations } from '@thaw/common/labels/annotations.ts';
+import { annotationsOfLabel, isSpatial, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
+import { transformAnnotations } from '@thaw/common/labels/transform-annotations.ts';
 import type { Overlay } from '@thaw/common/modalities/modality.ts';
 import { decodeRetainedAnnotations } from '@thaw/common/objectives/retained-annotations.ts';
 import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
@@ -34,30 +36,12 @@ export function mistakeOverlays(samples: readonly KeptSample[], { job, manifest 
   });
 }
 
-type Regions = NonNullable<ReturnType<typeof decodeRetainedAnnotations>>;
-
 /** Maps annotations from model input coordinates back to the original image. */
 function toOriginalCoordinates(
-  predicted: Regions,
-  inputTransform: InputTransform,
-  { width, height }: Pick<Regions, 'width' | 'height'>,
-): Regions {
-  const toOriginal = { width, height, map: inverse(inputTransform.map) };
-  if (predicted.kind === 'answer' || predicted.kind === 'tags') return predicted;
-  if (predicted.kind === 'boxes') return { ...transformBoxes(predicted.boxes, toOriginal), kind: 'boxes' };
-  const { mask } = predicted;
-  const maskToInput: Affine = {
-    xx: predicted.width / mask.width,
-    xy: 0,
-    yx: 0,
-    yy: predicted.height / mask.height,
-    left: 0,
-    top: 0,
-  };
-  return {
-    kind: 'mask',
-    width,
-    height,
-    mask: transformMask(mask, { ...toOriginal, map: composeAffine(maskToInput, toOriginal.map) }),
-  };
+  predicted: Annotations,
+  { map }: InputTransform,
+  { width, height }: SampleSize,
+): Annotations {
+  if (!isSpatial(predicted)) return predicted;
+  return annotationsOfLabel(transformAnnotations(predicted, { width, height, map: inverse(map) }));
 }

@@ -2,6 +2,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
+import { background } from '@thaw/common/labels/label.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { noGrouping } from '../../../splits/likely-groups.ts';
@@ -9,7 +10,7 @@ import { isMetadataField } from '../../accounting/metadata.ts';
 import { isSampleFile } from '../../data-path.ts';
 import { booleanIn, isEmptyValue, numberIn, structureIn } from '../../shared/cell-values.ts';
 import { splitNamed } from '../../shared/split-names.ts';
-import { background, normalizeClassName } from '../classes/reserved-classes.ts';
+import { normalizeClassName } from '../classes/reserved-classes.ts';
 import type { AnnotationSource, ListedImage } from '../listed-image.ts';
 import type { BoxColumns } from './box-columns.ts';
 import { boxColumns } from './box-columns.ts';

@@ -3,11 +3,11 @@
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { classesIn } from '@thaw/common/labels/annotations.ts';
+import { background } from '@thaw/common/labels/label.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { SampleList } from '../../../sample-list.ts';
-import { background } from './reserved-classes.ts';
 
 interface ClassOptions {
   readonly labels: LabelKind;
@@ -35,8 +35,8 @@ export function annotatedClasses(
     }
     row += 1;
   }
-  requireEnoughClasses([...present], { labels, place });
   if (stratified === 'nothing') return [...present].sort(compareNames);
+  requireEnoughClasses([...present], { labels, place });
   const missing = [...present].filter((name) => !inTraining.has(name)).sort(compareNames);
   if (missing.length > 0) {
     const found = `found no ${region === 'segments' ? 'video' : textLayout ? 'text' : 'image'} with ${missing.slice(0, 5).join(', ')} in the training set`;

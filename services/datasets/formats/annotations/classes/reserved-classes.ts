@@ -1,7 +1,6 @@
 // Reserved class names that annotation tools use for the background and for ignore regions.
 
-/** Class name of the pixels that belong to no object. */
-export const background = 'background';
+import { background } from '@thaw/common/labels/label.ts';
 
 /** Class name of regions that training and evaluation ignore. */
 export const ignored = '__ignore__';

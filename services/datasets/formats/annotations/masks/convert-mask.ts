@@ -1,9 +1,8 @@
 // Converts mask images either to class index masks or to one bounding box per connected component.
 
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
-import { ignoreIndex, type Mask } from '@thaw/common/labels/label.ts';
+import { background, ignoreIndex, type Mask } from '@thaw/common/labels/label.ts';
 import type { ClassIndices } from '../classes/class-indices.ts';
-import { background } from '../classes/reserved-classes.ts';
 import type { ListedMask, ListedObject } from '../listed-image.ts';
 
 export function classIndexMask({ width, height, values, names }: ListedMask, classes: ClassIndices): Mask {

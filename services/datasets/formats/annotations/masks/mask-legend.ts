@@ -4,8 +4,9 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { background } from '@thaw/common/labels/label.ts';
 import { type ClassList, findClassList } from '../classes/class-list.ts';
-import { background, normalizeClassName } from '../classes/reserved-classes.ts';
+import { normalizeClassName } from '../classes/reserved-classes.ts';
 import type { AnnotationSource, ListedMask } from '../listed-image.ts';
 import type { PngValues } from './png-values.ts';
 import { vocColor, voidColor } from './voc-colors.ts';

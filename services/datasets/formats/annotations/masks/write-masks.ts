@@ -2,8 +2,9 @@
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
+import { background } from '@thaw/common/labels/label.ts';
 import { type LabelWriter, labelOf, type SuggestedSample, stemOf } from '../../label-writer.ts';
-import { background, normalizeClassName } from '../classes/reserved-classes.ts';
+import { normalizeClassName } from '../classes/reserved-classes.ts';
 import { vocColor, voidColor } from './voc-colors.ts';
 
 export const maskWriter: LabelWriter = {
