@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -119,8 +120,9 @@ it('looks again where keys could not be renewed at once', async (context) => {
       JSON.stringify({ Version: 1, AccessKeyId, SecretAccessKey: secretAccessKey, Expiration }),
     );
   };
-  const asked = async (): Promise<number> => (await readFile(log)).length;
-  await withHome(context, { config: `[default]\ncredential_process = sh -c "printf . >> ${log}; cat ${program}"\n` });
+  await withHome(context, {
+    config: `[default]\ncredential_process = sh -c "cat ${program} || (printf . >> ${log}; false)"\n`,
+  });
   // On a slow machine the first keys would expire before they are found.
   context.mock.timers.enable({ apis: ['Date'], now: Date.now() });
   await say('ASIAFIRST', 200);
@@ -128,10 +130,9 @@ it('looks again where keys could not be renewed at once', async (context) => {
   assert.equal((await finding()).keys?.accessKeyId, 'ASIAFIRST');
   await rm(program);
   context.mock.timers.tick(201);
-  const before = await asked();
   const renewed = Promise.all([finding(), finding()]);
-  while ((await asked()) === before) await delay(10);
-  await delay(100); // the program has failed by now
+  // The program logs only its failures.
+  while (!existsSync(log)) await delay(10);
   await say('ASIASECOND', 3_600_000);
   assert.deepEqual(
     (await renewed).map(({ keys }) => keys?.accessKeyId),

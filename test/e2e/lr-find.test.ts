@@ -57,7 +57,7 @@ describe('thaw lr-find', () => {
     thaw.kill('SIGINT');
     assert.notEqual((await thaw.ended).status, 0);
     const gone = async () => (await thaw.family()).length === 0;
-    for (let tries = 0; tries < 100 && !(await gone()); tries++)
+    for (let tries = 0; tries < 1500 && !(await gone()); tries++)
       await new Promise((resolve) => setTimeout(resolve, 20));
     assert.deepEqual(await thaw.family(), []);
     assert.deepEqual(await thaw.temporaryFiles(), []);

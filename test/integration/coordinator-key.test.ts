@@ -16,8 +16,6 @@ import { type NatsServer, natsServerFile, startNatsServer } from '../support/nat
 
 const natsFile = natsServerFile();
 const monotonic = (): number => performance.now();
-/** How much faster than real time the clock of a contender runs, so that 3 s of standstill are soon over. */
-const hastiness = 8;
 
 describe('the job key', { skip: natsFile ? false : 'nats-server is missing: run ./thaw doctor' }, () => {
   let folder = '';
@@ -73,10 +71,12 @@ describe('the job key', { skip: natsFile ? false : 'nats-server is missing: run 
       const uid = `BOTH-${order}`;
       const incumbent = await openJobKey(broker, { uid, monotonic });
       await incumbent.take(stateOf(uid));
-      const hasty = (): number => hastiness * monotonic();
+      // Each poll advances the clock, except while the winner renews: then only its writes do.
+      let [now, pollMilliseconds] = [0, 500];
+      const clock = (): number => (now += pollMilliseconds);
       const names = order === 'first' ? ['1'.repeat(16), '2'.repeat(16)] : ['2'.repeat(16), '1'.repeat(16)];
       const contenders = await Promise.all(
-        names.map(async (reign) => ({ reign, key: await openJobKey(broker, { uid, monotonic: hasty }) })),
+        names.map(async (reign) => ({ reign, key: await openJobKey(broker, { uid, monotonic: clock }) })),
       );
       const takes = contenders.map(async ({ reign, key }) => ({
         reign,
@@ -84,15 +84,18 @@ describe('the job key', { skip: natsFile ? false : 'nats-server is missing: run 
         state: await key.take(stateOf(uid, reign)),
       }));
       const winner = await Promise.race(takes);
+      pollMilliseconds = 0;
       assert.deepEqual([winner.state.term, winner.state.reign], [2, winner.reign]);
       const taken: string[] = [];
       for (const take of takes) void take.then(({ reign }) => taken.push(reign));
       for (let write = 2; write < 12; write++) {
         await winner.key.save({ ...winner.state, write });
+        now += 500;
         await delay(100);
       }
       assert.deepEqual(taken, [winner.reign], 'nobody else has it while its holder renews');
 
+      pollMilliseconds = 500;
       const heir = (await Promise.all(takes)).find(({ reign }) => reign !== winner.reign);
       assert.deepEqual([heir?.state.term, heir?.state.reign, heir?.state.write], [3, heir?.reign, 1]);
       await assert.rejects(winner.key.save({ ...winner.state, write: 12 }), { code: 'TermSuperseded' });

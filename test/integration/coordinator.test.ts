@@ -266,7 +266,7 @@ describe('a job', { skip: noNats }, () => {
     assert.match(refusal.message, /digest other bits.*digest probe/);
     other.vanish();
     run.cancel('seen enough');
-    await run.final;
+    assert.equal((await run.final).phase, 'Cancelled', 'the job had not ended by itself');
     await first.ended;
   });
 
@@ -287,20 +287,18 @@ describe('a job', { skip: noNats }, () => {
       broker: { child: aChild('nats-server'), ready: Promise.resolve() },
       startBroker: () => Promise.reject(new Error('nobody is to be started')),
     };
-    const started = performance.now();
     const { lost } = await followJob(local, {
       eventsFile: resultFiles(run.out).events,
       view: silentView,
       stopping: neverStopping,
       trainers: { wanted: 2, min: 1 },
     });
-    assert.ok(performance.now() - started < 2500, 'without waiting for the job to end by itself');
     assert.equal(lost?.child, child);
     assert.equal(lost.code, 'EngineClassMismatch');
     assert.match(lost.message, /^trainer-1 .*digest other bits.*digest probe/);
     other.vanish();
     run.cancel('seen enough');
-    await run.final;
+    assert.equal((await run.final).phase, 'Cancelled', 'the job had not ended by itself');
     await first.ended;
   });
 });

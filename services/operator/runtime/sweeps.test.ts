@@ -77,7 +77,7 @@ it('a quota on jobs is the reason that the sweep gives', async () => {
   const server = aServer('exceeded quota: small');
   server.begin().resync();
   await server.settled;
-  await aMoment();
+  while (server.calls.at(-1)?.startsWith('create')) await aMoment();
   assert.equal(server.status()?.reason, 'QuotaExceeded');
 });
 

@@ -1,26 +1,22 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { type BoardField, newBoardBuffer, phases, progressBoard } from './progress-board.ts';
 
-it('all time since the first phase is in one of them, also for another thread that reads', async () => {
+it('all time since the first phase is in one of them, also for another thread that reads', (context) => {
   const buffer = newBoardBuffer();
   const [writer, reader] = [progressBoard(buffer), progressBoard(buffer)];
   assert.deepEqual(
     phases.map(reader.seconds),
     phases.map(() => 0),
   );
-  const started = performance.now();
+  let now = 0;
+  context.mock.method(performance, 'now', () => now);
   writer.enter('features');
-  await delay(60);
+  now += 60;
   writer.enter('compute');
-  await delay(30);
-  const seconds = phases.map(reader.seconds);
-  const passed = (performance.now() - started) / 1000;
-  const all = seconds.reduce((sum, one) => sum + one, 0);
-  assert.ok(Math.abs(all - passed) < 0.01, `${all} s of ${passed}`);
-  assert.ok(reader.seconds('features') >= 0.055 && reader.seconds('compute') >= 0.025);
+  now += 30;
+  assert.deepEqual([reader.seconds('features'), reader.seconds('compute')], [0.06, 0.03]);
   assert.equal(reader.seconds('loading'), 0);
 });
 

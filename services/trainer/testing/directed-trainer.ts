@@ -30,6 +30,8 @@ import { runTrainer, type TrainerOptions } from '../train/trainer.ts';
 export interface ServedJob {
   readonly welcome: Welcome__Output;
   readonly blobs: Pick<CommsLink, 'fetch' | 'fetchFile' | 'store' | 'keep' | 'digest'>;
+  /** Waits for the states that are being stored. A canceled trainer does not wait for them. */
+  settled(): Promise<unknown>;
 }
 
 /** Stores the job artifacts that trainers download in `folder`. */
@@ -37,7 +39,9 @@ export async function servedJob(prepared: PreparedJob, folder: string): Promise<
   const store = diskBlobStore(folder);
   const { artifacts } = await storeArtifacts(prepared, { blobs: store });
   const { job, graph, manifest, weights, oldGraph = '', dataRoot } = artifacts;
+  const writes: Promise<string>[] = [];
   return {
+    settled: () => Promise.allSettled(writes),
     welcome: {
       ...{ uid: '01TEST', name: 'tiny', term: 1, runToken: 'ab'.repeat(8), natsUrl: '', dataRoot, sharedFolder: '' },
       ...{ jobDigest: job, graphDigest: graph, manifestDigest: manifest, oldGraphDigest: oldGraph },
@@ -46,7 +50,11 @@ export async function servedJob(prepared: PreparedJob, folder: string): Promise<
     blobs: {
       fetch: (digest) => store.read(digest),
       fetchFile: async (digest) => path.join(folder, fileNameOf(digest)),
-      store: async (bytes) => ({ digest: await store.put(bytes), bytes: bytes.length }),
+      async store(bytes) {
+        const write = store.put(bytes);
+        writes.push(write);
+        return { digest: await write, bytes: bytes.length };
+      },
       keep: store.keep,
       digest: digestInSlices,
     },
@@ -80,6 +88,7 @@ export async function directedTrainer(context: TestContext, served: ServedJob, o
   context.after(async () => {
     if (!isEnded) direct({ finish: { outcome: 'Cancelled', reason: '' } });
     await ended.catch(() => undefined);
+    await served.settled();
   });
   const link = linkTo(served, inbox, await collectivePorts(context, served.welcome, self), {
     check(ofWork) {

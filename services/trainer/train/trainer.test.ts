@@ -31,8 +31,7 @@ before(async () => {
   prepared = await preparedTinyJob(folder, { retention: { source: 'file:old' } });
   served = await servedJob(prepared, path.join(folder, 'blobs'));
 });
-// The last state may still be on its way into the folder of blobs.
-after(() => rm(folder, { recursive: true, force: true, maxRetries: 10 }));
+after(() => rm(folder, { recursive: true, force: true }));
 
 /** A trainer with the cache shared by these tests, so that the determinism check runs once. */
 function aTrainer(context: TestContext, options: Parameters<typeof directedTrainer>[2] = {}, job = served) {

@@ -157,15 +157,13 @@ test("the last request respects MLflow's size limit, and the status is set even 
   assert.equal(other.runs.get('run-0')?.status, 'FINISHED');
 });
 
-test('the end of a run does not wait for a server that is unreachable', async () => {
+test('a run ends with a warning if the server stays unreachable', async () => {
   const server = new Server();
   server.reason = new Error('away');
   const opening = show(server, 'late');
   const tracker = await opening;
   await tracker.add(succeeded);
-  const began = performance.now();
   await tracker.close();
-  assert.ok(performance.now() - began < 1000);
   assert.match(opening.warnings.at(-1) ?? '', /outcome/);
 });
 

@@ -30,22 +30,18 @@ test('an owner that touches its lock file is awaited, and a dead one is not', as
   const file = path.join(await temporaryFolder(context), 'lock');
   let [done, calls] = [false, 0];
   const isDone = async (): Promise<boolean> => done;
-  const long = onePerHost(
-    file,
-    {
-      isDone,
-      work: async () => {
-        // Longer than a dead owner is waited for.
-        await new Promise((resolve) => setTimeout(resolve, 3 * patience.staleMilliseconds));
-        done = true;
-      },
-    },
-    patience,
-  );
   const work = async (): Promise<void> => {
     calls += 1;
   };
-  await Promise.all([long, onePerHost(file, { isDone, work }, patience)]);
+  let waiter: Promise<void> | undefined;
+  const longWork = async (): Promise<void> => {
+    waiter = onePerHost(file, { isDone, work }, patience);
+    // Longer than a dead owner is waited for.
+    await new Promise((resolve) => setTimeout(resolve, 3 * patience.staleMilliseconds));
+    done = true;
+  };
+  await onePerHost(file, { isDone, work: longWork }, patience);
+  await waiter;
   assert.equal(calls, 0);
   done = false;
   await writeFile(file, '');
