@@ -77,7 +77,7 @@ export function unpackAnnotations(bytes: Uint8Array): Annotations {
         mask: { kind, width: side(2), height: side(3), classes: unpackRuns(body, side(2) * side(3)) },
       };
     default:
-      return assertNever(kind);
+      return assertNever(kind, 'annotation kind');
   }
 }
 

@@ -29,7 +29,7 @@ export function transformAnnotations(
       return transformMask(mask, { ...placement, map: composeAffine(maskToImage, placement.map) });
     }
     default:
-      return assertNever(annotations);
+      return assertNever(annotations, 'annotation kind');
   }
 }
 

@@ -56,7 +56,7 @@ function layersOf(overlay: Overlay, { size, names, open }: Canvas): (Buffer | Pr
       return [maskLayer({ mask: instanceIdMap(regions), isTruth }, size, open), boxes];
     }
     default:
-      return assertNever(regions);
+      return assertNever(regions, 'annotation kind');
   }
 }
 
