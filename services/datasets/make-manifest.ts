@@ -32,7 +32,6 @@ const hashedCharacters = 64 * 1024;
 
 export function makeManifest(parts: ManifestParts): DataManifest {
   const { listed, sets, classes, labelOf, files } = parts;
-  const hasAnnotations = listed.annotationClasses.length > 0;
   // A numeric label is hashed as written, unless its value depends on the column's notation.
   const hashedLabel = (label: string): string =>
     classes.length > 0 || Number(label) === labelOf(label) ? label : String(labelOf(label));
@@ -43,7 +42,7 @@ export function makeManifest(parts: ManifestParts): DataManifest {
   for (const index of order) {
     const { id, label, stretch } = listed.at(index) as ListedSample;
     const known = [id, hashedLabel(label), sets[index], portableIdentity(files, index)];
-    if (hasAnnotations) known.push(digestOf(annotationsAt(parts, index)));
+    if (listed.hasAnnotations) known.push(digestOf(annotationsAt(parts, index)));
     text += JSON.stringify(stretch ? [...known, stretch.start, stretch.end] : known);
     if (text.length < hashedCharacters) continue;
     hash.update(text);
@@ -97,7 +96,7 @@ function columnsAt(indices: Uint32Array, parts: ManifestParts): SampleColumns {
       : { contents: files.digests.pick(indices, contentDigits) }),
     ...(stretches && { stretches: pairsAt(stretches, indices) }),
     ...(offsets.length > 0 && { offsets: Float64Array.from(indices, (index) => offsets[index] as number) }),
-    ...(listed.annotationClasses.length > 0 && { regions: annotationColumn(indices, parts) }),
+    ...(listed.hasAnnotations && { regions: annotationColumn(indices, parts) }),
   };
 }
 

@@ -125,6 +125,10 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
     return this.#ids.length;
   }
 
+  get hasAnnotations(): boolean {
+    return this.#annotations.length > 0;
+  }
+
   /** The distinct labels. */
   get labels(): readonly string[] {
     return [...new Set(this.#labels.names)];
@@ -175,7 +179,7 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
       ...(set && { set: set as SplitName }),
       ...(this.stretches && { stretch: timeRangeOf(this, index) as TimeRange }),
       ...(this.offsets.length > 0 && { offset: this.offsets[index] as number, bytes: this.lengths[index] as number }),
-      ...(this.#annotations.length > 0 && { regions: this.#annotations.at(index) as Uint8Array }),
+      ...(this.hasAnnotations && { regions: this.#annotations.at(index) as Uint8Array }),
     };
   }
 
