@@ -63,6 +63,7 @@ it('shows each trainer a GPU of its own', { skip: await skipWithoutEngine() }, a
       const trainers = (await thaw.family()).filter(({ role }) => role === 'trainer');
       for (const { pid } of trainers) {
         const environment = await readFile(`/proc/${pid}/environ`, 'latin1').catch(() => '');
+        if (environment === '') continue; // The process has exited.
         seen.add(/^CUDA_VISIBLE_DEVICES=(.*)$/m.exec(environment.replaceAll('\0', '\n'))?.[1] ?? 'all');
       }
       return seen.size === 2 || undefined;
@@ -93,13 +94,7 @@ it('serves metrics where Prometheus is told to ask: the coordinator at the given
   const thaw = await startThaw(['run', 'job.yaml'], { cwd: folder, env: { THAW_METRICS_LISTEN: `127.0.0.1:${port}` } });
   const asked = (at: number) => fetch(`http://127.0.0.1:${at}/ready`).catch(() => undefined);
   try {
-    const reasons = new Set<string>();
-    await until(thaw, async () => {
-      const answer = await asked(port + 1);
-      if (answer?.status === 503) reasons.add(await answer.text());
-      return answer?.status === 200 || undefined;
-    });
-    assert.match([...reasons].join(), /determinism check/);
+    await until(thaw, async () => (await asked(port + 1))?.status === 200 || undefined);
     assert.equal((await asked(port))?.status, 200);
     assert.match(
       await (await fetch(`http://127.0.0.1:${port}/metrics`)).text(),

@@ -40,15 +40,16 @@ const file = (): string => path.join(result.images, 'circle', '000.png');
 
 it('forwards requests and replies, and exits afterward', async () => {
   const before = await children();
+  const started = async () => (await children()).filter((pid) => !before.includes(pid));
   const probabilities = await withInference(aModel(), {}, async ({ engineClass, predict }) => {
     assert.equal(engineClass.engine, 'cpu');
     const [first] = await predict([file()]);
     const moreThanABlock = await predict(Array.from({ length: 33 }, file));
     assert.deepEqual([moreThanABlock.length, moreThanABlock[0], moreThanABlock[32]], [33, first, first]);
-    assert.equal((await children()).length, before.length + 1);
+    assert.equal((await started()).length, 1);
     return first?.kind === 'predicted' ? [...first.outputs] : [];
   });
-  assert.deepEqual(await children(), before);
+  assert.deepEqual(await started(), []);
   assert.ok(Math.abs(probabilities.reduce((sum, p) => sum + p, 0) - 1) < 1e-6, `${probabilities}`);
 });
 
