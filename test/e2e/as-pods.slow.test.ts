@@ -17,6 +17,8 @@ import { freePorts } from '../support/free-ports.ts';
 import { natsServerFile, startNatsServer } from '../support/nats-server.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
+import { slowSteps } from '../support/slow-steps.ts';
+import { killMarked } from '../support/thaw-process.ts';
 import { writeChaosJob } from './chaos/chaos-job.ts';
 
 const token = 'a-token';
@@ -29,29 +31,27 @@ describe('processes started like pods', { skip: await skipWithoutEngine() }, () 
   let folder = '';
   let address = '';
   let nats: Awaited<ReturnType<typeof startNatsServer>>;
-  const started: ChildProcess[] = [];
 
   before(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'thaw-pods-'));
     await ownCache(path.join(folder, 'cache'));
-    await writeChaosJob(folder, { epochs: 12 });
+    await writeChaosJob(folder, { epochs: 3 });
     nats = await startNatsServer(natsServerFile() ?? '', ['-js', '-sd', path.join(folder, 'nats')]);
     address = `127.0.0.1:${await freePorts()}`;
   });
   after(async () => {
-    for (const child of started) child.kill('SIGKILL');
+    await killMarked(folder);
     await nats.stop();
-    // The search process of a killed coordinator keeps writing its compiled source here until it notices the kill.
-    await rm(folder, { recursive: true, force: true, maxRetries: 20 });
+    await rm(folder, { recursive: true, force: true });
   });
 
   function start(role: keyof typeof mains, env: NodeJS.ProcessEnv): ChildProcess & { readonly exit: Promise<unknown> } {
     const common = { THAW_REPLACED: '1', THAW_TOKEN: token, THAW_CACHE: path.join(folder, 'cache'), TMPDIR: folder };
     const child: ChildProcess = spawn(process.execPath, [mains[role]], {
-      env: { ...process.env, ...common, ...env },
+      env: { ...process.env, ...common, ...env, THAW_TEST_RUN: folder },
       stdio: 'ignore',
     });
-    started.push(child);
+
     return Object.assign(child, { exit: new Promise((resolve) => child.once('exit', resolve)) });
   }
 
@@ -66,7 +66,8 @@ describe('processes started like pods', { skip: await skipWithoutEngine() }, () 
 
   it('coordinators take over from each other, and report the final state until they are terminated', async () => {
     const first = coordinator('job-1');
-    const trainer = start('trainer', { THAW_COORDINATOR: address, THAW_TRAINER_NAME: 'pod' });
+    const { env, release } = await slowSteps(folder, { from: 3 });
+    const trainer = start('trainer', { ...env, THAW_COORDINATOR: address, THAW_TRAINER_NAME: 'pod' });
     const training = await statusWhen(
       address,
       ({ state, progress }) => state === 'Training' && (progress?.step ?? 0) > 2,
@@ -74,13 +75,15 @@ describe('processes started like pods', { skip: await skipWithoutEngine() }, () 
     assert.equal(training.uid, 'job-1');
     first.kill('SIGTERM');
     assert.equal(await first.exit, 0, 'the coordinator hands the job over to its successor');
+    await release();
     const second = coordinator('job-1');
     const ended = await statusWhen(address, ({ state }) => state === 'Succeeded' || state === 'Failed');
     assert.deepEqual([ended.state, trainer.exitCode], ['Succeeded', null]);
     // The state needed only for resuming is deleted once the folder is marked as finished. The next coordinator must
     // work without it.
     const { blobs } = resultFiles(path.join(folder, 'out'));
-    for (let tries = 0; tries < 500 && existsSync(blobs); tries++) await delay(20);
+    const deadline = performance.now() + timeoutMilliseconds;
+    while (existsSync(blobs) && performance.now() < deadline) await delay(20);
     assert.equal(existsSync(blobs), false, 'a finished job keeps no training states');
     second.kill('SIGKILL');
     await second.exit;

@@ -25,15 +25,20 @@ describe('the device path', { skip: await skipWithoutEngine() }, () => {
   it('has one digest for one trainer and for four on two nodes, through kills, a join and a resume', async (context) => {
     process.env.THAW_TEST_DEVICE_PATH = '1';
     const folder = await temporaryFolder(context);
-    await writeChaosJob(folder, { epochs: 12 });
+    await writeChaosJob(folder, { epochs: 4 });
     const options = { folder, ownNetwork: false, ownDisks: false };
     const planned = [
       { fault: killOne, when: { step: 2, delayMilliseconds: 0 } },
-      { fault: killServer, when: { step: 40, delayMilliseconds: 0 } },
-      { fault: interrupt, when: { step: 120, delayMilliseconds: 0 } },
+      { fault: killServer, when: { step: 25, delayMilliseconds: 0 } },
+      { fault: interrupt, when: { step: 45, delayMilliseconds: 0 } },
     ].map((one) => ({ ...one, random: seededRandom(1, 'pace') }));
     const alone = await play({ seed: 1, trainers: 1, planned: [] }, { ...options, name: 'alone' });
-    const disturbed = await play({ seed: 1, trainers: 4, planned }, { ...options, name: 'disturbed', hasNodes: true });
+    // The third generation includes the killed trainer's replacement.
+    const slow = { from: 2, until: { event: 'generationStarted', nth: 3, delayMilliseconds: 0 } } as const;
+    const disturbed = await play(
+      { seed: 1, trainers: 4, planned },
+      { ...options, name: 'disturbed', hasNodes: true, slow },
+    );
     for (const { ended } of [alone, disturbed]) assert.equal(ended?.status, 0, ended?.said);
     assert.match(JSON.stringify(disturbed.events.find(({ kind }) => kind === 'trainerReady')), /device path/);
     for (const { kind, trainers, firstStep } of disturbed.events)

@@ -9,6 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
+import { slowSteps } from '../support/slow-steps.ts';
 import { eventsOf, runThaw, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 import { writeChaosJob } from './chaos/chaos-job.ts';
 
@@ -17,13 +18,17 @@ describe('a run that other trainers join', { skip: await skipWithoutEngine() }, 
 
   before(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'thaw-join-'));
-    await writeChaosJob(folder, { epochs: 40 });
+    await writeChaosJob(folder, { epochs: 8 });
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
   it('has bitwise identical weights; a joined trainer leaves on request or when the run ends', async () => {
     const baseline = runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'baseline'], { cwd: folder });
-    const run = await startThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'joined', '--json'], { cwd: folder });
+    const { env, release } = await slowSteps(folder);
+    const run = await startThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'joined', '--json'], {
+      cwd: folder,
+      env,
+    });
     const address = await until(run, async () => (await readRunAddress(path.join(folder, 'joined')))?.address);
     await writeFile(path.join(folder, 'wrong'), 'x'.repeat(64));
     const refused = await runThaw(['join', address, '--token', 'wrong'], { cwd: folder });
@@ -34,6 +39,7 @@ describe('a run that other trainers join', { skip: await skipWithoutEngine() }, 
     await trainTogether(run, 1);
     const first = await startThaw(join, { cwd: folder });
     await trainTogether(run, 2);
+    await until(first, () => first.stdout().includes('trainers.cache.shared'));
     first.kill('SIGINT');
     const left = await first.ended;
     assert.deepEqual([left.status, left.stderr], [0, '']);
@@ -45,6 +51,8 @@ describe('a run that other trainers join', { skip: await skipWithoutEngine() }, 
 
     // Simulates a machine without the dataset.
     const second = await startThaw(join, { cwd: folder, env: { THAW_DATA: path.join(folder, 'not-here') } });
+    await trainTogether(run, 2);
+    await release();
     const [joined, undisturbed, stayed] = await Promise.all([run.ended, baseline, second.ended]);
     assert.deepEqual([joined.status, undisturbed.status, stayed.status], [0, 0, 0], joined.said + stayed.said);
     assert.equal(await digestIn('joined'), await digestIn('baseline'));

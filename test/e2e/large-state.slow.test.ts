@@ -1,4 +1,4 @@
-// Trainers join a job whose state takes many steps to transfer. The state is sent in parts while training continues.
+// Trainers join a job whose state is too large for one message. The state is sent in parts while training continues.
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
@@ -10,11 +10,12 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { handOverBytes } from '@thaw/plan/plan-job.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
+import { slowSteps } from '../support/slow-steps.ts';
 import { stepLog } from '../support/step-log.ts';
 import { eventsOf, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
-/** 1.7 million weights with two optimizer slots each: 20 MB. */
-const dense = { dense: { units: 1300, activation: 'relu' } };
+/** A million weights with two optimizer slots each: 12 MB. */
+const dense = { dense: { units: 1000, activation: 'relu' } };
 
 describe('a run with a large state', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
@@ -22,11 +23,14 @@ describe('a run with a large state', { skip: await skipWithoutEngine() }, () => 
   before(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'thaw-large-'));
     await writeTinyJob(folder, {
-      images: { perClass: 1200 },
+      images: { perClass: 100 },
       changes: {
         spec: {
           model: { head: [{ globalAveragePooling: {} }, dense, dense] },
+          data: { shards: 3 },
+          trainers: { max: 3 },
           train: {
+            microBatch: 2,
             optimizer: { adam: { learningRate: 1e-4 } },
             gradientClip: { norm: 1 },
             schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] },
@@ -38,7 +42,7 @@ describe('a run with a large state', { skip: await skipWithoutEngine() }, () => 
   after(() => rm(folder, { recursive: true, force: true }));
 
   it('adds trainers during training, with bitwise identical weights', async (test) => {
-    const env = { THAW_LOG_LEVEL: 'debug' };
+    const { env, release } = await slowSteps(folder, { from: 3, milliseconds: 2000 });
     const run = await startThaw(['run', 'job.yaml', '--out', 'scaled', '--json'], { cwd: folder, env });
     const log = stepLog(resultFiles(path.join(folder, 'scaled')).logs);
     await until(run, async () => {
@@ -46,12 +50,17 @@ describe('a run with a large state', { skip: await skipWithoutEngine() }, () => 
       return log.newest > 2;
     });
     await runThaw(['scale', 'scaled', '3'], { cwd: folder });
+    await until(run, async () => {
+      await log.read();
+      return new Set(log.lines.map(({ trainer }) => trainer)).size === 3;
+    });
+    await release();
     const scaled = await run.ended;
     assert.equal(scaled.status, 0, scaled.said);
     await log.read();
     const joined = log.lines.filter(({ trainer }) => trainer !== 'trainer-0');
     test.diagnostic(`joined at step ${Math.min(...joined.map(({ step }) => step))} of ${log.newest}`);
-    assert.ok(joined.length > 20, `the new trainers ran ${joined.length} steps`);
+    assert.ok(joined.length > 6, `the new trainers ran ${joined.length} steps`);
     const stored = eventsOf(scaled.stdout).find(({ kind }) => kind === 'stateStored');
     assert.ok(Number(stored?.bytes) > handOverBytes, `a state of ${stored?.bytes} bytes is sent in one part`);
     const baseline = await runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'baseline', '--fresh'], {

@@ -11,7 +11,11 @@ import { play } from './chaos/play.ts';
 
 const spec = {
   model: { head: undefined },
-  train: { microBatch: undefined, optimizer: undefined, schedule: { preset: 'last-blocks', stages: undefined } },
+  train: {
+    microBatch: undefined,
+    optimizer: undefined,
+    schedule: { preset: 'last-blocks', epochs: 4, stages: undefined },
+  },
 };
 
 describe('a linear probe', { skip: await skipWithoutEngine() }, () => {
@@ -20,7 +24,9 @@ describe('a linear probe', { skip: await skipWithoutEngine() }, () => {
     await writeTinyJob(folder, { changes: { spec } });
     const options = { folder, ownNetwork: false, ownDisks: false };
     const planned = [{ fault: killOne, when: { step: 2, delayMilliseconds: 0 }, random: seededRandom(1, 'pace') }];
-    const disturbed = await play({ seed: 1, trainers: 3, planned }, { ...options, name: 'disturbed' });
+    // The third generation includes the killed trainer's replacement.
+    const slow = { from: 2, until: { event: 'generationStarted', nth: 3, delayMilliseconds: 0 } } as const;
+    const disturbed = await play({ seed: 1, trainers: 2, planned }, { ...options, name: 'disturbed', slow });
     process.env.THAW_TEST_DEVICE_PATH = '1';
     context.after(() => delete process.env.THAW_TEST_DEVICE_PATH);
     const alone = await play({ seed: 1, trainers: 1, planned: [] }, { ...options, name: 'alone' });

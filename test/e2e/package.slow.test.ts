@@ -13,16 +13,17 @@ import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
+import { slowSteps } from '../support/slow-steps.ts';
 
 const run = promisify(execFile);
-const timeout = 300_000;
 
 /** Stops a run by leaving the loop, resumes it, catches an output conflict, and runs predictions. */
 const program = `
-import { readdir } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { load, resume, run } from 'thaw';
 for await (const event of run('job.yaml', { out: 'again', fresh: true })) if (event.kind === 'epochTrained') break;
 console.log('stopped');
+await rm('slow-steps');
 for await (const event of resume('again')) if (event.kind === 'runEnded') console.log(event.outcome);
 try {
   for await (const _ of run('job.yaml', { out: 'again' }));
@@ -63,7 +64,7 @@ async function servingIn(folder: string): Promise<string[]> {
   return left;
 }
 
-describe('the npm package', { skip: await skipWithoutEngine(), timeout }, () => {
+describe('the npm package', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
   before(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'thaw-package-'));
@@ -98,9 +99,10 @@ describe('the npm package', { skip: await skipWithoutEngine(), timeout }, () => 
     await mkdir(path.join(work, 'node_modules'));
     await symlink(installed, path.join(work, 'node_modules', 'thaw'));
     await writeFile(path.join(work, 'program.mjs'), program);
+    const slow = await slowSteps(work, { from: 4 });
     const { stdout: output } = await run(process.execPath, ['program.mjs'], {
       cwd: work,
-      env: { ...env, THAW_CACHE: cache },
+      env: { ...env, ...slow.env, THAW_CACHE: cache },
     });
     assert.match(output, /^stopped\nsucceeded\nOutputConflict\n(\w+) 1\nsame\n$/);
     assert.deepEqual(await servingIn(work), []);

@@ -12,6 +12,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { type Curves, curvesIn } from '@thaw/coordinator/testing/curves-in.ts';
 import { type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
+import { slowSteps } from '../support/slow-steps.ts';
 import { type Ended, eventsOf, killAll, runThaw, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 
 const seed = Number(process.env.SEED ?? Date.now() % 1_000_000);
@@ -53,7 +54,11 @@ describe('a resumed run', { skip: await skipWithoutEngine() }, () => {
   after(() => rm(folder, { recursive: true, force: true }));
 
   const start = (...args: string[]): Promise<ThawProcess> => startThaw(['run', ...args, '--json'], { cwd: folder });
-  const resume = (...args: string[]): Promise<ThawProcess> => start('--resume', out, ...args);
+  /** Starts a run that will be interrupted, and so must not finish first. */
+  const startSlowly = async (...args: string[]): Promise<ThawProcess> => {
+    const { env } = await slowSteps(folder, { milliseconds: 100 });
+    return startThaw(['run', ...args, '--json'], { cwd: folder, env });
+  };
 
   /** Kills all processes a given time after the first matching event. */
   async function killAfter(thaw: ThawProcess, when: (event: Event) => boolean, milliseconds: number): Promise<Event[]> {
@@ -68,20 +73,20 @@ describe('a resumed run', { skip: await skipWithoutEngine() }, () => {
     const whole = await runThaw(['run', 'job.yaml', '--out', 'whole', '--json'], { cwd: folder });
     assert.equal(whole.status, 0, whole.said);
 
-    const first = await killAfter(await start('job.yaml', '--out', out), stored, seed % 400);
+    const first = await killAfter(await startSlowly('job.yaml', '--out', out), stored, seed % 400);
 
-    const second = await resume('--trainers', '3');
+    const second = await startSlowly('--resume', out, '--trainers', '3');
     const secondEvents = await killAfter(second, isInLaterStage, (7 * seed) % 600);
     assertResumes(secondEvents, first);
 
-    const third = await resume('--trainers', '2');
+    const third = await startSlowly('--resume', out, '--trainers', '2');
     await until(third, () => eventsOf(third.stdout()).find(isInLaterStage));
     third.kill('SIGINT');
     const stopped = await third.ended;
     assertStopped(stopped, out);
     assertResumes(eventsOf(stopped.stdout), secondEvents);
 
-    const last = await (await resume()).ended;
+    const last = await (await start('--resume', out)).ended;
     assert.equal(last.status, 0, last.said);
     assertResumes(eventsOf(last.stdout), eventsOf(stopped.stdout));
     const [resumed] = eventsOf(last.stdout).filter(({ kind }) => kind === 'jobResumed');

@@ -8,6 +8,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
+import { slowSteps } from '../support/slow-steps.ts';
 import { stepLog } from '../support/step-log.ts';
 import { type Ended, eventsOf, runThaw, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 import { stepsPerEpoch, writeChaosJob } from './chaos/chaos-job.ts';
@@ -17,14 +18,15 @@ describe('an active run', { skip: await skipWithoutEngine() }, () => {
 
   before(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'thaw-suspend-'));
-    await writeChaosJob(folder, { epochs: 16 });
+    await writeChaosJob(folder, { epochs: 6 });
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
   it('has bitwise identical weights after suspend, resume and the departure of its trainers', async () => {
     const baseline = runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'baseline', '--json'], { cwd: folder });
     const args = ['run', 'job.yaml', '--trainers', '2', '--out', 'disturbed', '--json'];
-    const run = await startThaw(args, { cwd: folder, env: { THAW_LOG_LEVEL: 'debug' } });
+    const { env, release } = await slowSteps(folder);
+    const run = await startThaw(args, { cwd: folder, env });
     await waitForEvent(run, 'snapshotStored', 1);
     const steps = await stepsAfterAskedToLeave(run);
     assert.ok(steps < stepsPerEpoch, `found ${steps} steps; expected the trainer to leave within an epoch`);
@@ -39,10 +41,9 @@ describe('an active run', { skip: await skipWithoutEngine() }, () => {
     const resumed = await thaw('resume', 'disturbed');
     assert.match(resumed.stdout, /^chaos: resumed after step \d+ with 2 trainers\n$/);
     assert.match((await thaw('resume', 'disturbed')).stderr, /JobInvalid.* not suspended/);
-    const { length: trained } = eventsOf(run.stdout()).filter(({ kind }) => kind === 'epochTrained');
-    await waitForEvent(run, 'epochTrained', trained + 1);
-
-    for (const pid of await trainersOf(run)) process.kill(pid, 'SIGTERM');
+    for (const pid of await bothTraining(run)) process.kill(pid, 'SIGTERM');
+    await waitForEvent(run, 'trainerLeaving', 3);
+    await release();
 
     const [disturbed, undisturbed] = await Promise.all([run.ended, baseline]);
     assert.deepEqual([disturbed.status, undisturbed.status], [0, 0], disturbed.said);
@@ -60,16 +61,22 @@ describe('an active run', { skip: await skipWithoutEngine() }, () => {
    */
   async function stepsAfterAskedToLeave(run: ThawProcess): Promise<number> {
     const log = stepLog(resultFiles(path.join(folder, 'disturbed')).logs);
-    await until(run, async () => {
-      await log.read();
-      return new Set(log.lines.map(({ pid }) => pid)).size === 2;
-    });
-    const [leaving = 0] = await trainersOf(run);
+    const [leaving = 0] = await bothTraining(run);
     const askedAt = Date.now();
     process.kill(leaving, 'SIGTERM');
     await until(run, async () => !(await trainersOf(run)).includes(leaving));
     await log.read();
     return log.lines.filter(({ pid, at }) => pid === leaving && at > askedAt).length;
+  }
+
+  /** Waits until two running trainers have each trained a step, and returns their pids. */
+  function bothTraining(run: ThawProcess): Promise<number[]> {
+    const log = stepLog(resultFiles(path.join(folder, 'disturbed')).logs);
+    return until(run, async () => {
+      await log.read();
+      const training = (await trainersOf(run)).filter((one) => log.lines.some(({ pid }) => pid === one));
+      return training.length === 2 ? training : undefined;
+    });
   }
 
   const thaw = (...args: string[]): Promise<Ended> => runThaw(args, { cwd: folder });

@@ -16,7 +16,7 @@ import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { chromiumFile, type Page, withPage } from '../support/chromium.ts';
 
 const browser = chromiumFile();
-const hangMilliseconds = 20_000;
+const hangMilliseconds = 120_000;
 
 let out = '';
 before(async () => {

@@ -129,11 +129,20 @@ export async function until<T>(thaw: ThawProcess, what: () => Promise<T | undefi
 /** kill -9 of the command and everything that it started, until nothing of it is left that could write. */
 export async function killAll(thaw: ThawProcess): Promise<Ended> {
   thaw.kill('SIGKILL');
-  for (let left = await thaw.family(); left.length > 0; left = await thaw.family()) {
+  await killUntilGone(thaw.family);
+  return await thaw.ended;
+}
+
+/** Kills the processes that were started with THAW_TEST_RUN=`id`, and their descendants. Waits until all are gone. */
+export function killMarked(id: string): Promise<void> {
+  return killUntilGone(async () => marked(`${mark}=${id}`, process.pid));
+}
+
+async function killUntilGone(living: () => Promise<Relative[]>): Promise<void> {
+  for (let left = await living(); left.length > 0; left = await living()) {
     for (const { pid } of left) killIfThere(pid);
     await delay(pollMilliseconds);
   }
-  return await thaw.ended;
 }
 
 /** Ignores a process that has already exited. */

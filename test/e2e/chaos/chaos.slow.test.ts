@@ -18,14 +18,15 @@ import type { Schedule, Trigger } from './schedule.ts';
 
 const seed = 7;
 
+const afterScaleDown: Trigger = { event: 'trainerLeft', nth: 1, delayMilliseconds: 100 };
 const faults: readonly (readonly [Trigger, Fault])[] = [
   [{ step: 3, delayMilliseconds: 0 }, scaleTo(3)],
   [{ step: 20, delayMilliseconds: 50 }, stopOne],
   [{ event: 'generationStarted', nth: 2, delayMilliseconds: 100 }, killOne],
   [{ step: 60, delayMilliseconds: 0 }, killBroker],
-  [{ step: 90, delayMilliseconds: 20 }, killCoordinator],
+  [{ step: 85, delayMilliseconds: 20 }, killCoordinator],
   [{ step: 130, delayMilliseconds: 0 }, scaleTo(1)],
-  [{ event: 'trainerLeft', nth: 1, delayMilliseconds: 100 }, killAll],
+  [afterScaleDown, killAll],
 ];
 
 describe('a run with a sequence of faults', { skip: await skipWithoutEngine() }, () => {
@@ -33,8 +34,7 @@ describe('a run with a sequence of faults', { skip: await skipWithoutEngine() },
 
   before(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'thaw-chaos-'));
-    // Long enough to still be training at the last fault, even if other tests slow down the responses.
-    await writeChaosJob(folder, { epochs: 18 });
+    await writeChaosJob(folder, { epochs: 10 });
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
@@ -44,7 +44,7 @@ describe('a run with a sequence of faults', { skip: await skipWithoutEngine() },
     const options = { folder, ownNetwork: false, ownDisks: false };
     const [baseline, disturbed] = await Promise.all([
       play({ seed, trainers: 1, planned: [] }, { ...options, name: 'undisturbed' }),
-      play(schedule, { ...options, name: 'disturbed' }),
+      play(schedule, { ...options, name: 'disturbed', slow: { from: 130, until: afterScaleDown } }),
     ]);
     for (const { description } of disturbed.happened) context.diagnostic(description);
     for (const { ended } of [baseline, disturbed]) assert.equal(ended?.status, 0, ended?.said);

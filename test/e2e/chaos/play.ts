@@ -2,11 +2,15 @@
 // and returns the outcome. The caller compares the weights with those of an undisturbed run.
 
 import { setTimeout as delay } from 'node:timers/promises';
+import { slowSteps } from '../../support/slow-steps.ts';
 import type { Step } from '../../support/step-log.ts';
 import { type Event, type RunOptions, RunUnderTest } from './run-under-test.ts';
 import { type Planned, type Schedule, type Trigger, triggerText } from './schedule.ts';
 
-export type PlayOptions = Omit<RunOptions, 'trainers'>;
+export interface PlayOptions extends Omit<RunOptions, 'trainers' | 'env'> {
+  /** Slows training from a step until a trigger, so that a short job cannot finish before the trigger. */
+  readonly slow?: { readonly from: number; readonly until: Trigger };
+}
 
 export interface Happened {
   readonly kind: string;
@@ -32,17 +36,19 @@ export interface Played {
 }
 
 const pollMilliseconds = 30;
-const runMillisecondsMax = 150_000;
+const runMillisecondsMax = 600_000;
 const resumesMax = 5;
 
 export async function play({ trainers, planned }: Schedule, options: PlayOptions): Promise<Played> {
-  const run = new RunUnderTest({ ...options, trainers });
+  const slow = options.slow && { ...options.slow, ...(await slowSteps(options.folder, options.slow)) };
+  const run = new RunUnderTest({ ...options, trainers, env: slow?.env });
   const started = performance.now();
   await run.start();
   const reader = readSteps(run);
   const happened: Happened[] = [];
   const healing: Promise<void>[] = [];
   const faults = planned.map((one) => injectWhenDue(run, one, { happened, healing }));
+  if (slow) faults.push(untilDue(run, slow.until).then(slow.release));
   const late = delay(runMillisecondsMax, null, { ref: false });
   const finished = untilFinished(run, () => Promise.all(healing));
   try {
@@ -101,11 +107,7 @@ async function injectWhenDue(
   { fault, when, random }: Planned,
   { happened, healing }: FaultLog,
 ): Promise<void> {
-  while (!isTriggered(run, when)) {
-    if (run.isOver) return;
-    await run.pause(pollMilliseconds);
-  }
-  await run.pause(when.delayMilliseconds);
+  await untilDue(run, when);
   if (run.isOver) return;
   const at = Date.now();
   const injected = await fault.inject(run, random);
@@ -114,6 +116,12 @@ async function injectWhenDue(
   await injected.healed;
   const description = `${triggerText(when)}: ${injected.description}`;
   happened.push({ kind: fault.kind, description, victims: injected.victims, at, healedAt: Date.now() });
+}
+
+/** Waits for a trigger and its delay, or for the end of the run. */
+async function untilDue(run: RunUnderTest, when: Trigger): Promise<void> {
+  while (!run.isOver && !isTriggered(run, when)) await run.pause(pollMilliseconds);
+  await run.pause(when.delayMilliseconds);
 }
 
 function isTriggered(run: RunUnderTest, when: Trigger): boolean {

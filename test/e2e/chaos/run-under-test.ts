@@ -33,6 +33,8 @@ export interface RunOptions {
   readonly ownDisks: boolean;
   /** Whether the trainers are on two nodes, and so have nats-servers of their own. */
   readonly hasNodes?: boolean;
+  /** Further variables for the run. */
+  readonly env?: NodeJS.ProcessEnv | undefined;
 }
 
 /** Several times the job's disk usage. */
@@ -77,9 +79,10 @@ export class RunUnderTest {
     const through = this.#options.ownNetwork ? ownNetwork : [];
     const nodeNames = `--require ${JSON.stringify(path.join(repositoryRoot, 'test/e2e/chaos/node-names.cjs'))}`;
     const env = {
+      ...this.#options.env,
       THAW_CACHE: this.cache,
       THAW_LOG_LEVEL: 'debug',
-      ...(this.#options.hasNodes && { NODE_OPTIONS: nodeNames }),
+      ...(this.#options.hasNodes && { NODE_OPTIONS: `${nodeNames} ${this.#options.env?.NODE_OPTIONS ?? ''}` }),
     };
     this.#processes.push(await startThaw(['run', ...args, '--json'], { cwd: this.#options.folder, env, through }));
   }
