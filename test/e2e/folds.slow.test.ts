@@ -8,6 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
+import { ownCache } from '../support/own-cache.ts';
 import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
 const cleanups: (() => Promise<void>)[] = [];
@@ -18,7 +19,7 @@ const stages = [{ name: 'head', trainable: ['head/**'], epochs: 2 }];
 
 before(async () => {
   folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
-  env = { THAW_CACHE: path.join(folder, 'cache') };
+  env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')) };
   const changes = { spec: { train: { microBatch: 2, schedule: { stages } }, output: { uri: undefined } } };
   await writeTinyJob(folder, { images: { perClass }, changes });
 });

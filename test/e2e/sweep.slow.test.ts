@@ -10,6 +10,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
+import { ownCache } from '../support/own-cache.ts';
 import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
 const cleanups: (() => Promise<void>)[] = [];
@@ -74,7 +75,7 @@ const reportIn = async (out: string): Promise<Report> =>
 
 describe('a sweep', () => {
   it('resumes after kill -9, and its best trial is bitwise identical to a standalone run', async () => {
-    const env = { THAW_CACHE: path.join(folder, 'cache') };
+    const env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')) };
     const numbers = (await killAndResume('rates.yaml', env)).map(({ number }) => number);
     assert.deepEqual([...new Set(numbers)].toSorted(), [1, 2, 3, 4], 'every trial was compared');
     assert.equal(
@@ -101,7 +102,9 @@ describe('a sweep', () => {
 
   it('resumes parallel trials after a kill, and trains none twice', async () => {
     await writeFile(path.join(folder, 'parallel.yaml'), sweep.replace('atOnce: 1', 'atOnce: 2'));
-    const all = await killAndResume('parallel.yaml', { THAW_CACHE: path.join(folder, 'cache-parallel') });
+    const all = await killAndResume('parallel.yaml', {
+      THAW_CACHE: await ownCache(path.join(folder, 'cache-parallel')),
+    });
     assert.deepEqual([...new Set(all.map(({ number }) => number))].toSorted(), [1, 2, 3, 4]);
     const rungs = all.map(({ number, standings }) => `trial ${number}, rung ${standings.length}`);
     assert.deepEqual(rungs, [...new Set(rungs)]);

@@ -33,21 +33,25 @@ export function aJob(name: string, spec: Fields): string {
 }
 
 /** Writes `photos`, with a folder for each class, and `new.jpg`, which shows a circle. */
-export async function photos({ folder, cache }: Terminal): Promise<void> {
+async function writePhotos(folder: string): Promise<void> {
   await writeImages(path.join(folder, 'photos'), { classes: ['circle', 'square'], perClass: 20 });
   await writeImages(path.join(folder, 'more-photos'), { classes: ['circle', 'square'], perClass: 3, seed: 2 });
   await sharp(path.join(folder, 'more-photos', 'circle', '000.png')).toFile(path.join(folder, 'new.jpg'));
-  // The commands run offline, so the default model must be in the cache.
-  const { model } = await guessJob(path.join(folder, 'photos'));
-  await openModelSource(model, { baseDirectory: folder, cacheDirectory: cache });
   for (const name of ['new', 'new-photos']) {
     await cp(path.join(folder, 'more-photos', 'circle'), path.join(folder, name), { recursive: true });
   }
 }
 
+/** Writes the photos, and caches the default model, because the commands run offline. */
+export async function photos({ folder, cache }: Terminal): Promise<void> {
+  await writePhotos(folder);
+  const { model } = await guessJob(path.join(folder, 'photos'));
+  await openModelSource(model, { baseDirectory: folder, cacheDirectory: cache });
+}
+
 /** Writes the photos, plus `photos.yaml` and `job.yaml` for the tiny model. */
 export async function photoJobs(terminal: Terminal, epochs = 3): Promise<void> {
-  await photos(terminal);
+  await writePhotos(terminal.folder);
   await writeTinyModel(path.join(terminal.folder, 'model'));
   const job = aJob('photos', { data: { source: 'file:photos', shards: 4 }, train: headFor(epochs) });
   await writeFiles(terminal.folder, { 'photos.yaml': job, 'job.yaml': job });
