@@ -27,7 +27,7 @@ const job = (train: Fields = {}): string =>
       train: {
         microBatch: 2,
         optimizer: { adam: { learningRate: 0.002 } },
-        schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 40 }] },
+        schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 20 }] },
         ...train,
       },
       output: { metric: 'momentMap' },

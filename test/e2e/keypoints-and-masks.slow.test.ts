@@ -10,9 +10,9 @@ import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
-import { shapeChanges, shapeHeight, shapeWidth, writeShapes } from '../support/fixtures/tiny-shapes.ts';
+import { narrowShapeChanges, shapeHeight, shapeWidth, writeShapes } from '../support/fixtures/tiny-shapes.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
-import { runThaw } from '../support/thaw-process.ts';
+import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 import { trainedTwice } from '../support/trained-twice.ts';
 
 describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, () => {
@@ -26,7 +26,7 @@ describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, ()
   const objectsOf = async (out: string, ...more: string[]) =>
     JSON.parse(await thaw('predict', out, 'shapes/000.png', '--json', '--score', '0.2', ...more)).objects;
   const writeJob = (task: 'keypointDetection' | 'instanceSegmentation'): Promise<void> => {
-    const changes = shapeChanges(task);
+    const changes = narrowShapeChanges(task);
     const data = { ...(changes.data as Fields), augment: [{ flip: {} }] };
     return writeFile(path.join(folder, `${task}.yaml`), aTinyJob({ spec: { ...changes, data } }));
   };
@@ -80,24 +80,15 @@ describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, ()
     assert.equal(pixels.filter((number) => number === 1).length, area);
   });
 
-  it('has the same losses on WebAssembly', async () => {
-    for (const task of ['keypointDetection', 'instanceSegmentation']) {
-      const losses: number[] = [];
-      for (const engine of ['tensorflow', 'wasm']) {
-        const out = `${task}-${engine}`;
-        await thaw(
-          'run',
-          `${task}.yaml`,
-          '--set',
-          'train.schedule.stages[0].epochs=1',
-          '--set',
-          `trainers.engine=${engine}`,
-          '--out',
-          out,
-        );
-        losses.push((await reportIn(path.join(folder, out))).stages[0]?.history[0]?.validation?.loss as number);
-      }
-      assert.ok(Math.abs((losses[0] as number) / (losses[1] as number) - 1) < 1e-2, `${task}: ${losses}`);
+  it('has the same loss after the first epoch on WebAssembly', async () => {
+    for (const [task, out] of Object.entries({ keypointDetection: 'points', instanceSegmentation: 'instances' })) {
+      const args = ['run', `${task}.yaml`, '--set', 'trainers.engine=wasm', '--out', `${out}-wasm`, '--json'];
+      const run = await startThaw(args, { cwd: folder });
+      const epoch = await until(run, () => eventsOf(run.stdout()).find(({ kind }) => kind === 'epochEvaluated'));
+      await killAll(run);
+      const { loss } = epoch.validation as { readonly loss: number };
+      const expected = (await reportIn(path.join(folder, out))).stages[0]?.history[0]?.validation?.loss as number;
+      assert.ok(Math.abs(loss / expected - 1) < 1e-2, `${task}: ${loss} and ${expected}`);
     }
   });
 });

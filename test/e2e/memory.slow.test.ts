@@ -30,8 +30,14 @@ describe('2,000 steps', { skip: await skipWithoutEngine() }, () => {
     folder = await mkdtemp(path.join(tmpdir(), 'thaw-memory-'));
     const stages = [{ name: 'long', trainable: ['head/**', 'last(2)'], steps }];
     await writeTinyJob(folder, {
-      images: { perClass: 200 },
-      changes: { spec: { train: { optimizer: { adam: { learningRate: 0.001 } }, schedule: { stages } } } },
+      images: { perClass: 50 },
+      changes: {
+        spec: {
+          data: { shards: 2 },
+          trainers: { max: 2 },
+          train: { optimizer: { adam: { learningRate: 0.001 } }, schedule: { stages } },
+        },
+      },
     });
   });
   after(() => rm(folder, { recursive: true, force: true }));

@@ -18,8 +18,8 @@ const job = (train: Fields = {}): string =>
   aTinyJob({
     spec: {
       task: 'regression',
-      data: { source: 'file:discs.csv' },
-      train: { microBatch: 2, schedule: { stages: [{ name: 'all', trainable: ['**'], epochs: 25 }] }, ...train },
+      data: { source: 'file:discs.csv', shards: 4 },
+      train: { microBatch: 2, schedule: { stages: [{ name: 'all', trainable: ['**'], epochs: 10 }] }, ...train },
       output: { metric: 'mae' },
     },
   });

@@ -8,7 +8,13 @@ import type { Report } from '@thaw/common/results/report.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
-import { shapeChanges, shapeHeight, shapeWidth, writeShapes } from '../support/fixtures/tiny-shapes.ts';
+import {
+  narrowShapeChanges,
+  shapeChanges,
+  shapeHeight,
+  shapeWidth,
+  writeShapes,
+} from '../support/fixtures/tiny-shapes.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { assertReportMatchesPredictions } from '../support/operating-point.ts';
 import { runThaw } from '../support/thaw-process.ts';
@@ -35,7 +41,7 @@ describe('spatial labels', { skip: await skipWithoutEngine() }, () => {
     await writeTinyModel(path.join(folder, 'model'));
     await writeShapes(folder);
     for (const task of ['objectDetection', 'semanticSegmentation'] as const)
-      await writeFile(path.join(folder, `${task}.yaml`), aTinyJob({ spec: shapeChanges(task) }));
+      await writeFile(path.join(folder, `${task}.yaml`), aTinyJob({ spec: narrowShapeChanges(task) }));
   });
   after(async () => {
     for (const cleanup of cleanups) await cleanup();

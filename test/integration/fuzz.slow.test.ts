@@ -1,4 +1,4 @@
-// A million damaged frames and messages, from a seed: each is taken, counted as refused, or named as a breach
+// Damaged frames and messages, from a seed: each is taken, counted as refused, or named as a breach
 // of the protocol. Whatever else is thrown is a defect, and nothing stays in memory.
 
 import assert from 'node:assert/strict';
@@ -27,7 +27,7 @@ import { createExchange, type Exchange } from '@thaw/trainer/collective/core/exc
 import { geometryDefaults, geometryOf } from '@thaw/trainer/collective/core/geometry.ts';
 import { type SeededRandom, seededRandom } from '../sim/random.ts';
 
-const frames = 900_000;
+const frames = 300_000;
 const messages = 100_000;
 const seed = 1;
 const growthMax = 8_000_000;

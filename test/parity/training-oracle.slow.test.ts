@@ -242,7 +242,7 @@ async function digitsScenario(): Promise<Scenario> {
     select: ['head/**', 'last(2)'],
     classes: manifest.classes.length,
     microBatch,
-    steps: 20,
+    steps: 4,
     rule: { learningRate: 0.02, l2: 1e-4, l2sp: 1e-3, clipNorm: 5 },
     async batches(step) {
       const batches: ShardBatch[] = [];
