@@ -17,6 +17,8 @@ const endless = { name: 'head', trainable: ['head/**'], epochs: 100_000 };
 describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine() }, () => {
   let root = '';
   let folders = 0;
+  /** Contains the finished run of the first test. */
+  let finishedFolder = '';
 
   before(async () => {
     root = await mkdtemp(path.join(tmpdir(), 'thaw-bad-runs-'));
@@ -32,6 +34,7 @@ describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine(
 
   it('an unreadable and a truncated image are skipped, counted and listed', async () => {
     const folder = await aFolder({ spec: { data: { maxBadSamples: 0.1 } } });
+    finishedFolder = folder;
     await corruptImages(folder, 2);
     const { status, stdout, said } = await runThaw(['run', 'job.yaml'], { cwd: folder });
     assert.equal(status, 0, said);
@@ -75,9 +78,9 @@ describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine(
   });
 
   it('an output folder that contains another job, a finished run or an active run', async () => {
-    const folder = await aFolder({});
+    const folder = finishedFolder;
     const run = (...args: string[]) => runThaw(['run', ...args], { cwd: folder });
-    assert.equal((await run('job.yaml')).status, 0);
+
     assert.match(
       oneLine((await run('job.yaml')).stderr),
       /\[OutputConflict\] .*out .*finished run of this job.*--overwrite/,
@@ -89,7 +92,10 @@ describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine(
     const other = await run('other.yaml');
     assert.match(oneLine(other.stderr), /\[OutputConflict\] .*out .*another job: found "tiny" .* expected "other"/);
     await access(resultFiles(path.join(folder, 'out')).report);
-    await writeFile(path.join(folder, 'long.yaml'), aTinyJob({ spec: { train: { schedule: { stages: [endless] } } } }));
+    await writeFile(
+      path.join(folder, 'long.yaml'),
+      aTinyJob({ spec: { data: { maxBadSamples: 0.1 }, train: { schedule: { stages: [endless] } } } }),
+    );
     const long = await startThaw(['run', 'long.yaml', '--overwrite', '--json'], { cwd: folder });
     await until(long, () => eventsOf(long.stdout()).find(({ kind }) => kind === 'epochEvaluated'));
     const second = await run('job.yaml', '--overwrite');

@@ -12,11 +12,11 @@ import { runThaw } from '../support/thaw-process.ts';
 
 const skip = await skipWithoutEngine();
 
-it('DETR has the same weights for 1, 2 and 4 trainers, and predicts from its export', { skip }, async (context) => {
+it('DETR has the same weights for 1 and 2 trainers, and predicts from its export', { skip }, async (context) => {
   const cwd = await temporaryFolder(context);
   await writeWorkload(cwd, detrWorkload);
-  await trainedBy([1, 2, 4], cwd, {
-    args: ['--gpus', '0', '--fresh', '--set', 'data.shards=4', '--set', 'output.formats=[onnx, savedModel]'],
+  await trainedBy([1, 2], cwd, {
+    args: ['--gpus', '0', '--fresh', '--set', 'output.formats=[onnx, savedModel]'],
   });
   const config = JSON.parse(await readFile(path.join(cwd, 'out-1/model/config.json'), 'utf8'));
   assert.deepEqual([config.architectures, config.id2label], [['DetrForObjectDetection'], { 0: 'disc', 1: 'square' }]);

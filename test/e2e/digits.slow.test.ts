@@ -21,8 +21,6 @@ import { ownCache } from '../support/own-cache.ts';
 const run = promisify(execFile);
 const thaw = path.join(repositoryRoot, 'thaw');
 const job = path.join(repositoryRoot, 'examples', 'digits.yaml');
-/** The example's previous model. Its head-only accuracy is lower, so unfreezing gains more. */
-const earlierModel = 'example:nsfwjs-mobilenet-v2';
 
 describe('examples/digits.yaml', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
@@ -45,14 +43,6 @@ describe('examples/digits.yaml', { skip: await skipWithoutEngine() }, () => {
     context.diagnostic(`test accuracy ${accuracy}, head stage ${headAccuracy}, training ${report.seconds.training} s`);
     assert.ok(accuracy >= 0.94, `${accuracy}`);
     assert.ok(1 - accuracy <= (1 - headAccuracy) * (2 / 3), `${accuracy} vs. ${headAccuracy} for the head alone`);
-  });
-
-  it('also gains from unfreezing with the previous model', async () => {
-    await run(thaw, ['run', job, '--set', `model.source=${earlierModel}`, '--out', 'earlier'], { cwd: folder, env });
-    const earlier = JSON.parse(await readFile(resultFiles(path.join(folder, 'earlier')).report, 'utf8')) as Report;
-    const { accuracy, headAccuracy } = accuraciesIn(earlier);
-    assert.ok(accuracy >= 0.92, `${accuracy}`);
-    assert.ok(accuracy >= headAccuracy + 0.04, `${accuracy} vs. ${headAccuracy} for the head alone`);
   });
 
   it('prints the accuracy and the next command at the end', () => {

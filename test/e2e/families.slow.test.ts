@@ -12,10 +12,10 @@ import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
 describe('model families', { skip: await skipWithoutTensorflow() }, () => {
-  it('Swin trains deterministically with 1 and 3 trainers, and exports to transformers', async (context) => {
+  it('Swin trains deterministically with 1 and 2 trainers, and exports to transformers', async (context) => {
     const folder = await temporaryFolder(context);
     await writeFamilyJob(folder, 'Swin', unfreezingStages(3));
-    await trainedBy([1, 3], folder);
+    await trainedBy([1, 2], folder);
     const { status, said } = await runThaw(['model', 'export', 'out-1', '--format', 'transformers'], { cwd: folder });
     assert.equal(status, 0, said);
     assert.ok(existsSync(resultFiles(path.join(folder, 'out-1')).classifierWeights), said);

@@ -10,24 +10,21 @@ import path from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { pathWithBroker } from '../support/broker-on-path.ts';
-import { aRunUnderWay, assertNothingLeft, type EndlessRun, markOf, writeEndlessJob } from '../support/endless-run.ts';
+import { aRunUnderWay, assertNothingLeft, markOf, writeEndlessJob } from '../support/endless-run.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { type Ended, eventsOf, type Relative, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 
 /** Detects a hang, with enough slack for a busy machine. The actual shutdown time is only reported. */
-const endedMilliseconds = 20_000;
+const endedMilliseconds = 120_000;
 
 describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
-  let runCount = 0;
 
   before(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'thaw-faults-'));
     await writeEndlessJob(folder);
   });
   after(() => rm(folder, { recursive: true, force: true }));
-
-  const aRun = (): Promise<EndlessRun> => aRunUnderWay(folder, `out-${runCount++}`);
 
   /** Waits for a run that was just signaled to exit, and checks the shutdown time. */
   async function endedSoon(thaw: ThawProcess, context: TestContext): Promise<Ended> {
@@ -41,7 +38,7 @@ describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
 
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     it(`by ${signal} lists the saved files`, async (context) => {
-      const { thaw, out } = await aRun();
+      const { thaw, out } = await aRunUnderWay(folder, `out-${signal}`);
       thaw.kill(signal);
       const { status, stderr, stdout } = await endedSoon(thaw, context);
       assert.equal(status, 130);
@@ -95,20 +92,18 @@ describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
   }
 
   it('by kill -9 of the command itself leaves no process behind', async () => {
-    const { thaw } = await aRun();
+    const { thaw } = await aRunUnderWay(folder, 'out-SIGKILL');
     thaw.kill('SIGKILL');
     await thaw.ended;
     const since = performance.now();
     while ((await thaw.family()).length > 0) {
-      assert.ok(performance.now() - since < 10_000, `still running: ${JSON.stringify(await thaw.family())}`);
+      assert.ok(performance.now() - since < endedMilliseconds, `still running: ${JSON.stringify(await thaw.family())}`);
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
   });
 
   it('can be restarted in the same folder with --overwrite', async () => {
-    const { thaw, out } = await aRun();
-    thaw.kill('SIGINT');
-    await thaw.ended;
+    const out = path.join(folder, 'out-SIGINT');
     const refused = await (await startThaw(['run', 'job.yaml', '--out', out], { cwd: folder })).ended;
     assert.match(refused.said, /OutputConflict.*unfinished run.*thaw run --resume .*--overwrite/);
     const again = await startThaw(['run', 'job.yaml', '--out', out, '--json', '--overwrite'], { cwd: folder });

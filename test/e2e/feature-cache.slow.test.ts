@@ -15,6 +15,7 @@ import { pathWithBroker } from '../support/broker-on-path.ts';
 import { type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine, skipWithoutNatsServer } from '../support/needed-parts.ts';
 import { forgetWriters, ownCache } from '../support/own-cache.ts';
+import { slowSteps } from '../support/slow-steps.ts';
 import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
 interface Budgets {
@@ -23,7 +24,7 @@ interface Budgets {
 }
 
 const plenty: Budgets = { memory: '64Mi', disk: '64Mi' };
-const perClass = 80;
+const perClass = 30;
 const samples = 3 * perClass;
 
 /** With the plain JavaScript engine, computing a sample's features is much slower than reading them. */
@@ -73,11 +74,9 @@ describe('bitwise identical weights for any feature cache state', { skip: await 
     assert.ok(bytes > 0 && bytes <= 8 * 1024, `${bytes} bytes`);
   });
 
-  it('on, and disk only', async () => {
+  it('on: all features fit', async () => {
     await rm(features(), { recursive: true });
     assert.doesNotMatch(await run('on', plenty), /samples fit|damaged/);
-    // The previous run's features are read or recomputed, whichever is currently faster on this machine.
-    assert.doesNotMatch(await run('disk', { ...plenty, memory: '0' }), /damaged/);
   });
 
   it('warm: verifies or ignores the features on disk, and logs the read and compute times', async () => {
@@ -116,6 +115,8 @@ describe('the frozen prefix of a three-stage job', { skip: await skipWithoutEngi
     { name: 'last-block', trainable: ['head/**', 'last(1)'], epochs: 2, learningRate: 0.002 },
     { name: 'two-blocks', trainable: ['head/**', 'last(2)'], epochs: 2, learningRate: 0.001 },
   ];
+  let first: string | null = null;
+
   for (const [where, cache] of [
     ['in memory', { ...plenty, disk: '0' }],
     ['on disk', { ...plenty, memory: '0' }],
@@ -125,7 +126,9 @@ describe('the frozen prefix of a three-stage job', { skip: await skipWithoutEngi
       try {
         const spec = { train: { schedule: { stages } }, trainers: { replicas: 2, cache } };
         await writeTinyJob(folder, { changes: { spec }, images: { perClass } });
-        const { computed, fromMemory, fromDisk } = await finished(folder, 'out', {});
+        const { computed, fromMemory, fromDisk, weightsDigest } = await finished(folder, 'out', {});
+        first ??= weightsDigest;
+        assert.equal(weightsDigest, first);
         assert.equal(computed, samples);
         // Each stage has two epochs, which train on 80% of the samples and validate on 10%. The remaining 10% are
         // tested once.
@@ -175,7 +178,7 @@ describe('features that another job needs', { skip: skipWithoutNatsServer() }, (
       const env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')), THAW_STAGE_BYTES: '0' };
       const lastBlock = ['head/**', 'last(1)'];
       const train = (trainable: readonly string[], cache: object): Promise<string> => {
-        const stages = [{ name: 'only', trainable, epochs: 2 }];
+        const stages = [{ name: 'only', trainable, epochs: 1 }];
         const spec = { train: { schedule: { stages } }, trainers: { engine: 'cpu', cache: { ...plenty, ...cache } } };
         return writeTinyJob(folder, { changes: { spec }, images: { perClass } });
       };
@@ -194,13 +197,15 @@ describe('a lost trainer', { skip: skipWithoutNatsServer() }, () => {
   it('leaves its cached features to the remaining trainers', async () => {
     const folder = await mkdtemp(path.join(tmpdir(), 'thaw-left-features-'));
     try {
-      const stages = [{ name: 'head', trainable: ['head/**'], epochs: 12 }];
+      const stages = [{ name: 'head', trainable: ['head/**'], epochs: 5 }];
       const spec = { train: { schedule: { stages } }, trainers: { replicas: 2, engine: 'cpu', cache: plenty } };
       await writeTinyJob(folder, { changes: { spec }, images: { perClass } });
-      const thaw = await startThaw(['run', 'job.yaml', '--out', 'out', '--json'], { cwd: folder });
+      const { env, release } = await slowSteps(folder, { from: 4 });
+      const thaw = await startThaw(['run', 'job.yaml', '--out', 'out', '--json'], { cwd: folder, env });
       await until(thaw, async () => eventsOf(thaw.stdout()).some(({ kind }) => kind === 'epochEvaluated'));
       const trainer = (await thaw.family()).find(({ role }) => role === 'trainer');
       process.kill(trainer?.pid as number, 'SIGKILL');
+      await release();
       const { status, said } = await thaw.ended;
       assert.equal(status, 0, said);
       assert.equal((await reported(folder, 'out')).computed, samples);

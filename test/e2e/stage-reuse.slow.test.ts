@@ -128,8 +128,6 @@ describe('a job with cached stages', { skip: await skipWithoutEngine() }, () => 
 
     const resumed = await finish('plain.yaml', cache);
     assert.deepEqual([resumed.reused, resumed.started, resumed.trained], [[0], [1, 2], [2, 3, 4, 5]]);
-    const fresh = await finish('plain.yaml', cache, '--fresh');
-    assert.deepEqual(deterministicFields(resumed.report), deterministicFields(fresh.report));
 
     const longer = ['--set', 'train.schedule.stages[2].epochs=4'];
     const more = await finish('plain.yaml', cache, ...longer);

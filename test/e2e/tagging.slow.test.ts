@@ -13,7 +13,6 @@ import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { textClassChanges, writeTinyTexts } from '../support/fixtures/tiny-texts.ts';
 import { runThaw } from '../support/thaw-process.ts';
-import { trainedTwice } from '../support/trained-twice.ts';
 
 const cleanups: (() => Promise<void>)[] = [];
 let folder = '';
@@ -22,10 +21,10 @@ const job = (changes: Fields = {}): string =>
   aTinyJob({
     spec: {
       task: 'imageTagging',
-      data: { source: 'file:spots.csv' },
+      data: { source: 'file:spots.csv', shards: 4 },
       train: {
         microBatch: 2,
-        schedule: { stages: [{ name: 'all', trainable: ['**'], epochs: 25, learningRate: 0.005 }] },
+        schedule: { stages: [{ name: 'all', trainable: ['**'], epochs: 12, learningRate: 0.005 }] },
         ...changes,
       },
       output: { metric: 'averagePrecision' },
@@ -103,7 +102,9 @@ it('tags texts from a CSV file with one column per label, and reads its predicti
   };
   const changes = { ...textClassChanges, task: 'textTagging', data: { source: 'file:texts.csv' }, train };
   await writeFile(path.join(folder, 'texts.yaml'), aTinyJob({ spec: changes }));
-  const [one] = await trainedTwice(folder, 'texts.yaml', 'texts-out');
+  const trained = await runThaw(['run', 'texts.yaml', '--out', 'texts-out'], { cwd: folder });
+  assert.equal(trained.status, 0, trained.said);
+  const one = await readJson<Report>('texts-out', 'report.json');
   const { averagePrecision } = one.test as unknown as Readonly<Record<string, number>>;
   assert.ok((averagePrecision as number) > 0.8, `mean average precision ${averagePrecision}`);
   const predicted = await runThaw(['predict', 'texts-out', 'texts.csv', '--csv', 'predictions.csv'], { cwd: folder });

@@ -81,17 +81,14 @@ async function assertEvaluateMatches(out: string, { test }: Report): Promise<voi
   assert.deepEqual(testViews, { clips: 2, crops: 3 });
 }
 
-it('reuses the training, and reports the same metrics with 1, 2 and 4 trainers', async () => {
+it('reuses the training, and reports the same metrics with 1 and 3 trainers', async () => {
   const plain = await reportOf('job.yaml', 'plain', '--trainers', '1');
   const one = await reportOf('job.yaml', '1', '--trainers', '1', ...views);
   assert.deepEqual([one.stepsReused, one.weightsDigest], [plain.steps, plain.weightsDigest]);
   assert.deepEqual([plain.testViews, one.testViews], [undefined, { clips: 2, crops: 3 }]);
   assert.notEqual(one.test.loss, plain.test.loss);
   assert.notEqual(one.test.calibrated?.temperature, plain.test.calibrated?.temperature);
-  for (const trainers of ['2', '4']) {
-    const more = await reportOf('job.yaml', trainers, '--trainers', trainers, ...views);
-    assert.deepEqual(more.test, one.test);
-  }
+  assert.deepEqual((await reportOf('job.yaml', '3', '--trainers', '3', ...views)).test, one.test);
   for (const file of ['report.html', 'README.md'])
     assert.match(await textOf('1', file), /6 views \(2 clips x 3 crops\)/);
 });

@@ -103,7 +103,8 @@ it('unfreezes a Gemma block by block, which then stops generating at the end of 
     train: { microBatch: 2, optimizer: { adam: { learningRate: 0.01 } }, schedule: { stages } },
   };
   await writeFile(path.join(folder, 'gemma.yaml'), aTinyJob({ spec }));
-  await trainedTwice(folder, 'gemma.yaml', 'thawed');
+  const trained = await runThaw(['run', 'gemma.yaml', '--out', 'thawed'], { cwd: folder });
+  assert.equal(trained.status, 0, trained.said);
   for (const [question, answer] of Object.entries({ BEAD: 'yes', bead: 'no' })) {
     const args = ['generate', 'thawed', question, '--temperature', '0', '--json'];
     const { text, ended } = JSON.parse((await runThaw(args, { cwd: folder })).stdout);

@@ -10,19 +10,17 @@ import { taskWorkload, transformerWorkloads } from './workloads.ts';
 
 const images = taskWorkload('imageClassification');
 
-it('trains a CNN on Blackwell, with TF32 by default', async (context) => {
-  const { gpu, counters } = await trainOnGpu(await aGpuJob(context, images, { NULL_GPU_CAPABILITY: '12.0' }));
+it('trains a CNN on Blackwell, with TF32 by default and every part of the update on the GPU', async (context) => {
+  const stages = [
+    { name: 'head', trainable: ['head/**'], steps: 2 },
+    { name: 'last', trainable: ['last(1)'], steps: 2, batchNorm: 'adapt' },
+    { name: 'all', trainable: ['**'], epochs: 2, batchNorm: 'train', l2sp: 0.01 },
+  ];
+  const train = { gradientPrecision: 'int16', ema: { decay: 0.9 }, gradientClip: { norm: 1 }, l2: 0.01 };
+  const job = await aGpuJob(context, { ...images, stages, train }, { NULL_GPU_CAPABILITY: '12.0' });
+  const { gpu, counters } = await trainOnGpu(job);
   assert.match(gpu, /compute capability 12\.0,.* TF32$/);
   assert.ok(counters['flops gemm tf32'] && counters['flops conv f32']);
-});
-
-it('runs every part of the update on the GPU', async (context) => {
-  const stages = [{ name: 'all', trainable: ['**'], epochs: 2, batchNorm: 'train', l2sp: 0.01 }];
-  const settings = ['gradientPrecision=int16', 'ema.decay=0.9', 'gradientClip.norm=1', 'l2=0.01'];
-  await trainOnGpu(
-    await aGpuJob(context, { ...images, stages }),
-    ...settings.flatMap((one) => ['--set', `train.${one}`]),
-  );
 });
 
 it('trains a video transformer without TF32 if the job asks for float32', async (context) => {

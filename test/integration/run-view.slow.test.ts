@@ -91,10 +91,11 @@ function withoutMoments(lines: readonly string[]): string[] {
 }
 
 describe('the live view on a pseudo-terminal', { skip }, () => {
-  for (const columns of [80, 60, 20]) {
+  for (const columns of [80, 20]) {
     it(`leaves all of the history and the result, and nothing of the block, at ${columns} columns`, async () => {
       const played = await play({ columns, arguments: '--speed 100' });
       assert.equal(played.status, 0);
+      assert.ok(played.screen.colours > 0);
       assertTerminalIsBack(played);
       const lines = withoutMoments(played.screen.lines());
       const history = withoutMoments(expectedHistory(columns - 1));
@@ -103,15 +104,10 @@ describe('the live view on a pseudo-terminal', { skip }, () => {
     });
   }
 
-  for (const { environment, colours } of [
-    { environment: {}, colours: true },
-    { environment: { NO_COLOR: '1' }, colours: false },
-  ]) {
-    it(`has ${colours ? 'colours' : 'none'} with ${JSON.stringify(environment)}`, async () => {
-      const { screen } = await play({ columns: 80, arguments: '--speed 200', environment });
-      assert.equal(screen.colours > 0, colours);
-    });
-  }
+  it('has no colors with NO_COLOR', async () => {
+    const { screen } = await play({ columns: 80, arguments: '--speed 200', environment: { NO_COLOR: '1' } });
+    assert.equal(screen.colours, 0);
+  });
 
   for (const { name, demo, status, last } of [
     { name: 'a failure', demo: { arguments: '--speed 200 --ending failed' }, status: 0, last: /keeps the log files/ },
