@@ -14,6 +14,9 @@ const suite = (name, load) => ofNode(name, () => {
   return own.finally(() => Promise.allSettled(loading));
 });`;
 
+/** Folders that take as long as the rest of their package. Separate processes stay far below the hang timeout. */
+const heavyFolders = ['services/cli/commands', 'services/trainer/engine'];
+
 /**
  * Tests under `test/` start programs and load engines, so each file gets its own process. Unit tests share one process
  * per package, with one suite per file so that hooks apply only to that file's tests.
@@ -24,7 +27,8 @@ export function testProcesses(tests) {
   /** @type {Map<string, string[]>} */
   const processes = new Map();
   for (const { in: source } of tests) {
-    const shared = source.startsWith('test/') ? source : source.split('/').slice(0, 2).join('/');
+    const folder = heavyFolders.find((heavy) => source.startsWith(`${heavy}/`));
+    const shared = source.startsWith('test/') ? source : (folder ?? source.split('/').slice(0, 2).join('/'));
     const suites = processes.get(shared) ?? [preamble];
     suites.push(`suite('${source}', () => import('../../../${source}'));`);
     processes.set(shared, suites);
