@@ -265,7 +265,11 @@ test('a subset defines the split without its own folder, and a copy of annotatio
 test('a truncated export is rejected instead of losing its last images', async (context) => {
   const root = await temporaryFolder(context);
   const list = exported(['name="a.jpg"', box], ['name="b.jpg"', box]);
-  await writeFiles(root, { 'annotations.xml': list.slice(0, list.lastIndexOf('<box')), 'a.jpg': image, 'b.jpg': image });
+  await writeFiles(root, {
+    'annotations.xml': list.slice(0, list.lastIndexOf('<box')),
+    'a.jpg': image,
+    'b.jpg': image,
+  });
   await assert.rejects(loadImages(root), { code: 'DataInvalid', message: /annotations\.xml: .*<\/annotations>/ });
 });
 

@@ -170,7 +170,7 @@ describe('the page', () => {
     assert.match(none ?? '', /This run cached no/);
     assert.match(
       some ?? '',
-      /2 min 05 s of compute saved.*computed 1 000 samples read 5 500 from memory, 500 from disk/,
+      /2 min 05 s of compute saved.*computed 1,000 samples read 5,500 from memory, 500 from disk/,
     );
     assert.doesNotMatch(some ?? '', /verified|did not fit|earlier run/);
     assert.match(all ?? '', /did not fit 3 samples.*verified 64 samples/);
@@ -319,7 +319,7 @@ it("shows a language model's completions before and after training", () => {
   const test = { loss: 2.9, perplexity: 18.2, count: 20, epoch: 1, badSamples: 0, worstMistakes: [] };
   const page = reportPage({ ...data, report: { ...data.report, test } });
   assert.match(page, /<blockquote><b>Dear &lt;Ann&gt;,<\/b><\/blockquote>.*> the the<\/blockquote>.*> thank you</s);
-  assert.match(page, /test perplexity<\/dt><dd><b>18\.20?<\/b><span>33\.10? before training/);
+  assert.match(page, /test perplexity<\/dt><dd><b>18\.200<\/b><span>33\.100 before training/);
   assert.match(page, /The prompts .*test set/);
 });
 

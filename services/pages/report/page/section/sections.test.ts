@@ -92,7 +92,7 @@ test('the cache section shows its savings and omits zero counts', () => {
   };
   const words = wordsOf(featureCacheSection(data({ featureCache: { ...gain, choices: [choice] } as never })));
   golden('feature cache', words);
-  assert.match(words, /did not fit 4 samples .* 2.003 samples/);
+  assert.match(words, /did not fit 4 samples .* 2,003 samples/);
   assert.match(words, /conv recomputed, which is faster 2\.00 ms 1\.00 ms 2$/);
   assert.doesNotMatch(words, /corrupt|verified|cached on disk \d/);
   assert.match(wordsOf(featureCacheSection(data())), /^This run cached no/);
