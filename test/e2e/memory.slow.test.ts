@@ -102,7 +102,8 @@ function assertFlat(context: { diagnostic(message: string): void }, name: string
   const between = (from: number, to: number): Reading[] =>
     all.filter(({ step }) => step >= from * steps && step < to * steps);
   const largest = (some: readonly Reading[]): number => Math.max(...some.map(({ residentBytes }) => residentBytes));
-  const [early, late] = [between(0.25, 0.5), between(0.75, 1.01)];
+  // Readings after the last step would include the export and the report, depending on the time of the scrape.
+  const [early, late] = [between(0.25, 0.5), between(0.75, 1)];
   assert.ok(early.length > 1 && late.length > 1, `${name}: ${all.length} readings`);
   const tensors = new Set([...early, ...late].map((reading) => reading.tensors));
   const peaks = [largest(early), largest(late)].map((bytes) => (bytes / megabyte).toFixed(1));
