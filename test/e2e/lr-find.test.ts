@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
-import { ownCache } from '../support/own-cache.ts';
 import { runThaw, startThaw, until } from '../support/thaw-process.ts';
 
 interface Found {
@@ -23,7 +22,7 @@ describe('thaw lr-find', () => {
 
   before(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'thaw-lr-find-'));
-    env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')) };
+    env = { THAW_CACHE: path.join(folder, 'cache') };
     await writeTinyJob(folder, { changes: { spec: { trainers: { engine: 'wasm' } } } });
   });
   after(() => rm(folder, { recursive: true, force: true }));
