@@ -12,7 +12,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { tinyGraph } from '../support/fixtures/tiny-graph.ts';
 import { type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
-import { slowSteps } from '../support/slow-steps.ts';
+import { holdAfterStep } from '../support/pacing.ts';
 import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
 /** The second stage omits `trainable`. */
@@ -46,7 +46,7 @@ describe('adapters', { skip: await skipWithoutEngine() }, () => {
     const whole = await runThaw(['run', 'job.yaml', '--out', 'whole', '--fresh'], { cwd: folder });
     assert.equal(whole.status, 0, whole.said);
     const run = ['run', 'job.yaml', '--trainers', '3', '--out', 'killed', '--fresh', '--json'];
-    const { env } = await slowSteps(folder, { from: 10 });
+    const { env } = await holdAfterStep(folder, 10);
     const killed = await startThaw(run, { cwd: folder, env });
     const isAdapterEpoch = ({ kind, stage }: { kind: string; stage?: unknown }): boolean =>
       kind === 'epochEvaluated' && stage === 1;

@@ -17,7 +17,7 @@ import { freePorts } from '../support/free-ports.ts';
 import { natsServerFile, startNatsServer } from '../support/nats-server.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
-import { slowSteps } from '../support/slow-steps.ts';
+import { slowSteps } from '../support/pacing.ts';
 import { killMarked } from '../support/thaw-process.ts';
 import { writeChaosJob } from './chaos/chaos-job.ts';
 

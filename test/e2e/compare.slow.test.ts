@@ -14,6 +14,7 @@ import { writeImages } from '../support/fixtures/tiny-images.ts';
 import { tinyModel, writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { writeTinyTexts } from '../support/fixtures/tiny-texts.ts';
 import { ownCache } from '../support/own-cache.ts';
+import { holdAfterOutput } from '../support/pacing.ts';
 import { runThaw, startThaw, type ThawOptions, until } from '../support/thaw-process.ts';
 
 async function aWorkspace(context: TestContext): Promise<ThawOptions> {
@@ -36,9 +37,11 @@ it('recommends the working image model, resumes after Ctrl-C, and caches feature
   await writeFile(path.join(cwd, 'blind', 'weights.bin'), new Uint8Array(tinyModel().weightData.length));
   const args = ['photos', 'blind', 'seeing', '--set', 'model.input.preset=unit'];
 
-  const stopped = await startThaw(['model', 'compare', ...args], options);
-  await until(stopped, () => (stopped.stderr().includes('1 of 2') ? true : undefined));
+  const hold = await holdAfterOutput(cwd, '1 of 2:');
+  const stopped = await startThaw(['model', 'compare', ...args], { cwd, env: { ...options.env, ...hold.env } });
+  await until(stopped, () => (stopped.stderr().includes('1 of 2:') ? true : undefined));
   stopped.kill('SIGINT');
+  await hold.release();
   const { status, stdout, stderr } = await stopped.ended;
   assert.deepEqual([status, stdout, await stopped.family()], [130, '', []], stderr);
   assert.match(stderr, /stopped; .*same command to resume/);

@@ -15,7 +15,7 @@ import { pathWithBroker } from '../support/broker-on-path.ts';
 import { type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine, skipWithoutNatsServer } from '../support/needed-parts.ts';
 import { forgetWriters, ownCache } from '../support/own-cache.ts';
-import { slowSteps } from '../support/slow-steps.ts';
+import { holdAfterStep } from '../support/pacing.ts';
 import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
 interface Budgets {
@@ -200,7 +200,7 @@ describe('a lost trainer', { skip: skipWithoutNatsServer() }, () => {
       const stages = [{ name: 'head', trainable: ['head/**'], epochs: 5 }];
       const spec = { train: { schedule: { stages } }, trainers: { replicas: 2, engine: 'cpu', cache: plenty } };
       await writeTinyJob(folder, { changes: { spec }, images: { perClass } });
-      const { env, release } = await slowSteps(folder, { from: 4 });
+      const { env, release } = await holdAfterStep(folder, 4);
       const thaw = await startThaw(['run', 'job.yaml', '--out', 'out', '--json'], { cwd: folder, env });
       await until(thaw, async () => eventsOf(thaw.stdout()).some(({ kind }) => kind === 'epochEvaluated'));
       const trainer = (await thaw.family()).find(({ role }) => role === 'trainer');

@@ -11,6 +11,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { oneOf } from '../support/endless-run.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
+import { holdAfterStep } from '../support/pacing.ts';
 import { eventsOf, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
 describe('trainers without the data', { skip: await skipWithoutEngine() }, () => {
@@ -29,9 +30,11 @@ describe('trainers without the data', { skip: await skipWithoutEngine() }, () =>
   it('produce the same weights and bad samples, even across a coordinator restart', async () => {
     const local = runThaw(['run', 'job.yaml', '--out', 'local'], { cwd: folder });
     const run = ['run', 'job.yaml', '--trainers', '2', '--out', 'remote', '--json'];
-    const remote = await startThaw(run, { cwd: folder, env: { THAW_DATA: path.join(folder, 'not-here') } });
+    const { env, release } = await holdAfterStep(folder, 1);
+    const remote = await startThaw(run, { cwd: folder, env: { ...env, THAW_DATA: path.join(folder, 'not-here') } });
     await until(remote, () => eventsOf(remote.stdout()).find(({ kind }) => kind === 'generationStarted'));
     process.kill(await oneOf(remote, 'coordinator'), 'SIGKILL');
+    await release();
     const [here, there] = await Promise.all([local, remote.ended]);
     assert.deepEqual([here.status, there.status], [0, 0], here.said + there.said);
     assert.ok(eventsOf(there.stdout).some(({ kind }) => kind === 'coordinatorReplaced'));

@@ -9,6 +9,7 @@ import type { Report } from '@thaw/common/results/report.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { ownCache } from '../support/own-cache.ts';
+import { holdAfterOutput } from '../support/pacing.ts';
 import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
 const cleanups: (() => Promise<void>)[] = [];
@@ -38,7 +39,9 @@ interface SweepEnded {
 
 describe('cross-validation', () => {
   it('resumes after kill -9, and tests each sample once', async () => {
-    const first = await startThaw(['run', 'job.yaml', '--folds', '3', '--json'], { cwd: folder, env });
+    const hold = await holdAfterOutput(folder, '"trialCompared"');
+    const args = ['run', 'job.yaml', '--folds', '3', '--json'];
+    const first = await startThaw(args, { cwd: folder, env: { ...env, ...hold.env } });
     await until(first, () => (first.stdout().includes('"trialCompared"') ? true : undefined));
     await killAll(first);
     const second = await runThaw(['run', '--resume', 'out/tiny-folds', '--json'], { cwd: folder, env });

@@ -9,7 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
-import { slowSteps } from '../support/slow-steps.ts';
+import { slowSteps } from '../support/pacing.ts';
 import { eventsOf, runThaw, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 import { writeChaosJob } from './chaos/chaos-job.ts';
 

@@ -10,7 +10,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { handOverBytes } from '@thaw/plan/plan-job.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
-import { slowSteps } from '../support/slow-steps.ts';
+import { slowSteps } from '../support/pacing.ts';
 import { stepLog } from '../support/step-log.ts';
 import { eventsOf, runThaw, startThaw, until } from '../support/thaw-process.ts';
 

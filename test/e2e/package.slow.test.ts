@@ -13,7 +13,7 @@ import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
-import { slowSteps } from '../support/slow-steps.ts';
+import { slowSteps } from '../support/pacing.ts';
 
 const run = promisify(execFile);
 
@@ -23,7 +23,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { load, resume, run } from 'thaw';
 for await (const event of run('job.yaml', { out: 'again', fresh: true })) if (event.kind === 'epochTrained') break;
 console.log('stopped');
-await rm('slow-steps');
+await rm('pacing');
 for await (const event of resume('again')) if (event.kind === 'runEnded') console.log(event.outcome);
 try {
   for await (const _ of run('job.yaml', { out: 'again' }));

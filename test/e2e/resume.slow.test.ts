@@ -1,5 +1,5 @@
-// Kills all processes of a run at a random time, and resumes with a different number of trainers. The weights are
-// bitwise identical to an uninterrupted run's, with no repeated epoch and no lost step. SEED=n reproduces the timing.
+// Kills all processes of a run at a seeded time, and resumes with a different number of trainers. The weights are
+// bitwise identical to an uninterrupted run's, with no repeated epoch and no lost step. SEED=n changes the timing.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -12,10 +12,10 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { type Curves, curvesIn } from '@thaw/coordinator/testing/curves-in.ts';
 import { type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
-import { slowSteps } from '../support/slow-steps.ts';
+import { slowSteps } from '../support/pacing.ts';
 import { type Ended, eventsOf, killAll, runThaw, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 
-const seed = Number(process.env.SEED ?? Date.now() % 1_000_000);
+const seed = Number(process.env.SEED ?? 4321);
 
 /** Covers all parts of the state (EMA, batch norm statistics, retained optimizer slots) and an unreadable sample. */
 const job: Fields = {

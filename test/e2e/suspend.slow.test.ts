@@ -8,7 +8,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
-import { slowSteps } from '../support/slow-steps.ts';
+import { slowSteps } from '../support/pacing.ts';
 import { stepLog } from '../support/step-log.ts';
 import { type Ended, eventsOf, runThaw, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 import { stepsPerEpoch, writeChaosJob } from './chaos/chaos-job.ts';

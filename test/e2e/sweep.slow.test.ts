@@ -11,6 +11,7 @@ import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { ownCache } from '../support/own-cache.ts';
+import { holdAfterOutput } from '../support/pacing.ts';
 import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
 const cleanups: (() => Promise<void>)[] = [];
@@ -59,7 +60,8 @@ const compared = (text: string): readonly Compared[] =>
 
 /** Kills the sweep midway and resumes it. Returns the trial comparisons of both runs. */
 async function killAndResume(file: string, env: Readonly<Record<string, string>>): Promise<readonly Compared[]> {
-  const first = await startThaw(['run', file, '--json'], { cwd: folder, env });
+  const hold = await holdAfterOutput(folder, '"trialCompared"', 2);
+  const first = await startThaw(['run', file, '--json'], { cwd: folder, env: { ...env, ...hold.env } });
   await until(first, () => compared(first.stdout()).length >= 2 || undefined);
   await killAll(first);
   const before = compared(first.stdout());

@@ -2,14 +2,16 @@
 // one of which is killed.
 
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Report } from '@thaw/common/results/report.ts';
-import { oneOf } from './endless-run.ts';
-import { eventsOf, runThaw, startThaw, until } from './thaw-process.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { reportIn } from './determinism.ts';
+import { holdAfterStep } from './pacing.ts';
+import { stepLog } from './step-log.ts';
+import { runThaw, startThaw, until } from './thaw-process.ts';
 
 /**
- * Trains a job into `out` with one trainer, then again with three, killing one after the first epoch. Asserts that the
+ * Trains a job into `out` with one trainer, then again with three, killing one halfway. Asserts that the
  * results are bitwise identical.
  */
 export async function trainedTwice(
@@ -20,14 +22,20 @@ export async function trainedTwice(
   const options = ['run', job, '--fresh', '--json', '--out'];
   const one = await runThaw([...options, out, '--trainers', '1'], { cwd: folder });
   assert.equal(one.status, 0, one.said);
-  const three = await startThaw([...options, `${out}-3`, '--trainers', '3'], { cwd: folder });
-  await until(three, () => eventsOf(three.stdout()).find(({ kind }) => kind === 'epochEvaluated'));
-  process.kill(await oneOf(three, 'trainer'), 'SIGKILL');
+  const alone = await reportIn(path.join(folder, out));
+  const halfway = Math.ceil(alone.steps / 2);
+  const { env, release } = await holdAfterStep(folder, halfway);
+  const three = await startThaw([...options, `${out}-3`, '--trainers', '3'], { cwd: folder, env });
+  const log = stepLog(resultFiles(path.join(folder, `${out}-3`)).logs);
+  const { pid } = await until(three, async () => {
+    await log.read();
+    return log.lines.find(({ step }) => step === halfway);
+  });
+  process.kill(pid, 'SIGKILL');
+  await release();
   const { status, said } = await three.ended;
   assert.equal(status, 0, said);
-  const reportOf = async (name: string): Promise<Report> =>
-    JSON.parse(await readFile(path.join(folder, name, 'report.json'), 'utf8')) as Report;
-  const [alone, killed] = [await reportOf(out), await reportOf(`${out}-3`)];
+  const killed = await reportIn(path.join(folder, `${out}-3`));
   assert.ok(killed.generations > 1, 'a trainer was lost');
   assert.equal(alone.weightsDigest, killed.weightsDigest);
   assert.deepEqual(alone.test, killed.test);

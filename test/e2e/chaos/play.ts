@@ -2,7 +2,7 @@
 // and returns the outcome. The caller compares the weights with those of an undisturbed run.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { slowSteps } from '../../support/slow-steps.ts';
+import { slowSteps } from '../../support/pacing.ts';
 import type { Step } from '../../support/step-log.ts';
 import { type Event, type RunOptions, RunUnderTest } from './run-under-test.ts';
 import { type Planned, type Schedule, type Trigger, triggerText } from './schedule.ts';
