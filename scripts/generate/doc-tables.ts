@@ -38,10 +38,9 @@ export async function docTables(root: string): Promise<[string, string][]> {
     ['error codes', errorTable()],
     ['fields of a sweep', tableOf(['field', 'default', 'meaning'], sweepFields())],
     ['networks', modelTable()],
+    ['headline benchmarks', await headlineTable(root)],
     ...(await benchmarkTables(root)),
   ]);
-  const benchmarks = fillTables(benchmarkPage, await readFile(path.join(root, benchmarkPage), 'utf8'), tables);
-  tables.set('headline benchmarks', await headlineTable(root, benchmarks));
   return names.flatMap((name, i): [string, string][] => {
     const page = pages[i] as string;
     return page.includes('<!-- generated: ') ? [[name, fillTables(name, page, tables)]] : [];

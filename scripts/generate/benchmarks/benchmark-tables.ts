@@ -14,13 +14,14 @@ import type { EngineResult } from '../../../bench/engine/engines.ts';
 import type { ProductsResult } from '../../../bench/engine/products.ts';
 import type { Start } from '../../../bench/engine/start.ts';
 import type { BenchmarkOptions } from '../../../bench/harness/benchmark.ts';
-import { spreadOf } from '../../../bench/harness/statistics.ts';
+import { meanOf, percentage, spreadOf } from '../../../bench/harness/statistics.ts';
 import type { EpochTimeResult } from '../../../bench/images/epoch-time.ts';
 import type { ForgettingResult } from '../../../bench/images/forgetting.ts';
 import type { StepResult } from '../../../bench/images/step.ts';
 import type { SweepTime } from '../../../bench/images/sweep.ts';
 import type { TimeToResult } from '../../../bench/images/time-to-result.ts';
 import type { ServingResult } from '../../../bench/inference/serving.ts';
+import type { AccuracyResult } from '../../../bench/text/text-accuracy.ts';
 import type { TextRun, TextStep } from '../../../bench/text/texts.ts';
 import type { ClipsResult } from '../../../bench/video/clips.ts';
 import type { DecodingResult } from '../../../bench/video/decoding.ts';
@@ -302,15 +303,14 @@ export async function benchmarkTables(root: string): Promise<[string, string][]>
   );
 }
 
-/** Returns the README's table. Its accuracy row comes from `page`, the updated text of docs/benchmarks.md. */
-export async function headlineTable(root: string, page: string): Promise<string> {
+/** Returns the README's table. */
+export async function headlineTable(root: string): Promise<string> {
   const times: readonly TimeToResult[] = (await readResults(root, 'time-to-result.json')).results;
   const time = times.find(({ network, size }) => network === 'mobilenetV2' && size === 224);
   const [faults] = (await readResults(root, 'goodput.json')).results as readonly GoodputResult[];
-  const [, accuracy, baseline] = /DistilBERT \| 2,000 \| (\S+) \| (\S+) \|/.exec(page) ?? [];
-  if (!time || !faults || !accuracy) {
-    throw new Error(`README.md needs a benchmark that is missing from ${folder} or docs/benchmarks.md`);
-  }
+  const accuracies: readonly AccuracyResult[] = (await readResults(root, 'text-accuracy.json')).results;
+  const accuracy = accuracies.find(({ title, samples }) => title.endsWith('DistilBERT') && samples === 2000);
+  if (!time || !faults || !accuracy) throw new Error(`README.md needs a benchmark that is missing from ${folder}`);
   return tableOf(
     ['Benchmark', 'Thaw', 'Baseline'],
     [
@@ -319,7 +319,11 @@ export async function headlineTable(root: string, page: string): Promise<string>
         seconds(time.thawSeconds),
         `${seconds(time.peerSeconds)} (PyTorch DDP)`,
       ],
-      ['DistilBERT accuracy, 2,000 labels', accuracy, `${baseline} (transformers)`],
+      [
+        'DistilBERT accuracy, 2,000 labels',
+        `${percentage(meanOf(accuracy.thaw))}%`,
+        `${percentage(meanOf(accuracy.transformers))}% (transformers)`,
+      ],
       [
         'Time spent training, one trainer killed every 20 s',
         percent(faults.goodput),
