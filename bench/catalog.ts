@@ -31,7 +31,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     'text-accuracy': {
       summary: 'Text tasks with few labels vs. transformers',
-      note: 'Takes 100 minutes of CPU time.',
+      note: 'Takes 70 minutes of CPU time.',
       options: { cases: 'classes-200,classes-2000,ner,answers,pairs', passes: '3 (seeds)' },
       load: async () => (await import('./text/text-accuracy.ts')).benchTextAccuracy,
     },
@@ -42,7 +42,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     rcnn: {
       summary: 'Instance masks and keypoints vs. torchvision',
-      note: 'Takes 15 minutes per case.',
+      note: 'Takes 30 minutes of CPU time per case.',
       options: { cases: 'object-masks,poses' },
       load: async () => (await import('./detection/rcnn.ts')).benchRcnn,
     },
@@ -149,6 +149,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
   'Chat models': {
     sft: {
       summary: 'LoRA loss and step time vs. TRL',
+      note: 'Takes 12 minutes of CPU time.',
       load: async () => (await import('./chat/sft.ts')).benchSft,
     },
     'loss-masks': {
@@ -199,13 +200,13 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     'action-detection': {
       summary: 'Temporal action detection vs. ActionFormer',
-      note: "Build the clone's libs/utils extension in place first.",
+      note: "Build the clone's libs/utils extension in place first. Takes 20 minutes of CPU time.",
       options: { folder: 'FOLDER (required: a clone of happyharrycn/actionformer_release)' },
       load: async () => (await import('./video/action-detection.ts')).benchActionDetection,
     },
     'feature-reuse': {
       summary: 'Cost of a second task on cached features',
-      note: 'Takes 40 minutes of CPU time.',
+      note: 'Takes 30 minutes of CPU time.',
       options: { folder: 'FOLDER (keeps 2 GB of features for feature-grid)' },
       load: async () => (await import('./video/feature-reuse.ts')).benchFeatureReuse,
     },

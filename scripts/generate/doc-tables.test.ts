@@ -7,14 +7,12 @@ import { fillTables } from './doc-tables.ts';
 const block = (marker: string, row = '| old |') => `<!-- ${marker} -->\n\n${row}\n\n<!-- end -->`;
 const fill = (page: string, ...tables: [string, string][]) => fillTables('docs/benchmarks.md', page, new Map(tables));
 
-test('a new table without a result file is rejected', () => {
+test('a table without a result file is rejected', () => {
   assert.throws(() => fill('Text\n\n| typed |'), /\| typed \|/);
   assert.throws(() => fill(block('generated: benchmark sft')), /benchmark sft/);
-  assert.throws(() => fill(block('transcribed: benchmark new')), /benchmark new/);
 });
 
-test('a result file replaces a transcribed table', () => {
-  const page = block('transcribed: benchmark sft');
-  assert.equal(fill(page), page);
+test('a result file replaces the table between its markers', () => {
+  const page = block('generated: benchmark sft');
   assert.equal(fill(page, ['benchmark sft', '| new |\n']), block('generated: benchmark sft', '| new |'));
 });

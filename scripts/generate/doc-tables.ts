@@ -9,25 +9,8 @@ import { tableOf } from './markdown-table.ts';
 import { modelTable } from './model-table.ts';
 import { sweepFields } from './schemas/sweep-fields.ts';
 
-const marked = /<!-- (generated|transcribed): (.+?) -->\n[\s\S]*?<!-- end -->/g;
+const marked = /<!-- generated: (.+?) -->\n[\s\S]*?<!-- end -->/g;
 const benchmarkPage = 'docs/benchmarks.md';
-
-/**
- * Tables that were copied from a benchmark's printed output and have no result file. Each becomes a generated table
- * when its benchmark next runs. Do not add to this list.
- */
-const transcribed = new Set(
-  [
-    'action-detection',
-    'allreduce-topologies',
-    'feature-grid',
-    'published',
-    'rcnn',
-    'search',
-    'sft',
-    'text-accuracy',
-  ].map((name) => `benchmark ${name}`),
-);
 
 /** Returns the path and updated text of each page that has generated tables. */
 export async function docTables(root: string): Promise<[string, string][]> {
@@ -51,10 +34,9 @@ export async function docTables(root: string): Promise<[string, string][]> {
 export function fillTables(name: string, page: string, tables: ReadonlyMap<string, string>): string {
   const [row] = /^ *\|.*/m.exec(page.replace(marked, '')) ?? [];
   if (row && name === benchmarkPage) throw new Error(`${name} has a hand-written table (see bench/README.md): ${row}`);
-  return page.replace(marked, (block, kind: string, table: string) => {
+  return page.replace(marked, (_block, table: string) => {
     const text = tables.get(table);
     if (text !== undefined) return `<!-- generated: ${table} -->\n\n${text}\n<!-- end -->`;
-    if (kind === 'transcribed' && transcribed.has(table)) return block;
     throw new Error(`${name} has a marker for the unknown table "${table}"`);
   });
 }

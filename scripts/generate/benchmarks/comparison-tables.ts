@@ -30,11 +30,12 @@ export const comparisonTables = {
       ]),
   },
   sft: {
-    header: ['library', 'loss on 16 held-out conversations, three seeds', 'mean'],
+    header: ['library', 'loss on 16 held-out conversations, three seeds', 'mean', 'CPU time per step'],
     rows: (results: readonly SftResult[]) =>
       results.map(({ library, runs }) => {
         const losses = runs.map(({ loss }) => loss);
-        return [library, losses.map((loss) => loss.toFixed(3)).join(', '), meanOf(losses).toFixed(3)];
+        const step = `${meanOf(runs.map(({ stepSeconds }) => stepSeconds)).toFixed(1)} s`;
+        return [library, losses.map((loss) => loss.toFixed(3)).join(', '), meanOf(losses).toFixed(3), step];
       }),
   },
   published: {
