@@ -200,7 +200,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     'action-detection': {
       summary: 'Temporal action detection vs. ActionFormer',
-      note: "Build the clone's libs/utils extension in place first. Takes 20 minutes of CPU time.",
+      note: "Build the clone's libs/utils extension in place first. Takes 20 minutes.",
       options: { folder: 'FOLDER (required: a clone of happyharrycn/actionformer_release)' },
       load: async () => (await import('./video/action-detection.ts')).benchActionDetection,
     },
