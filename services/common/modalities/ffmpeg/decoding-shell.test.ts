@@ -109,3 +109,17 @@ test('ending a shell kills its decoder and deletes its files', { timeout: 60_000
   await assert.rejects(running, { message: /shell .*exited/ });
   while (existsSync(folder)) await delay(1, null, { signal: context.signal });
 });
+
+test('an ended shell writes nothing to its deleted folder', { timeout: 60_000 }, async (context) => {
+  const { shell, folder } = await shellIn(context, '/bin/sh');
+  shell.end();
+  while (existsSync(folder)) await delay(1, null, { signal: context.signal });
+  await assert.rejects(shell.setInputs(new Uint8Array(1)), { message: /shell .*exited/ });
+  await assert.rejects(shell.run(['-c', 'exit 0']), { message: /shell .*exited/ });
+});
+
+test('a shell that is killed by another process leaves no files', { timeout: 60_000 }, async (context) => {
+  const { shell, folder } = await shellIn(context, '/bin/sh');
+  await assert.rejects(shell.run(['-c', 'kill -KILL $PPID; exec sleep 600']), { message: /shell .*exited/ });
+  while (existsSync(folder)) await delay(1, null, { signal: context.signal });
+});

@@ -84,7 +84,7 @@ export class DecodingShell {
       env: { PATH: '/usr/bin:/bin' },
     });
     const ended = (): void => {
-      this.#hasEnded = true;
+      this.end();
       this.#onExit(null);
     };
     this.#shell.on('error', ended).on('close', ended);
@@ -107,6 +107,7 @@ export class DecodingShell {
 
   /** Sets the input videos for subsequent runs, as bytes or absolute paths. */
   async setInputs(...videos: readonly Content[]): Promise<void> {
+    this.#requireUsable();
     this.#videos = await Promise.all(
       videos.map(async (video, i) => {
         if (!(video instanceof Uint8Array)) return video;
@@ -121,6 +122,7 @@ export class DecodingShell {
    * Runs ffmpeg. `seconds` overrides the wall-clock limit. Throws BadSample if the decoder crashes or exceeds a limit.
    */
   async run(options: readonly string[], seconds = this.#limits.seconds): Promise<Decoded> {
+    this.#requireUsable();
     const files = this.#videos.map((video) => (typeof video === 'string' ? video : video.file));
     const redirections = files.map((file, i) => `${firstVideoFd + i}<${quoted(file)}`);
     const words = options.flatMap((option) => {
@@ -147,7 +149,7 @@ export class DecodingShell {
       });
       if (status === null) {
         if (hasTimedOut) throw new BadSample(`the decoder timed out after ${seconds} s`);
-        throw new Error('the shell that starts ffmpeg has exited');
+        throw shellExited();
       }
       const stderr = (await this.#read('said')).toString('utf8', 0, stderrLengthMax);
       this.#requireDecoder(status, stderr);
@@ -158,15 +160,23 @@ export class DecodingShell {
     }
   }
 
-  /** Kills the shell and its children. */
+  /** Kills the shell and its children, and deletes its folder in the background. */
   end(): void {
+    if (this.#hasEnded) return;
     this.#hasEnded = true;
     try {
       if (this.#shell.pid !== undefined) process.kill(-this.#shell.pid, 'SIGKILL');
     } catch (thrown) {
       if ((thrown as NodeJS.ErrnoException).code !== 'ESRCH') throw thrown;
     }
-    void rm(this.#folder, { recursive: true, force: true });
+    // A killed child can still complete the creation of a file, which makes the first attempt fail with ENOTEMPTY. A
+    // temporary folder that cannot be deleted must not crash the trainer.
+    rm(this.#folder, { recursive: true, force: true, maxRetries: 3 }).catch(() => undefined);
+  }
+
+  /** Prevents writes to a folder that is being deleted. */
+  #requireUsable(): void {
+    if (this.#hasEnded) throw shellExited();
   }
 
   /**
@@ -203,6 +213,10 @@ export class DecodingShell {
       else one.unref();
     }
   }
+}
+
+function shellExited(): Error {
+  return new Error('the shell that starts ffmpeg has exited');
 }
 
 /** Quotes an argument for the shell. */
