@@ -25,6 +25,12 @@ const builtin = (name: string, changes: Fields = {}): Fields => ({
 const input = (changes: Fields): Fields => ({ spec: { model: { input: { preset: undefined, ...changes } } } });
 
 const refused: readonly (readonly [what: string, changes: Fields, start: string])[] = [
+  ['local steps on many shards', { spec: { data: { shards: 257 }, train: { localSteps: 2 } } }, 'spec.data.shards: '],
+  [
+    'local steps of one stage on many shards',
+    { spec: { data: { shards: 257 }, train: { schedule: { stages: [{ ...head, localSteps: 2 }] } } } },
+    'spec.data.shards: ',
+  ],
   ['a single fold', split({ fold: '1/1' }), 'spec.data.split.fold: found 1/1'],
   ['a fold after the last', split({ fold: '4/3' }), 'spec.data.split.fold: found 4/3'],
   ['a third of two folds', split({ fold: '3/2' }), 'spec.data.split.fold: found 3/2'],

@@ -4,6 +4,7 @@ import type { SampleSpec } from '../modalities/modality.ts';
 import { builtinNames } from '../model/builtin-models.ts';
 import { rankedCount } from '../model/stages/ranked.ts';
 import { includesWarmup } from '../schedule/learning-rate.ts';
+import { localStepsShardsMax } from '../schedule/rounds.ts';
 import type { Problem } from '../schema/problem.ts';
 import { isLowerBetter, modalityOf } from '../tasks.ts';
 import { isEncoding } from '../text/decode-text.ts';
@@ -25,6 +26,7 @@ export function crossProblems({ spec }: JobFile): Problem[] {
     ...viewProblems(spec),
     ...retentionProblems(spec),
     ...scheduleProblems(spec),
+    ...localStepsProblems(spec),
     ...builtinProblems(spec),
     ...peftProblems(spec),
     ...outputProblems(spec),
@@ -159,6 +161,14 @@ function viewProblems({ data: { augment, views = 1 } }: Spec): Problem[] {
   if (views <= 1 || augment.length > 0) return [];
   const message = `found ${views} without augment, so all views would be identical; expected 1`;
   return [{ path: ['spec', 'data', 'views'], message }];
+}
+
+function localStepsProblems({ train, data }: Spec): Problem[] {
+  const stages: readonly { readonly localSteps?: number | undefined }[] = train.schedule?.stages ?? [{}];
+  const hasLocalSteps = stages.some(({ localSteps = train.localSteps }) => localSteps > 1);
+  if (!hasLocalSteps || data.shards <= localStepsShardsMax) return [];
+  const message = `found ${data.shards} with local steps; expected at most ${localStepsShardsMax}, or localSteps: 1`;
+  return [{ path: ['spec', 'data', 'shards'], message }];
 }
 
 function scheduleProblems({ train, model }: Spec): Problem[] {

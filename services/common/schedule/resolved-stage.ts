@@ -26,6 +26,8 @@ export interface ResolvedStage {
   readonly microBatch: number;
   /** Decay of the moving average of the weights; null = none. */
   readonly emaDecay: number | null;
+  /** Optimizer steps that each shard takes between two all-reduces. Absent if gradients are averaged in every step. */
+  readonly localSteps?: number;
 }
 
 /** Ends the stage once `metric` on the validation set has not improved by minDelta for `patience` epochs. */

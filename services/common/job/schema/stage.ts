@@ -1,6 +1,7 @@
 // One stage of the schedule: its complete set of trainable tensors, its learning rates and its stopping rule.
 
 import { z } from 'zod';
+import { localStepsMax } from '../../schedule/rounds.ts';
 import { enumWithAliases } from '../../schema/aliases.ts';
 import { count, notNegative, positive } from '../../schema/fields.ts';
 import { metricNames } from '../../tasks.ts';
@@ -90,6 +91,7 @@ export const stageSchema = z
       .describe("Whether to keep or undo the stage if its best epoch is worse than the previous stage's."),
     l2sp: notNegative('L2-SP regularization toward the pretrained weights w₀: the α in α/2·‖w−w₀‖².').default(0),
     microBatch: z.int().min(2).max(4096).optional().describe('Overrides train.microBatch for this stage.'),
+    localSteps: z.int().min(1).max(localStepsMax).optional().describe('Overrides train.localSteps for this stage.'),
     ema: z.number().min(0).lt(1).optional().describe('Overrides train.ema.decay for this stage; 0 disables EMA.'),
   })
   .describe('One training stage.');

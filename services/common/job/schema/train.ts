@@ -1,6 +1,7 @@
 // spec.train: loss, optimizer, and the schedule of stages.
 
 import { z } from 'zod';
+import { localStepsMax } from '../../schedule/rounds.ts';
 import { classWeightsSchema } from '../../schema/class-weights.ts';
 import { count, fraction, notNegative, oneOf, positive } from '../../schema/fields.ts';
 import { taskNames } from '../../task-names.ts';
@@ -122,6 +123,16 @@ export const trainSchema = z
       .describe(
         'The optimizer: exactly one key. Default: adam. A preset then fits the learning rate of each stage to the ' +
           'model and dataset; a list of stages uses 1e-3 (1e-4 for V-JEPA 2).',
+      ),
+    localSteps: z
+      .int()
+      .min(1)
+      .max(localStepsMax)
+      .default(1)
+      .describe(
+        'Optimizer steps that each shard takes on its own before the shards are averaged, as in local SGD. ' +
+          '1 averages the gradients in every step. Larger values communicate less often, so that more GPUs train ' +
+          'faster; `thaw plan --gpus 1` advises one. The weights depend on this value, unless there is only one shard.',
       ),
     gradientClip: z
       .strictObject({ norm: positive('Maximum global gradient norm.') })
