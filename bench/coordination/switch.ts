@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { handOverBytes, handOverParts } from '@thaw/plan/plan-job.ts';
 import { writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { type LoggedStep, type StepLog, stepLog } from '../../test/support/step-log.ts';
 import { eventsOf, killAll, runThaw, startThaw, type ThawProcess, until } from '../../test/support/thaw-process.ts';
@@ -22,8 +21,6 @@ export interface SwitchResult {
   /** Excess over the normal step interval, for each pass and remaining trainer. */
   readonly switchSeconds: readonly number[];
   readonly medianSeconds: number;
-  /** Median excess of the steps during which state was transferred to joining trainers. */
-  readonly passingSeconds: number;
   /** Step interval before and after the change. */
   readonly usualSeconds: readonly [before: number, after: number];
   /** Whether all remaining trainers kept their processes. */
@@ -60,7 +57,6 @@ export async function benchSwitch({ megabytes = [1, 500], passes = 3 }: Benchmar
 /** One change of one run. */
 interface Switch {
   readonly seconds: readonly number[];
-  readonly passing: readonly number[];
   readonly usual: readonly [number, number];
   readonly sameProcesses: boolean;
 }
@@ -85,15 +81,12 @@ async function switches(megabytes: number): Promise<Switch[]> {
   try {
     const log = stepLog(resultFiles(path.join(folder, 'out')).logs);
     const found: Switch[] = [];
-    // One part is transferred before the first step.
-    const parts = Math.ceil((megabytes * bytesPerMegabyte) / handOverBytes) - 1;
     for (const [i, to] of sizes.slice(1).entries()) {
       await stepsDone(thaw, log);
       await runThaw(['scale', 'out', String(to)], { cwd: folder });
       const at = await until(thaw, () => generationOf(thaw, to, i));
-      const passing = to > (sizes[i] as number) ? Math.ceil(parts / handOverParts) : 0;
-      await stepsDone(thaw, log, passing);
-      found.push(switchAt(log.lines, { at, passing, staying: Math.min(to, sizes[i] as number) }));
+      await stepsDone(thaw, log);
+      found.push(switchAt(log.lines, { at, staying: Math.min(to, sizes[i] as number) }));
     }
     return found;
   } finally {
@@ -104,14 +97,14 @@ async function switches(megabytes: number): Promise<Switch[]> {
 
 const head = { name: 'head', trainable: ['head/**'] } as const;
 
-/** Waits until any trainer has done a few more steps, plus the given number. */
-async function stepsDone(thaw: ThawProcess, log: StepLog, more = 0): Promise<void> {
+/** Waits until any trainer has done a few more steps. */
+async function stepsDone(thaw: ThawProcess, log: StepLog): Promise<void> {
   await log.read();
   const from = log.newest;
   await until(thaw, async () => {
     await delay(pollMilliseconds);
     await log.read();
-    return log.newest >= from + more + stepsBetween;
+    return log.newest >= from + stepsBetween;
   });
 }
 
@@ -124,27 +117,23 @@ function generationOf(thaw: ThawProcess, size: number, change: number): number |
 
 interface Change {
   readonly at: number;
-  /** Number of subsequent steps during which state is transferred. */
-  readonly passing: number;
   readonly staying: number;
 }
 
-function switchAt(steps: readonly LoggedStep[], { at, passing, staying }: Change): Switch {
+function switchAt(steps: readonly LoggedStep[], { at, staying }: Change): Switch {
   const names = Array.from({ length: staying }, (_, i) => `trainer-${i}`);
   const ofEach = names.map((name) => steps.filter((step) => step.trainer === name));
   const gaps = ofEach.map((own) => {
     const after = own.findIndex((step) => step.at >= at);
     const before = intervals(own.slice(Math.max(0, after - stepsBetween), after));
-    const later = intervals(own.slice(after + passing, after + passing + stepsBetween));
-    const during = intervals(own.slice(after - 1, after + Math.max(1, passing)));
+    const later = intervals(own.slice(after, after + stepsBetween));
     const gap = ((own[after]?.at ?? Number.NaN) - (own[after - 1]?.at ?? Number.NaN)) / 1000;
     const usual = [spreadOf(before).median, spreadOf(later).median] as const;
-    return { beyond: gap - usual[1], passing: spreadOf(during).median - usual[1], usual };
+    return { beyond: gap - usual[1], usual };
   });
   const pids = ofEach.map((own) => new Set(own.map(({ pid }) => pid)).size);
   return {
     seconds: gaps.map(({ beyond }) => beyond),
-    passing: gaps.map((one) => one.passing),
     usual: gaps[0]?.usual ?? [Number.NaN, Number.NaN],
     sameProcesses: pids.every((count) => count === 1),
   };
@@ -160,19 +149,18 @@ function resultOf(stateMegabytes: number, change: number, runs: readonly Switch[
   return {
     ...{ stateMegabytes, from: sizes[change] as number, to: sizes[change + 1] as number, switchSeconds },
     medianSeconds: spreadOf(switchSeconds).median,
-    passingSeconds: spreadOf(runs.flatMap(({ passing }) => passing)).median,
     usualSeconds: [usual(0), usual(1)],
     sameProcesses: runs.every(({ sameProcesses }) => sameProcesses),
   };
 }
 
 function lineOf({ stateMegabytes, from, to, medianSeconds, switchSeconds, ...result }: SwitchResult) {
-  const { usualSeconds, passingSeconds, sameProcesses } = result;
+  const { usualSeconds, sameProcesses } = result;
   const [before, after] = usualSeconds.map((seconds) => seconds.toFixed(3));
   const worst = Math.max(...switchSeconds).toFixed(3);
   return (
     `${stateMegabytes} MB, ${from} -> ${to} trainers: median stall ${medianSeconds.toFixed(3)} s, ` +
-    `max ${worst} s (${switchSeconds.length} samples); ${passingSeconds.toFixed(3)} s during state transfer (step time: ${before} s before, ${after} s after), ` +
+    `max ${worst} s (${switchSeconds.length} samples); step time: ${before} s before, ${after} s after; ` +
     `${sameProcesses ? 'no restarts' : 'trainers RESTARTED'}`
   );
 }

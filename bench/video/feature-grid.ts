@@ -134,7 +134,7 @@ function trained(
     for (const samples of inBatches(Array.from(order, (row) => learned[row] as Sample))) {
       const { gradient } = program.gradients({ ...joined(samples), sampleIds: [], epoch });
       const reduced = reduce(layout, [gradient], { step: step++, weight: samples.length });
-      applyUpdate(state, layout, { rule, reduced, learningRate, part: null });
+      applyUpdate(state, layout, { rule, reduced, learningRate });
       model.writeWeights(new Map([...state].map(([key, one]) => [key, { shape: one.shape, data: one.value }])));
     }
   }

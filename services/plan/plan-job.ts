@@ -67,20 +67,14 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
     weights: job.output.weights,
     snapshotSeconds: job.snapshot.everySeconds,
     handOverBytes,
-    handOverParts,
     ...(job.output.calibrate !== 'none' && { calibrate: job.output.calibrate }),
     ...(hasThresholds(job) && { calibrate: 'thresholds' }),
     ...(warnings.length > 0 && { warnings: warnings.map(boundedText) }),
   };
 }
 
-/** Size of one part of a state transfer. Training pauses while the first part is sent. */
+/** Size of one part of a state transfer, which bounds the memory that it needs. */
 export const handOverBytes = 4 * 1024 * 1024;
-/**
- * Parts of a state transfer sent after each step. With more, training would wait longer after each step; with fewer,
- * new trainers would begin to compute later.
- */
-export const handOverParts = 8;
 
 /** Counts the parts, the units of work for trainers, into which each split's evaluation is divided. */
 function partCounts(

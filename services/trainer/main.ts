@@ -16,7 +16,8 @@ import { readEnvironment } from './program/environment.ts';
 import { exitStatus } from './program/exit-status.ts';
 import { shutDownAfter } from './program/shutdown.ts';
 import { exitOnEarlySigterm, leaveOnSignal } from './program/signals.ts';
-import { runTrainer } from './train/trainer.ts';
+import { openTrainer } from './train/open-trainer.ts';
+import { followDirectives } from './train/trainer.ts';
 
 async function main(): Promise<void> {
   v8.setFlagsFromString(programFlags.trainer); // set here for a trainer that runs from its source
@@ -31,7 +32,7 @@ async function main(): Promise<void> {
   process.stdout.write(`${JSON.stringify({ ready: true, ...link.metrics })}\n`);
   const wasAsked = leaveOnSignal(process, link, environment);
   removeEarlyHandler();
-  const training = runTrainer(link, { ...environment, incarnation, log });
+  const training = openTrainer(link, { ...environment, incarnation, log }).then(followDirectives);
   const { isReplaced } = environment;
   process.exit(
     await shutDownAfter(process, training, { link, log, isReplaced, wasAsked, yieldProcessor: lowerCpuPriority }),

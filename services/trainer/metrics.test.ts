@@ -15,8 +15,7 @@ test('each metric counts the right observations', async () => {
   const board = progressBoard(newBoardBuffer());
   const metrics = trainerMetrics(registry, board);
   const seconds = { data: 1, features: 2, compute: 3, exchange: 4, apply: 5 };
-  metrics.observe({ kind: 'step', samples: 16, reducedBytes: 100, isFinite: false, seconds });
-  metrics.observe({ kind: 'step', samples: 16, reducedBytes: 100, isFinite: true, seconds });
+  metrics.observe({ kind: 'round', steps: 2, stepsNonFinite: 1, samples: 32, reducedBytes: 200, seconds });
   metrics.observe({ kind: 'snapshot', pauseSeconds: 0.5, bytes: 7 } as never);
   metrics.observe({ kind: 'engine', tensors: 11, bytes: 12 });
   metrics.observe({ kind: 'badSample', set: 'test' });

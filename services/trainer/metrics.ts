@@ -47,11 +47,13 @@ export function trainerMetrics(
   return {
     observe(observation) {
       switch (observation.kind) {
-        case 'step':
-          for (const [part, seconds] of Object.entries(observation.seconds)) steps.seconds.observe({ part }, seconds);
+        case 'round':
+          for (const [part, seconds] of Object.entries(observation.seconds)) {
+            for (let step = 0; step < observation.steps; step++) steps.seconds.observe({ part }, seconds);
+          }
           steps.samples.inc(observation.samples);
           steps.reduced.inc(observation.reducedBytes);
-          if (!observation.isFinite) steps.nonFinite.inc();
+          steps.nonFinite.inc(observation.stepsNonFinite);
           return;
         case 'features':
           for (const [from, samples] of observation.computed) features.computed.inc({ from }, samples);

@@ -1,4 +1,4 @@
-// Trainers join a job whose state is too large for one message. The state is sent in parts while training continues.
+// Trainers join a job whose state is too large for one message. The state is sent in several parts.
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';

@@ -34,8 +34,8 @@ import { stageFeatures } from '@thaw/trainer/train/stage/stage-features.ts';
 import { createStages, type StageRuntime } from '@thaw/trainer/train/stage/stage-runtime.ts';
 import { noCheckpoints } from '@thaw/trainer/train/step/checkpoints.ts';
 import { trainEpoch } from '@thaw/trainer/train/step/epoch.ts';
+import { epochData } from '@thaw/trainer/train/step/epoch-data.ts';
 import type { EpochWork } from '@thaw/trainer/train/step/epoch-work.ts';
-import { noStateTransfer } from '@thaw/trainer/train/step/state-transfer.ts';
 import { createStepGradients } from '@thaw/trainer/train/step/step-gradients.ts';
 import { imageSettingsOf } from '../support/fixtures/image-settings.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
@@ -101,10 +101,12 @@ async function trainedStages({ job, graph, weights, manifest, dataRoot, plan }: 
       context,
       link,
       checkpoints: noCheckpoints,
-      handOver: noStateTransfer,
+      directive,
+      runtime,
+      now: () => 0,
       applied: () => undefined,
     };
-    await trainEpoch({ ...work, directive, runtime, ...unitGradients(runtime) });
+    await trainEpoch({ ...work, data: epochData(work), ...unitGradients(runtime) });
     return movesOf(graph.layers, model.readWeights([...source.keys()]));
   };
   // The first epoch of every stage is its best one.

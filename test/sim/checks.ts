@@ -4,22 +4,14 @@
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import type { JobState } from '@thaw/coordinator/core/state/state.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
-import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
-import { passParts } from './first-pass.ts';
 import { InvariantViolation } from './journal.ts';
-import { samplesOf } from './small-model.ts';
 import type { TrainerProcess } from './trainer-process.ts';
+import { passParts } from './workload.ts';
 import type { World } from './world.ts';
 
 export interface Applied {
   readonly generation: number;
   readonly step: number;
-  /** This trainer's previous step. */
-  readonly before: number;
-  /** The total sample count over all shards. */
-  readonly samples: number;
-  /** Set while the trainer has only part of the state. */
-  readonly isPartial: boolean;
 }
 
 export class Checks {
@@ -35,18 +27,10 @@ export class Checks {
     this.#expected = expected;
   }
 
-  applied(self: TrainerProcess, { generation, step, before, samples, isPartial }: Applied): void {
-    const { shards: count } = this.#world.scenario.plan;
+  applied(self: TrainerProcess, { generation, step }: Applied): void {
     const where = `${self.name} applied step ${step} of generation ${generation}`;
     this.#world.journal.note(self.name, `applied step ${step} of generation ${generation}`);
-    const all = Array.from({ length: count }, (_, shard) => samplesOf({ step, shard })).reduce(
-      (sum, one) => sum + one,
-      0,
-    );
-    expect(samples === all, `${where} with ${samples} samples; expected ${all}`);
-    expect(step === before + 1, `${where} after step ${before}`);
     expect(generation >= self.haltedIn, `${where} after it halted for generation ${self.haltedIn}`);
-    if (isPartial) return;
     const digest = self.state.digest();
     const expected = this.#expected?.get(step) ?? this.states.get(step) ?? digest;
     expect(digest === expected, `${where} and holds ${digest}; expected ${expected}`);
@@ -72,7 +56,8 @@ export class Checks {
   }
 
   /** The state that a directive refers to must exist while the directive is current. */
-  fetching(self: TrainerProcess, { term, revision }: Directive__Output, digest: string): void {
+  fetching(self: TrainerProcess, digest: string): void {
+    const { term, revision } = self.directive ?? {};
     const { coordinator, disk } = this.#world;
     const { state, isUp } = coordinator;
     const isCurrent = isUp && state.term === term && state.directive?.revision === revision;

@@ -24,16 +24,16 @@ if (!Number.isInteger(first) || first < 0 || !Number.isInteger(runs) || runs < 1
   print(`found --seed ${values.seed} --runs ${values.runs}; expected integers, with seed >= 0 and runs >= 1`);
   process.exitCode = 2;
 } else {
-  process.exitCode = runAll();
+  process.exitCode = await runAll();
 }
 
-function runAll(): number {
+async function runAll(): Promise<number> {
   print(`seeds ${first} to ${first + runs - 1} at ${commit()}`);
   const started = performance.now();
   const faults = new Map<string, number>();
   const refusals = new Map<string, number>();
   for (let seed = first; seed < first + runs; seed++) {
-    const run = simulate(seed, values.verbose ? { print } : {});
+    const run = await simulate(seed, values.verbose ? { print } : {});
     addCounts(faults, run.journal.faults);
     addCounts(refusals, run.journal.refusals);
     if (run.failure !== null) {

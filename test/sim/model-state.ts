@@ -1,126 +1,134 @@
-// A simulated trainer's state: the production state, optimizer and serialization, for a tiny model. Gradients depend on
-// the weights, so a skipped, repeated or wrongly sharded step changes all later states.
+// A simulated trainer's stages: the production state, training step and serialization, around a tiny model. The model
+// has its own copy of the weights, as an engine does. Gradients depend on them, so a skipped, repeated or wrongly sharded
+// step changes all later states.
 
 import { createHash } from 'node:crypto';
-import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
-import { copyPart, outlinedState, outlineOf } from '@thaw/trainer/train/state/state-parts.ts';
+import { noStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { MicroBatch, MicroBatchGradient } from '@thaw/trainer/engine/engine.ts';
+import type { TrainedStages, TrainingStage } from '@thaw/trainer/train/stage/training-stage.ts';
+import { outlinedState } from '@thaw/trainer/train/state/state-parts.ts';
 import {
   decodeState,
+  encodedLength,
   encodeState,
   enterStage,
-  isEntered,
-  type StatePosition as PartPlace,
   stateDigest,
   type TrainState,
+  valuesOf,
 } from '@thaw/trainer/train/state/train-state.ts';
-import {
-  type Applied,
-  applyUpdate,
-  type HeldPart,
-  type ReducedGradient,
-  type UpdateRule,
-} from '@thaw/trainer/train/state/update-rule.ts';
-import type { TransferredState } from '@thaw/trainer/train/step/state-transfer.ts';
+import type { UpdateRule } from '@thaw/trainer/train/state/update-rule.ts';
+import { hostStep } from '@thaw/trainer/train/step/host-step.ts';
+import type { Scenario } from './scenario.ts';
 import { computeGradient, type ShardStep, type StageTensors, source, stageTensors, wholeModel } from './small-model.ts';
 
-export const learningRate = 0.01;
+/** The simulated model needs only to know which micro-batch it has. */
+export const microBatchAt = (at: ShardStep): MicroBatch => at as unknown as MicroBatch;
 
-export class ModelState implements TransferredState {
-  /** The optimizer of each stage. */
-  readonly #optimizers: readonly Optimizer[];
-  #held: TrainState = new Map();
-  #stage: number | null = null;
+export class ModelState implements TrainedStages {
+  readonly #scenario: Scenario;
+  readonly #weights = new Map<string, Float32Array>();
+  #state: TrainState = new Map();
+  #open: { readonly index: number; readonly stage: TrainingStage } | null = null;
+  #changes = 0;
 
-  constructor(optimizers: readonly Optimizer[]) {
-    this.#optimizers = optimizers;
+  constructor(scenario: Scenario) {
+    this.#scenario = scenario;
+    this.#replace(new Map());
   }
 
-  /** Enters a stage as the real state does: nothing changes in one that is open already. */
-  enter(stage: number, reset: boolean): StageTensors {
-    const tensors = stageTensors(stage);
-    if (this.#stage === stage && !reset) return tensors;
-    enterStage(this.#held, tensors.specs, { optimizer: this.#optimizerOf(stage), reset, source });
-    this.#stage = stage;
-    return tensors;
+  rank = (): void => undefined;
+  current = (): TrainState => this.#state;
+  takeOver = (outline: Uint8Array): TrainState => this.#replace(outlinedState(outline, this.#state));
+  arrived = (): void => void this.#replace(this.#state);
+  restore = (bytes: Uint8Array, what: string): void => void this.#replace(decodeState(bytes, what));
+  restoreSource = (): void => void this.#replace(new Map());
+  encode = (): Uint8Array<ArrayBuffer> => encodeState(this.#state);
+  encodedLength = (): number => encodedLength(this.#state);
+  changes = (): number => this.#changes;
+  digest = (): string => stateDigest(this.#state);
+  assertFrozenIntact = (): true => true;
+
+  enter(index: number, { resetOptimizer: reset }: { readonly resetOptimizer: boolean }): TrainingStage {
+    if (this.#open?.index !== index || reset) this.#open = { index, stage: this.#openStage(index, reset) };
+    return this.#open.stage;
   }
 
-  gradient(
-    { layout }: Pick<StageTensors, 'layout'>,
-    place: ShardStep,
-    target: Float32Array,
-  ): ReturnType<typeof computeGradient> {
-    return computeGradient(layout, (tensor) => this.#valuesOf(tensor), place, target);
-  }
-
-  apply(stage: number, reduced: ReducedGradient, part: HeldPart | null): Applied {
-    const { layout, specs } = stageTensors(stage);
-    const rule: UpdateRule = {
-      optimizer: this.#optimizerOf(stage),
-      rateFactors: specs.map(() => 1),
-      roles: layout.entries.map(({ name }) => specs.find((spec) => spec.name === name)?.role ?? 'kernel'),
-      ...{ l2: 0.001, l2sp: 0.01, pretrained: source, clipNorm: 1, emaDecay: null },
-      stage: { index: stage, name: `stage-${stage}` },
-    };
-    return applyUpdate(this.#held, layout, { rule, reduced, learningRate, part });
-  }
-
-  outline(): Uint8Array {
-    return outlineOf(this.#held);
-  }
-
-  takeOver(outline: Uint8Array): void {
-    this.#held = outlinedState(outline, this.#held);
-    this.#stage = null;
-  }
-
-  copyPart(from: PartPlace, words: Int32Array, to: 'words' | 'state'): PartPlace | null {
-    return copyPart(this.#held, from, words, to);
-  }
-
-  isElementwiseIn(stage: number): boolean {
-    return isEntered(this.#held, stageTensors(stage).specs, { optimizer: this.#optimizerOf(stage), stage });
-  }
-
-  arrived(): void {
-    // There is no engine copy to update.
-  }
-
-  restore(bytes: Uint8Array, what: string): void {
-    this.#held = decodeState(bytes.slice(), what);
-    this.#stage = null;
-  }
-
-  restoreSource(): void {
-    if (this.#held.size === 0) return;
-    this.#held = new Map();
-    this.#stage = null;
-  }
-
-  encode(): Uint8Array {
-    return encodeState(this.#held);
-  }
-
-  digest(): string {
-    return stateDigest(this.#held);
+  gradients({ layout }: StageTensors, at: ShardStep, gradient: Float32Array): MicroBatchGradient {
+    const { loss, correct } = computeGradient(layout, (name) => this.#weights.get(name) as Float32Array, at, gradient);
+    return { gradient, loss, figures: { correct }, moments: new Float32Array(0) };
   }
 
   /** Returns a number below `bound` that is a function of the weights and the arguments. */
-  figure(bound: number, ...what: readonly (string | number)[]): number {
+  hash(bound: number, ...what: readonly (string | number)[]): number {
     const hash = createHash('sha256').update(what.join('/'));
-    for (const { name } of wholeModel.specs) {
-      const { buffer, byteOffset, byteLength } = this.#valuesOf(name);
-      hash.update(new Uint8Array(buffer, byteOffset, byteLength));
-    }
+    for (const { name } of wholeModel.specs) hash.update(this.#weights.get(name) as Float32Array);
     return hash.digest().readUInt32LE(0) % bound;
   }
 
-  #valuesOf(tensor: string): Float32Array {
-    return this.#held.get(tensor)?.value ?? source.get(tensor)?.data ?? new Float32Array(0);
+  #openStage(index: number, reset: boolean): TrainingStage {
+    const { plan, optimizers } = this.#scenario;
+    const { name, stepsPerEpoch, steps } = plan.stages[index] as Scenario['plan']['stages'][number];
+    const tensors = stageTensors(index);
+    const { layout, specs } = tensors;
+    const rule: UpdateRule = {
+      optimizer: optimizers[index] as UpdateRule['optimizer'],
+      rateFactors: specs.map(() => 1),
+      roles: layout.entries.map(({ name }) => specs.find((spec) => spec.name === name)?.role ?? 'kernel'),
+      l2: 0.001,
+      l2sp: 0.01,
+      pretrained: source,
+      clipNorm: 1,
+      emaDecay: null,
+      stage: { index, name },
+    };
+    this.#changes += 1;
+    enterStage(this.#state, specs, { optimizer: rule.optimizer, reset, source });
+    const step = hostStep({
+      model: { writeWeights: (values) => this.#write(values), adoptWeights: noDevice },
+      program: {
+        layout,
+        gradients: (batch, target = new Float32Array(layout.length)) =>
+          this.gradients(tensors, batch as unknown as ShardStep, target),
+        gradientsOnDevice: noDevice,
+      },
+      state: this.#state,
+      rule,
+      statistics: { layout: noStatistics, samplesMax: 1, contributionsMax: 1 },
+    });
+    return {
+      ...step,
+      apply: (reduced, learningRate) => {
+        this.#changes += 1;
+        return step.apply(reduced, learningRate);
+      },
+      stage: { name, learningRate: 0.01, warmupSteps: 2, curve: 'linear' },
+      layout,
+      statistics: { moved: noStatistics },
+      stepsPerEpoch,
+      stageSteps: steps,
+      bits: 32,
+      onNonFinite: 'skipStep',
+      hasAccuracy: true,
+      gradientBuffers: (shards) => shards,
+    };
   }
 
-  #optimizerOf(stage: number): Optimizer {
-    return this.#optimizers[stage % this.#optimizers.length] as Optimizer;
+  #replace(state: TrainState): TrainState {
+    this.#state = state;
+    this.#open = null;
+    this.#changes += 1;
+    this.#write(new Map([...source, ...valuesOf(state)]));
+    return state;
   }
+
+  #write(values: Weights): void {
+    for (const [name, { data }] of values) this.#weights.set(name, data.slice());
+  }
+}
+
+function noDevice(): never {
+  throw new Error('the simulated model has no device');
 }
 
 export function digestOfStored(bytes: Uint8Array): string {

@@ -189,7 +189,7 @@ function planOf(chance: SeededRandom): JobPlan {
     weights: chance.pick(['best', 'last']),
     snapshotSeconds: chance.pick([1, 3, 60]),
     // The first part fits little more than the state's layout.
-    ...chance.pick([{ handOverBytes: 216 }, { handOverBytes: 216, handOverParts: 2 }, { handOverBytes: 1_000_000 }]),
+    handOverBytes: chance.pick([216, 216, 1_000_000]),
     ...(chance.happens(0.2) && { calibrate: 'temperature' }),
     ...(chance.happens(0.2) && retentionOf(chance)),
   });

@@ -9,26 +9,27 @@ import { simulate } from './simulate.ts';
 const fixedSeeds = [...Array.from({ length: 50 }, (_, i) => i + 1), 1941, 100_100, 502_626, 1_003_864];
 const freshSeedCount = 10;
 
-function assertSeedPasses(seed: number): void {
-  const { failure, journal } = simulate(seed);
+async function assertSeedPasses(seed: number): Promise<void> {
+  const { failure, journal } = await simulate(seed);
   const story = [...journal.faultLines, 'last events:', ...journal.newest].join('\n');
   assert.equal(failure, null, `npm run sim -- --seed ${seed}\n${story}\nSEED=${seed}: ${failure}`);
 }
 
 describe('a job whose members come and go', () => {
-  it('ends with the same outcome as a fault-free run', () => {
-    for (const seed of fixedSeeds) assertSeedPasses(seed);
+  it('ends with the same outcome as a fault-free run', async () => {
+    for (const seed of fixedSeeds) await assertSeedPasses(seed);
   });
 
-  it('does so for fresh seeds', (test) => {
+  it('does so for fresh seeds', async (test) => {
     const first = Date.now() % 2 ** 32;
     test.diagnostic(`seeds ${first} to ${first + freshSeedCount - 1}`);
-    for (let seed = first; seed < first + freshSeedCount; seed++) assertSeedPasses(seed);
+    for (let seed = first; seed < first + freshSeedCount; seed++) await assertSeedPasses(seed);
   });
 });
 
-test('the simulation repeats a seed event by event', () => {
-  const [first, second, other] = [5, 5, 6].map((seed) => simulate(seed).journal.digest());
+test('the simulation repeats a seed event by event', async () => {
+  const digestOf = async (seed: number): Promise<string> => (await simulate(seed)).journal.digest();
+  const [first, second, other] = [await digestOf(5), await digestOf(5), await digestOf(6)];
   assert.equal(first, second);
   assert.notEqual(first, other);
 });

@@ -7,7 +7,6 @@ import { CoordinatorProcess } from './coordinator-process.ts';
 import { firstDifference } from './difference.ts';
 import { Disk } from './disk.ts';
 import { startFaults } from './faults.ts';
-import { passParts } from './first-pass.ts';
 import { FrameNetwork } from './frame-network.ts';
 import { InvariantViolation, Journal } from './journal.ts';
 import { Launcher } from './launcher.ts';
@@ -15,6 +14,7 @@ import { Machines } from './machines.ts';
 import { type SeededRandom, seededRandom } from './random.ts';
 import { faultFree, type Scenario, scenarioOf } from './scenario.ts';
 import { VirtualTime } from './virtual-time.ts';
+import { passParts } from './workload.ts';
 import type { World } from './world.ts';
 
 /** The time allowed after the last fault, in milliseconds, in addition to the job's own work. */
@@ -34,15 +34,15 @@ export interface RunOptions {
   readonly print?: (line: string) => void;
 }
 
-export function simulate(seed: number, { print }: RunOptions = {}): Run {
+export async function simulate(seed: number, { print }: RunOptions = {}): Promise<Run> {
   const scenario = scenarioOf(seed);
-  const calm = play(newWorld(faultFree(scenario), { print: null, expected: null }));
+  const calm = await play(newWorld(faultFree(scenario), { print: null, expected: null }));
   if (calm.failure !== null) {
     return { seed, failure: `fault-free run: ${calm.failure}`, journal: calm.world.journal, seconds: 0, restarts: 0 };
   }
   const expected = calm.world.checks.states;
   const world = newWorld(scenario, { print: print ?? null, expected });
-  const { failure } = play(world);
+  const { failure } = await play(world);
   const { journal, time, coordinator } = world;
   return {
     seed,
@@ -81,7 +81,7 @@ function newWorld(scenario: Scenario, { print, expected }: Setting): World {
   });
 }
 
-function play(world: World): { readonly world: World; readonly failure: string | null } {
+async function play(world: World): Promise<{ readonly world: World; readonly failure: string | null }> {
   const { time, scenario, coordinator, launcher } = world;
   const until = scenario.quietAt + recoveryMax + workOf(scenario);
   coordinator.start();
@@ -90,6 +90,8 @@ function play(world: World): { readonly world: World; readonly failure: string |
   try {
     while (!isOver(coordinator.state)) {
       if (!time.step()) throw new InvariantViolation('deadlock: no events are pending, and the job has not finished');
+      // A tick comes after all promise callbacks, so the trainers' loops have run as far as they can.
+      await new Promise(process.nextTick);
       if (time.now > until)
         throw new InvariantViolation(`not finished after ${until / 1000} s: ${coordinator.state.reason}`);
     }
@@ -126,7 +128,7 @@ function outcomeOf({ phase, failure, stages, test, held, cursor, result, calibra
     stages: stages.map(
       ({ stage, ended, firstStep, steps, epochsDone, epochs, best, plateau, ranking, rolledBack }) => ({
         ...{ stage, ended, firstStep, steps, epochsDone, best, plateau, ranking, rolledBack },
-        epochs: epochs.map(({ trainSeconds: _, seconds: __, ...figures }) => figures),
+        epochs: epochs.map(({ trainSeconds: _, seconds: __, reducedBytes: ___, ...metrics }) => metrics),
       }),
     ),
   };

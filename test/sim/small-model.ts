@@ -2,11 +2,9 @@
 // Magnitudes range from zero through denormals to ordinary values, with an occasional NaN, to cover every scaling and
 // rounding path.
 
-import { packMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import type { WeightRole } from '@thaw/common/layers/layer.ts';
 import { type LayoutEntry, type TensorLayout, tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
-import { tensorSetOf } from '@thaw/trainer/train/stage/stage-runtime.ts';
 
 const specs: readonly { readonly name: string; readonly shape: readonly number[]; readonly role: WeightRole }[] = [
   { name: 'head/kernel', shape: [3, 4], role: 'kernel' },
@@ -18,7 +16,6 @@ const specs: readonly { readonly name: string; readonly shape: readonly number[]
 export interface StageTensors {
   readonly specs: typeof specs;
   readonly layout: TensorLayout;
-  readonly tensorSet: string;
 }
 
 /** Each stage unfreezes one more tensor. */
@@ -33,7 +30,7 @@ export function stageTensors(stage: number): StageTensors {
 
 function tensorsOf(count: number): StageTensors {
   const layout = tensorLayout(specs.slice(0, count));
-  return { specs: specs.slice(0, count), layout, tensorSet: tensorSetOf(layout) };
+  return { specs: specs.slice(0, count), layout };
 }
 
 export const source: Weights = new Map(
@@ -46,12 +43,14 @@ export const source: Weights = new Map(
 export interface ShardStep {
   readonly step: number;
   readonly shard: number;
+  /** An epoch's first step has samples and no NaN, because a job fails if it skips a whole epoch. */
+  readonly startsEpoch?: boolean;
 }
 
 /** How many samples the shard has in the step. */
-export function samplesOf({ step, shard }: ShardStep): number {
+export function samplesOf({ step, shard, startsEpoch }: ShardStep): number {
   const drawn = mixed(step, shard, 2);
-  return drawn % 9 === 0 ? 0 : 1 + (drawn % 16);
+  return drawn % 9 === 0 && !startsEpoch ? 0 : 1 + (drawn % 16);
 }
 
 /** Simulates a shard's forward and backward pass: fills `target` in layout order. */
@@ -60,16 +59,17 @@ export function computeGradient(
   valuesOf: (tensor: string) => Float32Array,
   place: ShardStep,
   target: Float32Array,
-): { readonly loss: number; readonly statistics: BigInt64Array } {
+): { readonly loss: number; readonly correct: number } {
   const { step, shard } = place;
   const count = samplesOf(place);
   for (const [tensor, entry] of entries.entries()) {
     fillTensor(entry, { ...place, tensor, count, values: valuesOf(entry.name), target });
   }
-  if (count > 0 && mixed(step, shard, 3) % 150 === 0) target[mixed(step, shard, 4) % target.length] = Number.NaN;
+  const hasNan = count > 0 && !place.startsEpoch && mixed(step, shard, 3) % 150 === 0;
+  if (hasNan) target[mixed(step, shard, 4) % target.length] = Number.NaN;
   const loss = Math.abs(signed(mixed(step, shard, 5))) * count;
   const correct = mixed(step, shard, 6) % (count + 1);
-  return { loss, statistics: packMetrics({ correct }, new BigInt64Array(0)) };
+  return { loss, correct };
 }
 
 interface TensorPass extends ShardStep {

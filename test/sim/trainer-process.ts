@@ -1,28 +1,26 @@
-// A simulated trainer process: the production session, its state and its main loop. It can be killed, paused and
-// resumed, asked to leave, and partitioned. Messages are queued while it is paused.
+// A simulated trainer process: the production session and main loop, on a simulated model, link and collective. It can
+// be killed, paused and resumed, asked to leave, and partitioned. Messages are queued while it is paused.
 
-import type { Digest } from '@thaw/common/data/digest.ts';
-import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import assert from 'node:assert/strict';
+import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { aReady } from '@thaw/coordinator/testing/builders.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
-import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
-import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
-import type { ShardContribution } from '@thaw/trainer/collective/collective.ts';
-import type { Phase } from '@thaw/trainer/comms/progress-board.ts';
+import { createInbox } from '@thaw/trainer/comms/inbox.ts';
 import { createSession, type Session } from '@thaw/trainer/comms/session.ts';
-import { createStepGradients, type StepGradients } from '@thaw/trainer/train/step/step-gradients.ts';
-import { SimulatedCheckpoints } from './checkpoints.ts';
+import { followDirectives, type TrainerLink } from '@thaw/trainer/train/trainer.ts';
+import { SimulatedCollective } from './collective.ts';
 import { Connection } from './connection.ts';
-import { Exchange } from './exchange.ts';
 import { InvariantViolation } from './journal.ts';
 import { ModelState } from './model-state.ts';
 import { ProcessClock } from './process-clock.ts';
 import { ProcessPause } from './process-pause.ts';
-import { Program, type Task } from './program.ts';
-import { trainerLoop } from './trainer-loop.ts';
+import type { Range } from './scenario.ts';
+import { simulatedLink } from './trainer-link.ts';
 import { toTrainer } from './wire.ts';
+import { simulatedWorkload } from './workload.ts';
 import type { World } from './world.ts';
 
 /** A link to other processes that can be partitioned independently. */
@@ -33,13 +31,6 @@ const heartbeatMilliseconds = 1000;
 const letGoMilliseconds = 15_000;
 /** The delay between a goodbye or an error and the process's exit. */
 const closingMilliseconds = [1, 100] as const;
-
-export interface Position {
-  readonly appliedStep: number;
-  readonly sums: EpochSums__Output | null;
-}
-
-export const nowhere: Position = { appliedStep: 0, sums: null };
 
 export interface Identity {
   readonly incarnation: string;
@@ -52,34 +43,27 @@ export class TrainerProcess implements Identity {
   readonly name: string;
   readonly pid: number;
   readonly world: World;
-  readonly exchange: Exchange;
-  /** The exchange used for state transfer. */
-  readonly stateWay: Exchange;
   readonly node: string;
-  readonly gradients: StepGradients<ShardContribution>;
   readonly state: ModelState;
-  readonly snapshots: SimulatedCheckpoints;
+  readonly link: TrainerLink;
+  readonly collective: SimulatedCollective;
+  readonly #stateCollective: SimulatedCollective;
   readonly #clock: ProcessClock;
+  readonly #inbox = createInbox();
   readonly #session: Session;
   readonly #connection: Connection;
-  readonly #program: Program;
   readonly #cutUntil: Record<Link, number> = { session: 0, sending: 0, receiving: 0 };
   readonly #standstill = new ProcessPause();
   #isClosing = false;
   isAlive = true;
   welcome: Welcome__Output | null = null;
-  /** The newest directive, until the trainer takes it. */
+  /** The directive that the trainer has taken last. */
   directive: Directive__Output | null = null;
-  plan: Plan__Output | null = null;
-  position: Position = nowhere;
+  newestRevision = 0;
   /** The trainer has promised to apply no step from a generation below this one. */
   haltedIn = 0;
-  /** What the trainer does until the next directive. */
-  meanwhile: (() => Task<unknown>) | null = null;
-  ticks = 0;
   /** The current slowdown factor. */
   slowness = 1;
-  phase: Phase = 'loading';
 
   constructor(world: World, identity: Identity) {
     this.world = world;
@@ -89,44 +73,73 @@ export class TrainerProcess implements Identity {
     const { nodes } = world.scenario;
     this.node = nodes === 0 ? '' : `node-${this.pid % nodes}`;
     this.#clock = new ProcessClock(world.time, world.clockRate());
-    this.exchange = new Exchange(this);
-    this.stateWay = new Exchange(this);
-    this.gradients = createStepGradients(this.exchange);
-    this.state = new ModelState(world.scenario.optimizers);
-    this.snapshots = new SimulatedCheckpoints(this);
+    this.state = new ModelState(world.scenario);
+    this.link = simulatedLink(this, this.#inbox);
+    this.collective = new SimulatedCollective(this);
+    this.#stateCollective = new SimulatedCollective(this);
     this.#session = createSession(
       { ...identity, node: this.node },
       {
         welcome: (welcome) => {
           this.welcome = welcome;
+          this.#inbox.receive({ kind: 'welcome', welcome });
         },
         directive: (directive) => {
-          this.directive = directive;
+          this.newestRevision = directive.revision;
+          if (!this.#isClosing) this.#inbox.receive({ kind: 'directive', directive });
         },
-        plan: (plan) => {
-          this.plan = plan;
-        },
+        plan: (plan) => this.#inbox.receive({ kind: 'plan', plan }),
         fatal: (error) => this.fail(error),
       },
     );
     this.#connection = new Connection(this, this.#session);
-    this.#program = new Program(this, trainerLoop(this));
   }
 
   start(): void {
     this.#connection.open();
     this.#beatLater();
-    this.run(() => undefined);
+    this.#main().then(
+      () => this.#close('exit code 0'),
+      (thrown: unknown) => this.fail(thrown),
+    );
+  }
+
+  async #main(): Promise<void> {
+    const { world, incarnation, link } = this;
+    await this.#inbox.welcome();
+    await this.work(world.scenario.probe);
+    link.board.enter('idle');
+    this.send({ ready: aReady() });
+    await followDirectives({
+      incarnation,
+      link,
+      stages: this.state,
+      workload: simulatedWorkload(this),
+      collective: this.collective.client,
+      stateCollective: this.#stateCollective.client,
+      log: { info: () => undefined },
+      now: () => this.now(),
+      onApplied: (step, { generation }) => world.checks.applied(this, { step, generation: generation.number }),
+    });
   }
 
   /** Runs an event in this process. It is dropped after exit, and deferred while paused. */
   run(happen: () => void): void {
-    if (!this.isAlive) return;
-    if (this.#standstill.keeps(happen)) return;
-    happen();
-    if (!this.isAlive || this.#isClosing) return;
-    this.#program.wake();
-    this.snapshots.wake();
+    if (this.isAlive && !this.#standstill.keeps(happen)) happen();
+  }
+
+  /** Like after(), for events of the main loop, which stands still once the process is exiting. */
+  unlessClosing(milliseconds: number, happen: () => void): void {
+    this.after(milliseconds, () => !this.#isClosing && happen());
+  }
+
+  sleep(milliseconds: number): Promise<void> {
+    return new Promise((resolve) => this.unlessClosing(milliseconds, resolve));
+  }
+
+  /** Takes a random time in the range, and longer while the process is slow. */
+  work(range: Range): Promise<void> {
+    return this.sleep(this.world.draw('pace', range) * this.slowness);
   }
 
   after(milliseconds: number, happen: () => void): void {
@@ -145,15 +158,6 @@ export class TrainerProcess implements Identity {
 
   send(message: TrainerMessage): void {
     this.#session.send(message);
-  }
-
-  /** Takes the newest pending directive. Directives that it superseded are never executed. */
-  *nextDirective(): Task<Directive__Output> {
-    yield () => this.directive !== null;
-    const { directive } = this;
-    this.directive = null;
-    if (!directive) throw new InvariantViolation('a directive went away');
-    return directive;
   }
 
   isCutOff(what: Link): boolean {
@@ -198,13 +202,14 @@ export class TrainerProcess implements Identity {
 
   #goodbye(reason: string): void {
     if (this.#isClosing) return;
-    this.send({ goodbye: { appliedStep: this.position.appliedStep, reason } });
+    this.send({ goodbye: { appliedStep: this.link.board.get('step'), reason } });
     this.#close('exit code 143');
   }
 
   /** Exits like a real trainer after an error. */
   fail(thrown: unknown): void {
-    if (thrown instanceof InvariantViolation) throw thrown;
+    // The main loop is a promise, so its violation reaches the simulation as an event.
+    if (thrown instanceof InvariantViolation) this.world.time.after(0, () => assert.fail(thrown));
     if (this.#isClosing) return;
     const { code, message } = toThawError(thrown);
     this.world.journal.note(this.name, `fails: ${code}: ${message}`);
@@ -212,15 +217,11 @@ export class TrainerProcess implements Identity {
     this.#close('exit code 1');
   }
 
-  finish(): void {
-    this.#close('exit code 0');
-  }
-
   #close(reason: string): void {
     if (this.#isClosing) return;
     this.#isClosing = true;
-    this.exchange.close();
-    this.stateWay.close();
+    this.collective.leave();
+    this.#stateCollective.leave();
     this.after(this.world.draw('pace', closingMilliseconds), () => {
       this.#connection.close();
       this.#end(reason);
@@ -235,34 +236,15 @@ export class TrainerProcess implements Identity {
   }
 
   #waitingFor(): string {
-    return [this.exchange, this.stateWay].flatMap(({ waitingFor }) => waitingFor || []).join(', ');
+    return [this.collective, this.#stateCollective].flatMap(({ waitingFor }) => waitingFor || []).join(', ');
   }
 
   #beatLater(): void {
     this.after(heartbeatMilliseconds, () => {
-      const { phase, ticks } = this;
-      const { appliedStep: step } = this.position;
+      const { board } = this.link;
+      const [step, phase, ticks] = [board.get('step'), board.phase(), board.get('ticks')];
       if (this.#session.connected()) this.send({ heartbeat: { step, phase, ticks, waitingFor: this.#waitingFor() } });
       this.#beatLater();
     });
   }
-
-  /** Moves a blob from or to the coordinator, trying as often as the real client does. Throws CoordinatorLost. */
-  *transfer<T>(what: string, move: () => T): Task<T> {
-    for (let attempt = 1; ; attempt++) {
-      yield this.world.draw('pace', this.world.scenario.transfer);
-      yield () => !this.world.coordinator.isStopped;
-      if (this.world.coordinator.isUp && !this.isCutOff('session')) return move();
-      if (attempt >= attemptsMax) throw new ThawError('CoordinatorLost', `${what}: no connection`);
-      yield retryMilliseconds;
-    }
-  }
-
-  *store(content: Uint8Array): Task<{ readonly digest: Digest; readonly bytes: number }> {
-    const digest = yield* this.transfer('storing a state', () => this.world.disk.put(content));
-    return { digest, bytes: content.length };
-  }
 }
-
-const attemptsMax = 5;
-const retryMilliseconds = 200;

@@ -57,8 +57,6 @@ export interface JobPlan {
   readonly snapshotSeconds: number;
   /** Maximum bytes per chunk when the training state is transferred to a trainer that lacks it. */
   readonly handOverBytes: number;
-  /** Number of chunks of the training state that are transferred after each step; absent means one. */
-  readonly handOverParts?: number;
   /**
    * The calibration fitted on the validation set after training: temperature scaling or thresholds.
    * Absent if the job needs neither.

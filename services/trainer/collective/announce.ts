@@ -2,6 +2,8 @@
 // member's shards, each rounded before it is added, and the maximum gradient magnitudes over individual shards. The
 // totals are therefore independent of which member computes which shard.
 
+import { createHash } from 'node:crypto';
+import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { type Announcement, addFixedPoint, sumVectors, toFixedPoint } from '@thaw/common/wire/frames/announcement.ts';
 import type { OpenOptions, StepContribution } from './collective.ts';
 import { maximaOf } from './core/gradient-sum.ts';
@@ -12,6 +14,11 @@ export interface Announcer {
   readonly tensorSet: string;
   /** Machine ID. Members with the same nonzero ID can read each other's shared memory. */
   readonly machine: bigint;
+}
+
+/** Identifies a set of tensors: hex sha256 of their names, shapes and offsets. */
+export function tensorSetOf({ entries }: TensorLayout): string {
+  return createHash('sha256').update(JSON.stringify(entries)).digest('hex');
 }
 
 /** Builds the announcement for a broadcast. Its magnitude is only a flag for whether this member has data to send. */

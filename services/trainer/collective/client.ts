@@ -2,7 +2,6 @@
 // and waits on a message port for the sums.
 
 import { setImmediate as turn } from 'node:timers/promises';
-import type { MessagePort } from 'node:worker_threads';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { collectGarbage, collectGarbageLater } from '@thaw/common/system/collect-garbage.ts';
@@ -47,8 +46,26 @@ interface Pending extends Waiter<StepResult> {
   readonly summed: SummedGradients | undefined;
 }
 
-interface State {
-  readonly port: MessagePort;
+/** The compute thread's end of a MessageChannel. */
+export interface ClientPort {
+  on(event: 'message', listener: (message: FromHost) => void): unknown;
+  postMessage(message: ToHost): void;
+  ref(): void;
+  unref(): void;
+}
+
+/** The client's use of memory and of the event loop, which the simulator replaces. */
+export interface ClientSystem {
+  allocate(size: VectorSize, reuse: SharedMemory | null): SharedMemory;
+  collectGarbage(): void;
+  collectGarbageLater(): void;
+  turn(): Promise<void>;
+}
+
+const nodeSystem: ClientSystem = { allocate, collectGarbage, collectGarbageLater, turn };
+
+interface State extends ClientSystem {
+  readonly port: ClientPort;
   opened: Opened | null;
   /** Memory that was reserved or used by the last open(). The next open() reuses it if it is large enough. */
   memory: SharedMemory | null;
@@ -65,10 +82,11 @@ interface State {
  * The collective over a port; startCollectiveHost serves the other end. Throws EngineUnavailable, see
  * loadVectorKernels.
  */
-export function collectiveClient(port: MessagePort): Collective {
+export function collectiveClient(port: ClientPort, system = nodeSystem): Collective {
   loadVectorKernels();
   loadMemoryFiles();
   const state: State = {
+    ...system,
     port,
     opened: null,
     memory: null,
@@ -91,7 +109,7 @@ export function collectiveClient(port: MessagePort): Collective {
 }
 
 function reserve(state: State, size: VectorSize, gradients: number): void {
-  const memory = allocate(size, state.memory);
+  const memory = state.allocate(size, state.memory);
   if (memory.kernel !== state.memory?.kernel) {
     for (const step of [0, 1]) Object.values(stepBuffers(memory, step)).forEach(prefault);
   }
@@ -104,7 +122,7 @@ async function open(state: State, options: OpenOptions): Promise<void> {
   const { layout, generation, stage, self, shards, tensorSet, sender = null } = options;
   const bits = sender === null ? (options.bits ?? 32) : 32;
   // Broadcast data uses the memory of one gradient.
-  const memory = allocate({ length: layout.length, shards: sender === null ? shards : 1 }, state.memory);
+  const memory = state.allocate({ length: layout.length, shards: sender === null ? shards : 1 }, state.memory);
   attachKernelMemory(memory.kernel, 0);
   const opening = ++state.openings;
   const words = bufferWords(memory, generation.number);
@@ -113,7 +131,7 @@ async function open(state: State, options: OpenOptions): Promise<void> {
   const isNewMemory = state.memory !== null && state.memory.kernel !== memory.kernel;
   state.memory = memory;
   state.opened = { ...options, machine, opening, memory, words };
-  if (isNewMemory) collectGarbage();
+  if (isNewMemory) state.collectGarbage();
 }
 
 function gradientAt({ opened, exchange: pending }: State, number: number): Float32Array {
@@ -149,7 +167,7 @@ function exchange(state: State, local: StepContribution): Promise<StepResult> {
 /** The result of a single member that keeps its sum. */
 async function localResult(state: State, opened: Opened, step: number, own: Announcement): Promise<StepResult> {
   // Like any exchange, this lets the compute thread receive its messages once per step.
-  await turn();
+  await state.turn();
   if (state.failure) throw state.failure;
   const scale = scaleOf([own.maxima], { ...opened, tensors: own.maxima.length });
   return {
@@ -192,7 +210,7 @@ async function close(state: State): Promise<void> {
   if (!isOpen || state.failure) return;
   Object.assign(state, { opened: null, memory: null });
   await request(state, state.closing, { kind: 'close' });
-  collectGarbageLater();
+  state.collectGarbageLater();
 }
 
 /** Cancels any pending open() and exchange. */

@@ -160,9 +160,8 @@ export async function startCollectiveHost(
         return port.postMessage(reply);
       }
       case 'begin':
-        return exchanges.get(port)?.begin(message);
       case 'summed':
-        return exchanges.get(port)?.summed(message);
+        return exchanges.get(port)?.receive(message);
       case 'close':
         exchanges.get(port)?.leave();
         exchanges.delete(port);

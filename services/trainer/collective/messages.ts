@@ -42,6 +42,9 @@ export type ToHost =
   | { readonly kind: 'summed'; readonly opening: number; readonly step: number }
   | { readonly kind: 'close' };
 
+/** The messages about a step, which the open exchange handles. */
+export type StepMessage = Exclude<ToHost, { kind: 'open' | 'close' }>;
+
 export type FromHost =
   /** The collective is open. `machine` is the machine ID in this member's announcements. */
   | { readonly kind: 'opened'; readonly opening: number; readonly machine: bigint }

@@ -96,7 +96,7 @@ function aGeneration(
         : broadcastAnnouncement(announcer, sender === self);
     gradientVector(memory, 0).set(gradient);
     const begin = (step: number, changes: object = {}): void =>
-      exchange.begin({ kind: 'begin', opening: 1, step, announcement, gradients: [0], shards: [self], ...changes });
+      exchange.receive({ kind: 'begin', opening: 1, step, announcement, gradients: [0], shards: [self], ...changes });
     const sums = (step: number): number[] => [...stepBuffers(memory, step).sums];
     return { exchange, memory, announcement, told, said, ticks, begin, sums };
   };

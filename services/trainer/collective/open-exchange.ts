@@ -10,7 +10,7 @@ import { attachKernelMemory } from './core/vector-kernels.ts';
 import { frameSender } from './frame-sender.ts';
 import type { Transport } from './links.ts';
 import type { MachineMemory } from './machine-memory.ts';
-import type { FromHost, Opening, ToHost } from './messages.ts';
+import type { FromHost, Opening, StepMessage } from './messages.ts';
 import { type Neighbors, neighborsOf } from './neighbors.ts';
 import { buffers, bufferWords, gradientVector, stepBuffers } from './shared-buffers.ts';
 
@@ -40,9 +40,8 @@ export interface ExchangeTimer {
 }
 
 export interface OpenExchange {
-  begin(message: Extract<ToHost, { kind: 'begin' }>): void;
-  /** Sends the sum that the compute thread has written. */
-  summed(message: Extract<ToHost, { kind: 'summed' }>): void;
+  /** Takes a message from the compute thread. Those for an earlier opening are dropped. */
+  receive(message: StepMessage): void;
   /** Resumes sending after the socket has drained. */
   drained(): void;
   /** Stops the timer, unsubscribes, and unmaps the peers' memory. */
@@ -174,22 +173,24 @@ export function openExchange(transport: Transport, options: OpenExchangeOptions)
       ? [transport.subscribe(subjects.everyone, onMessage), transport.subscribe(subjects.member(self), onMessage)]
       : [];
   const stopTicking = timer.every(tickMilliseconds, tick);
+  const begin = (message: Extract<StepMessage, { kind: 'begin' }>): void => {
+    const { step, announcement, isSummed } = message;
+    quantizing = null;
+    gradients = message.gradients.map((vector) => gradientVector(memory, vector));
+    gradientShards = message.shards;
+    if (isSummed) given = 'pending';
+    else given = sender === null ? 'floats' : 'words';
+    Object.assign(started, { begun: timer.now(), scaled: 0, sentBytes: frames.sentBytes, receivedBytes });
+    bufferStates.free(buffers.sums, step);
+    bufferStates.fill(buffers.sums, step);
+    applyAndFlush(exchange.begin(step, announcement, stepBuffers(memory, step)));
+  };
   return {
     machine: neighbors.machine,
-    begin({ opening: number, step, announcement, gradients: vectorIndices, shards: shardIndices, isSummed }) {
-      if (number !== opening.opening) return;
-      quantizing = null;
-      gradients = vectorIndices.map((vector) => gradientVector(memory, vector));
-      gradientShards = shardIndices;
-      if (isSummed) given = 'pending';
-      else given = sender === null ? 'floats' : 'words';
-      Object.assign(started, { begun: timer.now(), scaled: 0, sentBytes: frames.sentBytes, receivedBytes });
-      bufferStates.free(buffers.sums, step);
-      bufferStates.fill(buffers.sums, step);
-      applyAndFlush(exchange.begin(step, announcement, stepBuffers(memory, step)));
-    },
-    summed({ opening: number, step }) {
-      if (number !== opening.opening || step !== quantizing?.step) return;
+    receive(message) {
+      if (message.opening !== opening.opening) return;
+      if (message.kind === 'begin') return begin(message);
+      if (message.step !== quantizing?.step) return;
       given = 'words';
       applyAndFlush([]);
     },

@@ -50,10 +50,8 @@ export function serveSingleMember(port: MessagePort): void {
         post({ kind: 'opened', opening: message.opening.opening, machine: open.machine });
         break;
       case 'begin':
-        open?.begin(message);
-        break;
       case 'summed':
-        open?.summed(message);
+        open?.receive(message);
         break;
       case 'close':
         open?.leave();

@@ -30,7 +30,7 @@ test('a crashed comms thread rejects pending waits, and closing returns immediat
     message: /the comms thread failed: .*(observation|seconds|undefined)/,
   });
   // A message that the thread cannot read ends it.
-  link.observe({ kind: 'step' } as Parameters<typeof link.observe>[0]);
+  link.observe({ kind: 'round' } as Parameters<typeof link.observe>[0]);
   await waiting;
   await link.close();
 });

@@ -104,11 +104,13 @@ export type FromComms =
 /** One finished piece of work, for the metrics. */
 export type Observation =
   | {
-      readonly kind: 'step';
+      readonly kind: 'round';
+      readonly steps: number;
+      /** Steps in which the loss or a gradient held NaN or infinity. */
+      readonly stepsNonFinite: number;
       readonly samples: number;
       readonly reducedBytes: number;
-      /** Whether neither the loss nor a gradient held NaN or infinity. */
-      readonly isFinite: boolean;
+      /** The mean time of a step. */
       readonly seconds: Readonly<Record<StepPart, number>>;
     }
   | {

@@ -7,17 +7,18 @@ import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type RangeRecord, type RateRange, rangeRateAt, rangeRecord } from '@thaw/common/schedule/range-test.ts';
 import { noFeatureCounts } from '../cache/feature-counts.ts';
 import { openFeatureStore } from '../cache/open-store.ts';
+import { tensorSetOf } from '../collective/announce.ts';
 import { singleMemberCollective, singleMemberGeneration } from '../collective/single-member.ts';
 import { newBoardBuffer, type ProgressBoard, progressBoard } from '../comms/progress-board.ts';
-import { type JobContext, sumBitsOf } from '../train/stage/job-context.ts';
+import type { JobContext } from '../train/stage/job-context.ts';
 import { loadJobModel } from '../train/stage/load-job-model.ts';
 import { stageFeatures } from '../train/stage/stage-features.ts';
 import { createStages, type StageRuntime } from '../train/stage/stage-runtime.ts';
 import { beginStage } from '../train/step/begin-stage.ts';
 import { noCheckpoints } from '../train/step/checkpoints.ts';
 import { trainEpoch } from '../train/step/epoch.ts';
+import { epochData, type FillWork } from '../train/step/epoch-data.ts';
 import type { EpochWork } from '../train/step/epoch-work.ts';
-import { noStateTransfer } from '../train/step/state-transfer.ts';
 import { createStepGradients } from '../train/step/step-gradients.ts';
 import type { Notice, RangeResult, RangeSubject } from './messages.ts';
 
@@ -36,10 +37,9 @@ export async function runRangeTest(subject: RangeSubject, notify: (notice: Notic
   const { stages, model, engineClass } = await openStages(context, link, notify);
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(context.job.data.shards, 'lr-find');
-  let runtime = stages.enter(0, { resetOptimizer: false, revision });
-  const { layout, tensorSet } = runtime;
+  const { layout, bits } = stages.enter(0, { resetOptimizer: false, revision });
   const shards = generation.shardOwners.length;
-  await collective.open({ generation, stage: 0, self: 0, layout, tensorSet, shards, bits: sumBitsOf(context) });
+  await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: tensorSetOf(layout), shards, bits });
   const work = {
     term: 1,
     revision,
@@ -50,23 +50,27 @@ export async function runRangeTest(subject: RangeSubject, notify: (notice: Notic
     gradients: createStepGradients(collective),
     link,
     checkpoints: noCheckpoints,
-    handOver: noStateTransfer,
+    now: () => performance.now(),
     applied: () => undefined,
   };
   try {
-    runtime = await beginStage({ ...work, model, runtime, directive: epochOf(runtime, 0) }, stages);
-    const ended = await trainThrough({ ...work, runtime: recorded(runtime, record, subject.range) }, record);
+    await beginStage({ ...work, model, runtime: stages.entered(), directive: epochOf(stages.entered(), 0) }, stages);
+    const ended = await trainThrough({ ...work, runtime: recorded(stages.entered(), record, subject.range) }, record);
     return { points: record.points, ended, engineClass };
   } finally {
     await collective.close();
   }
 }
 
-async function trainThrough(work: Omit<EpochWork, 'directive'>, record: RangeRecord): Promise<RangeResult['ended']> {
+async function trainThrough(
+  work: Omit<EpochWork & FillWork, 'directive' | 'data'>,
+  record: RangeRecord,
+): Promise<RangeResult['ended']> {
   const { stepsPerEpoch, stageSteps } = work.runtime;
   try {
     for (let epoch = 0; epoch * stepsPerEpoch < stageSteps; epoch++) {
-      await trainEpoch({ ...work, directive: epochOf(work.runtime, epoch) });
+      const assigned = { ...work, directive: epochOf(work.runtime, epoch) };
+      await trainEpoch({ ...assigned, data: epochData(assigned) });
     }
   } catch (thrown) {
     if (thrown instanceof Diverged) return 'diverged';
@@ -83,8 +87,9 @@ async function trainThrough(work: Omit<EpochWork, 'directive'>, record: RangeRec
  */
 function contextOf({ job, graph, weights, manifest: written, dataRoot, range }: RangeSubject): JobContext {
   const manifest = readManifest(written);
-  const [first] = job.stages;
-  invariant(first !== undefined, 'a job has a stage');
+  invariant(job.stages[0] !== undefined, 'a job has a stage');
+  // Every step has its own learning rate and loss, so the shards are averaged in every step.
+  const { localSteps: _, ...first } = job.stages[0];
   const stage = { ...first, length: { kind: 'steps', steps: range.steps }, advanceOn: null } as const;
   const none = { ids: [], paths: [], labels: [], byteLengths: [] };
   return {

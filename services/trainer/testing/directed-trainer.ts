@@ -25,7 +25,8 @@ import type { CommsLink } from '../comms/comms-link.ts';
 import { createInbox, type Inbox, Superseded } from '../comms/inbox.ts';
 import type { Observation } from '../comms/messages.ts';
 import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
-import { runTrainer, type TrainerOptions } from '../train/trainer.ts';
+import { openTrainer, type TrainerOptions } from '../train/open-trainer.ts';
+import { followDirectives } from '../train/trainer.ts';
 
 export interface ServedJob {
   readonly welcome: Welcome__Output;
@@ -103,9 +104,11 @@ export async function directedTrainer(context: TestContext, served: ServedJob, o
   const log = { debug() {}, info() {}, warn() {} } as unknown as Logger;
   const cacheDirectory = options.cacheDirectory ?? (await temporaryFolder(context));
   const usual = { featureBytes: 1e8, diskBytes: 1e8, cacheDirectory, dataFolder: null, flipBitAfter: null, log };
-  const ended = runTrainer(link, { ...usual, ...self, ...options }).finally(() => {
-    isEnded = true;
-  });
+  const ended = openTrainer(link, { ...usual, ...self, ...options })
+    .then(followDirectives)
+    .finally(() => {
+      isEnded = true;
+    });
   return {
     ...{ sent, observed, ended, direct, board: link.board },
     /** Sends a directive and resolves with its report. */
@@ -115,8 +118,8 @@ export async function directedTrainer(context: TestContext, served: ServedJob, o
       return (await Promise.race([reported, ended.then(() => reported)]))[0];
     },
     /** Plans a halt after the first step of the next directive. */
-    planHalt(nextShards: number[], partBytes = 1e9): void {
-      const halt = { revision: revision + 1, nextShards, partBytes };
+    planHalt(nextShards: number[]): void {
+      const halt = { revision: revision + 1, nextShards };
       inbox.receive({ kind: 'plan', plan: { term: 1, number: revision + 1, halt } as Plan__Output });
     },
   };

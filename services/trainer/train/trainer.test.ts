@@ -192,11 +192,10 @@ test('a trainer that joins mid-epoch gets the state, and both match a single tra
   assert.deepEqual((await joining.ask({ prepare, generation: pair })).prepared, {});
   assert.equal(joining.board.get('prepared'), 12, 'it has the features of its shard');
   const partBytes = 2048;
-  first.planHalt([1], partBytes);
+  first.planHalt([1]);
   const { halted } = await first.ask(epoch(0, { restoreDigest: sourceState }));
   assert.ok(halted && halted.stateBytes > partBytes);
-  const parts = { bytes: halted.stateBytes, partBytes, partsEachStep: 1, wholeFrom: 3 };
-  const handOver = { member: 0, receiving: [1], shardOwners: [0, 0], ...parts };
+  const handOver = { member: 0, receiving: [1], bytes: halted.stateBytes, partBytes };
   const rest = { ...epoch(0, { firstStep: 2, soFar: halted.sums, handOver }), generation: pair };
   const reports = await Promise.all([first.ask(rest), joining.ask(rest)]);
   assert.deepEqual(reports.map(resultOf), [straight, straight]);
@@ -231,19 +230,14 @@ test('a halted member computes the next step unless it leaves or is waited for, 
   const fromSource = { restoreDigest: sourceState };
   await ask(epoch(0));
   const microBatches: number[] = [];
-  for (const [shards, partBytes] of [
-    [0, 1],
-    [1, 1e9],
-    [1, 1],
-    [2, 1e9],
-  ] as const) {
+  for (const shards of [0, 1, 2]) {
     const before = board.get('ticks');
-    planHalt([shards], partBytes);
+    planHalt([shards]);
     await ask(epoch(0, fromSource));
     while (board.phase() !== 'idle') await turn();
     microBatches.push(board.get('ticks') - before);
   }
-  assert.deepEqual(microBatches, [2, 2, 4, 4]);
+  assert.deepEqual(microBatches, [2, 2, 4]);
   const restored = epoch(0, { ...fromSource, firstStep: 2 });
   assert.deepEqual(resultOf(await ask(restored)), resultOf(await ask(restored)));
 });

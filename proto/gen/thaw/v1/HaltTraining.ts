@@ -5,11 +5,9 @@ import type { Long } from '@grpc/proto-loader';
 export interface HaltTraining {
   'revision'?: (number | string | Long);
   'nextShards'?: (number)[];
-  'partBytes'?: (number | string | Long);
 }
 
 export interface HaltTraining__Output {
   'revision': (number);
   'nextShards': (number)[];
-  'partBytes': (number);
 }

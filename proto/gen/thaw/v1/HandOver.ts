@@ -7,9 +7,6 @@ export interface HandOver {
   'receiving'?: (number)[];
   'bytes'?: (number | string | Long);
   'partBytes'?: (number | string | Long);
-  'wholeFrom'?: (number | string | Long);
-  'shardOwners'?: (number)[];
-  'partsEachStep'?: (number);
 }
 
 export interface HandOver__Output {
@@ -17,7 +14,4 @@ export interface HandOver__Output {
   'receiving': (number)[];
   'bytes': (number);
   'partBytes': (number);
-  'wholeFrom': (number);
-  'shardOwners': (number)[];
-  'partsEachStep': (number);
 }

@@ -9,7 +9,6 @@ import { chosenMembers } from '../membership/choose-members.ts';
 import { directedMembers } from '../membership/directive.ts';
 import { fail } from '../membership/failing.ts';
 import { formGeneration } from '../membership/generation.ts';
-import { isReceivingState } from '../membership/state-transfer.ts';
 import { scheduleOf, statesIn } from '../state/checkpoint.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision } from '../state/events.ts';
@@ -30,9 +29,7 @@ export function openCheckpointPlan(state: JobState): Decision {
   if (state.openPlan || state.directive?.work.kind !== 'train' || isTerminal(state)) return { state, effects: [] };
   const number = state.plansIssued + 1;
   const to = directedMembers(state);
-  const { train } = state.directive.work;
-  const member = to.findIndex((incarnation) => !isReceivingState(train, incarnation));
-  const opened: JobState = { ...state, plansIssued: number, openPlan: { number, kind: 'snapshot', member } };
+  const opened: JobState = { ...state, plansIssued: number, openPlan: { number, kind: 'snapshot', member: 0 } };
   return { state: opened, effects: [{ kind: 'plan', to }] };
 }
 
@@ -41,10 +38,8 @@ export function planMessage(state: JobState): Plan | null {
   const { term, openPlan } = state;
   if (!openPlan) return null;
   const { number } = openPlan;
-  if (openPlan.kind === 'halt') {
-    const { handOverBytes: partBytes } = state.plan;
-    return { term, number, halt: { revision: openPlan.revision, nextShards: nextShards(state), partBytes } };
-  }
+  if (openPlan.kind === 'halt')
+    return { term, number, halt: { revision: openPlan.revision, nextShards: nextShards(state) } };
   return { term, number, snapshot: { member: openPlan.member } };
 }
 
@@ -93,19 +88,9 @@ export function onCheckpointTaken(state: JobState, now: number, from: string, ta
   return all.length < members.length ? { state: noted, effects: [] } : onAllTaken(noted, now, schedule, all);
 }
 
-/**
- * Verifies a checkpoint that all members have reported, and requests that its file be stored. `replies` is in member
- * order. A member that holds only part of the state reports no digest.
- */
-function onAllTaken(
-  state: JobState,
-  now: number,
-  schedule: Schedule,
-  replies: readonly SnapshotTaken__Output[],
-): Decision {
-  const hasWholeState = (_: unknown, i: number): boolean => replies[i]?.digest !== '';
-  const names = state.generation?.members.filter(hasWholeState).map(({ name }) => name) ?? [];
-  const all = replies.filter(hasWholeState);
+/** Verifies a checkpoint that all members have reported, in member order, and requests that its file be stored. */
+function onAllTaken(state: JobState, now: number, schedule: Schedule, all: readonly SnapshotTaken__Output[]): Decision {
+  const names = state.generation?.members.map(({ name }) => name) ?? [];
   const [{ step, plan, digest, sums }] = all as [SnapshotTaken__Output];
   const difference = describeDivergence(
     names,

@@ -1,17 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { HandOver as StateTransfer } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
-import { aCheckpointReport, aPlan, incarnationOf, JobDriver, sumsAfter } from '../../testing/builders.ts';
+import { aPlan, incarnationOf, JobDriver, sumsAfter } from '../../testing/builders.ts';
 import { lose, membersOf, training } from '../../testing/driver-actions.ts';
-import { planMessage } from '../checkpoints/checkpoints.ts';
 import { directiveMessage } from './directive.ts';
-import { isTransferredTooSlowly } from './state-transfer.ts';
 
 const partBytes = 1000;
 
 /** Member 0 has trained alone up to this step, and those numbered from 5 on join it. */
-function joined(count: number, { stateBytes = 3500, step = 2, handOverParts = 1, shards = 8 } = {}): JobDriver {
-  const play = training(1 + count, { handOverBytes: partBytes, handOverParts, shards });
+function joined(count: number, { stateBytes = 3500, step = 2, shards = 8 } = {}): JobDriver {
+  const play = training(1 + count, { handOverBytes: partBytes, shards });
   for (let index = 1; index <= count; index++)
     play.dispatch({ kind: 'lost', from: incarnationOf(index), reason: 'gone' });
   stand(play, 0, step, stateBytes);
@@ -30,34 +28,11 @@ function told({ state }: JobDriver): StateTransfer {
   return handOver;
 }
 
-describe('a state that is handed over while others train', () => {
-  it('passes in a part before each step, and leaves the shards to those who hold it until then', () => {
+describe('a state transfer', () => {
+  it('names the sender, the receivers, the size of the state and of its parts', () => {
     const play = joined(2);
-    const { train } = play.work('train');
-    const { member, receiving, wholeFrom, shardOwners } = told(play);
-    assert.deepEqual([member, receiving, train.firstStep, wholeFrom], [0, [1, 2], 3, 6]);
-    assert.deepEqual(shardOwners, new Array(8).fill(0));
-    assert.deepEqual(new Set(play.state.generation?.shardOwners), new Set([0, 1, 2]), 'once they hold it');
-  });
-
-  it('takes a further step for parts that do not fill one', () => {
-    assert.equal(told(joined(1, { handOverParts: 2 })).wholeFrom, 5);
-    assert.equal(told(joined(1, { handOverParts: 3 })).wholeFrom, 4);
-  });
-
-  it('is announced with its size, the part size and the parts per step', () => {
-    const { bytes, partBytes: part, partsEachStep } = told(joined(1, { handOverParts: 2 }));
-    assert.deepEqual([bytes, part, partsEachStep], [3500, partBytes, 2]);
-  });
-
-  it('keeps nobody from leaving once it is whole', () => {
-    const play = joined(1).handedOver(5);
-    const members = play.state.members.map((member) => ({ ...member, leaving: 'SIGTERM' }));
-    assert.equal(isTransferredTooSlowly({ ...play.state, members }), false);
-  });
-
-  it('is there before the first step where it is small', () => {
-    assert.equal(told(joined(1, { stateBytes: partBytes })).wholeFrom, 3);
+    assert.equal(play.work('train').train.firstStep, 3);
+    assert.deepEqual(told(play), { member: 0, receiving: [1, 2], bytes: 3500, partBytes });
   });
 
   it('is held by the members that confirmed it, and all get the same directive', () => {
@@ -105,28 +80,11 @@ describe('a state that is handed over while others train', () => {
     assert.equal(play.state.generation?.members.length, 3);
   });
 
-  it('passes at once when nobody who holds it wants to stay', () => {
+  it('continues when the sender wants to leave, which it may once the state has arrived', () => {
     const play = joined(1);
     play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
-    assert.equal(play.kind(), 'halt');
-    stand(play, 0, 3);
-    play.reportAll();
-    const { train } = play.work('train');
-    assert.deepEqual([train.firstStep, told(play).wholeFrom, told(play).receiving], [4, 4, [1]]);
-    play.dispatch({ kind: 'snapshotDue' });
-    assert.equal(play.kind(), 'train', 'once is enough');
-  });
-
-  it("is checkpointed by a member that holds it, ignoring the receivers' reports", () => {
-    const play = joined(1);
-    play.dispatch({ kind: 'snapshotDue' });
-    assert.deepEqual(planMessage(play.state)?.snapshot, { member: 0 });
-    const plan = play.state.openPlan?.number ?? 0;
-    const nothing = aCheckpointReport(play.state, { step: 3, member: 1, plan, digest: '', sums: null });
-    play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(5), taken: nothing });
-    const taken = aCheckpointReport(play.state, { step: 3, member: 0, plan });
-    const [keep] = play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
-    assert.ok(keep?.kind === 'keepSnapshot' && keep.snapshot.state.digest === taken.digest);
+    assert.deepEqual([play.kind(), membersOf(play)], ['train', [0, 5]]);
+    assert.deepEqual(membersOf(play.handedOver(5)), [5]);
   });
 
   it('retains the member that holds it when scaling down', () => {

@@ -1,7 +1,7 @@
 // Halts and resumes training. Every member of the next generation reports its last step and applies no more steps of
-// the previous generation. A step cannot start until all members have contributed to the previous one, so members are
-// at most one step apart. One of the leading members sends its state to lagging and new members. Only the step in
-// progress is lost.
+// the previous generation. A round cannot start until all members have contributed to the previous one, so members are
+// at most one round apart. One of the leading members sends its state to lagging and new members. Only the round in
+// progress is lost: one step, unless the stage takes local steps.
 
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -13,7 +13,7 @@ import { isGeneration } from '../membership/choose-members.ts';
 import { issueDirective } from '../membership/directive.ts';
 import { failWith } from '../membership/failing.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
-import { isReceivingState, stateTransferOf } from '../membership/state-transfer.ts';
+import { isReceivingState } from '../membership/state-transfer.ts';
 import { directTraining } from '../stages/progression.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
@@ -175,7 +175,8 @@ function resumeFrom(state: JobState, now: number, next: Continuation): Decision 
     const restoring = others.map(({ incarnation }) => incarnation);
     return resumeTraining(state, now, { ...next, train: { ...train, restoring } });
   }
-  const handOver = stateTransferOf(state, train, { holding, bytes: holder.stateBytes, others });
+  const to = others.map(({ incarnation }) => incarnation);
+  const handOver = { from: holder.incarnation, to, done: [], bytes: holder.stateBytes };
   return resumeTraining(state, now, { ...next, train: { ...restored(train), handOver } });
 }
 

@@ -346,7 +346,7 @@ describe('a change that can wait', () => {
     const { directive } = play.state;
     const effects = play.dispatch({ kind: 'scale', replicas: 2 });
     assert.deepEqual(effects, [{ kind: 'plan', to: [0, 1, 2].map(incarnationOf) }]);
-    const halt = { revision: directive?.revision, nextShards: [4, 4, 0], partBytes: 1000 };
+    const halt = { revision: directive?.revision, nextShards: [4, 4, 0] };
     assert.deepEqual(planMessage(play.state), { term: 1, number: 1, halt });
     assert.deepEqual([play.state.directive, membersOf(play)], [directive, [0, 1, 2]], 'they train on, all of them');
     assert.deepEqual(play.dispatch({ kind: 'snapshotDue' }), [], 'no other plan follows');

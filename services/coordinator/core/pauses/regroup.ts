@@ -14,7 +14,6 @@ import {
 import { usableTrainers } from '../membership/first-pass.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
 import { withoutMember } from '../membership/members.ts';
-import { isTransferredTooSlowly } from '../membership/state-transfer.ts';
 import { reissueWork, startTraining } from '../stages/progression.ts';
 import { record } from '../state/event-log.ts';
 import { type Decision, type Effect, followedBy } from '../state/events.ts';
@@ -89,7 +88,7 @@ function regroup(state: JobState, before: JobState, now: number): Decision {
   if (!interrupted) return reassignWork(state, directive.work as Exclude<Work, { train: unknown }>, now);
   const chosen = chosenMembers(state);
   const shouldStop = state.stopping !== null && (before.stopping === null || !('from' in directive.work));
-  if (isGeneration(state, chosen) && !shouldStop && !isTransferredTooSlowly(state)) return { state, effects: [] };
+  if (isGeneration(state, chosen) && !shouldStop) return { state, effects: [] };
   if (canEndStep(state)) return planHalt(state, before);
   return halt(state, now, {
     interrupted,

@@ -244,15 +244,13 @@ export interface TrainWork {
   readonly handOver: StateTransfer | null;
 }
 
-/** A transfer of the state, in parts between steps, to members that lack it. Members are identified by incarnation. */
+/** A transfer of the state, before the first step, to members that lack it. Members are identified by incarnation. */
 export interface StateTransfer {
   readonly from: string;
   readonly to: readonly string[];
   /** Receiving members that have confirmed that they hold all of the state. */
   readonly done: readonly string[];
   readonly bytes: number;
-  /** The step before which the last part arrives; from then on, the receiving members compute gradients. */
-  readonly wholeFrom: number;
 }
 
 /** The job's position. Steps count from 1 over the whole job, epochs and stages from 0. */

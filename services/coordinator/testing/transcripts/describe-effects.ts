@@ -104,7 +104,7 @@ function trainText(state: JobState, train: TrainWork): string {
   const text = restoreDigest === '' ? steps : `${steps} from ${stateNamed(state, restoreDigest)}${who}`;
   if (!handOver) return text;
   const [from, to] = [nameOf(handOver.from), handOver.to.map(nameOf).join(', ')];
-  return `${text}; ${from} sends ${to} the whole state before step ${handOver.wholeFrom}`;
+  return `${text}; ${from} sends ${to} the state`;
 }
 
 function stateNamed({ resumed, stages, plan }: JobState, digest: string): string {

@@ -1,7 +1,6 @@
 // The training step of GPU jobs. Weights, optimizer state and gradients stay on the device. A single trainer moves no
 // gradient at all; with several, each downloads the quantized sum of its shards and uploads the all-reduced sum.
 
-import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { packMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import { statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
 import type { ShardContribution, SummedGradients } from '../../collective/collective.ts';
@@ -78,9 +77,8 @@ export function deviceStep(options: DeviceStepOptions): TrainingStep<DeviceShard
         if (loaded.collected.length > 0) return { shards: shards.map(contributionOf), summed: summed(loaded, step) };
         return { shards: shards.map(({ shard }) => emptyShard(shard, options.statistics.layout.length)) };
       }),
-    apply: (result, learningRate, part = null) =>
+    apply: (result, learningRate) =>
       onDevice((loaded) => {
-        invariant(part === null, 'a device updates only a whole state');
         const { sum, optimizer, statistics, collected } = loaded;
         const sums = result.isLocal ? sum.quantize(resultsOf(collected), result) : sum.upload(result.sums);
         disposeAll(collected);

@@ -25,6 +25,7 @@ import {
   smallPreprocessing,
 } from '../../testing/small-model.ts';
 import { shardStatistics } from '../state/batch-statistics.ts';
+import { readParts, writeParts } from '../state/state-parts.ts';
 import type { JobContext } from './job-context.ts';
 import { stageFeatures } from './stage-features.ts';
 import { createStages, type StageRuntime, type Stages } from './stage-runtime.ts';
@@ -391,10 +392,8 @@ test('the open stage stays open, unless its optimizer is reset', async () => {
 });
 
 function handOver(from: Stages, to: Stages): void {
-  const [beginning, words] = [{ tensor: '', element: 0 }, new Int32Array(from.encodedLength())];
-  to.takeOver(from.outline());
-  from.copyPart(beginning, words, 'words');
-  to.copyPart(beginning, words, 'state');
+  const part = new Int32Array(from.encodedLength());
+  for (const _ of writeParts(from.current(), part)) assert.equal([...readParts(to.takeOver, part)].length, 1);
   to.arrived();
 }
 
@@ -414,7 +413,6 @@ for (const [sent, open] of [
       model.readWeights([...source.keys()]),
     ]);
     assert.deepEqual(found, expected);
-    assert.deepEqual([0, 1].map(taker.stages.isElementwiseIn), [sent === 0, sent === 1]);
     assert.equal(taker.stages.enter(open, entering) === runtime, sent === open, 'a stage that fits stays open');
   });
 }

@@ -1,7 +1,6 @@
 // Owns the training state across stages, and the `StageProgram`. It enters stages, restores states, applies updates
 // to both the state and the engine, and checks that frozen tensors are unchanged.
 
-import { createHash } from 'node:crypto';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { probeBiasRate } from '@thaw/common/job/linear-probe.ts';
 import type { WeightRole } from '@thaw/common/layers/layer.ts';
@@ -15,6 +14,7 @@ import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { objectiveOf } from '@thaw/common/tasks.ts';
 import { prefault } from '@thaw/common/tensors/prefault.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { LoadBlock } from '../../cache/input-level.ts';
@@ -25,7 +25,7 @@ import { deviceStep } from '../device/device-step.ts';
 import { sameBytes } from '../probe/determinism.ts';
 import { updateRunningStatistics } from '../state/batch-statistics.ts';
 import { flipBit } from '../state/flipped-bit.ts';
-import { copyPart, outlinedState, outlineOf } from '../state/state-parts.ts';
+import { outlinedState } from '../state/state-parts.ts';
 import {
   decodeState,
   encodedLength,
@@ -40,17 +40,16 @@ import {
 import type { UpdateRule } from '../state/update-rule.ts';
 import { averagesOf, settleAverages } from '../state/weight-averages.ts';
 import { hostStep } from '../step/host-step.ts';
-import type { TransferredState } from '../step/state-transfer.ts';
 import type { TrainingStep } from '../step/training-step.ts';
 import type { BatchSource } from './batch-source.ts';
 import { type JobContext, programOptions, sumBitsOf } from './job-context.ts';
 import { openPreviousTask, type PreviousTaskProgram } from './previous-task.ts';
 import type { StageFeatures, StageFeaturesFactory } from './stage-features.ts';
+import type { TrainedStages, TrainingStage } from './training-stage.ts';
 
-export interface StageRuntime extends Pick<TrainingStep, 'backward' | 'collect' | 'apply'> {
+export interface StageRuntime extends TrainingStage {
   readonly stage: ResolvedStage;
   readonly program: StageProgram;
-  readonly layout: TensorLayout;
   readonly features: BatchSource;
   /** Evaluates the previous task; null without retention. */
   readonly oldTask: PreviousTaskProgram | null;
@@ -59,41 +58,22 @@ export interface StageRuntime extends Pick<TrainingStep, 'backward' | 'collect' 
   readonly takesSamples: boolean;
   /** The spatial layout of an input row and of a boundary feature row; empty for a boundary without spatial axes. */
   readonly grids: { readonly input: readonly Grid[]; readonly boundary: readonly Grid[] };
-  readonly stepsPerEpoch: number;
-  /** Maximum number of steps in the stage, which the learning-rate schedule spans. */
-  readonly stageSteps: number;
   readonly statistics: StageStatistics;
-  /** Identity of the trainable tensors, announced in every step. */
-  readonly tensorSet: string;
   /** Pre-faults the memory that an update uses, so the first update is not slow. No values change. */
   warmUp(): void;
 }
 
-export interface Stages extends TransferredState {
-  /** Sets the order that `ranked(n)` selects from: all block names in unfreezing order. An empty list is ignored. */
-  rank(order: readonly string[]): void;
-  /** Opens a stage, or reuses the open one. A directive newer than `revision` cancels its feature extraction. */
-  enter(index: number, options: { readonly resetOptimizer: boolean; readonly revision: number }): StageRuntime;
+export interface Stages extends TrainedStages<StageRuntime> {
+  /** The stage that enter() has opened. */
+  entered(): StageRuntime;
   /** Sets the statistics that the open stage adapts, in layout order, and reopens the stage with them. */
   adapt(moments: Float64Array): StageRuntime;
   /** Sets the statistics of a linear probe's features. */
   standardize(statistics: Weights): void;
-  /** Replaces the state with an encoded one, whose bytes training then modifies in place. `what` names it in errors. */
-  restore(bytes: Uint8Array, what: string): void;
-  /** Resets to the source weights, as before any training. */
-  restoreSource(): void;
-  encode(): Uint8Array<ArrayBuffer>;
-  /** Size of encode()'s result in bytes. */
-  encodedLength(): number;
-  /** A counter that increases with every change of the state. */
-  changes(): number;
-  digest(): string;
   /** Flips one bit of the state, for tests. */
   flipBit(): void;
   /** Runs `work` with the EMA weights swapped in, if the stage uses EMA. */
   withAverages<T>(work: () => Promise<T>): Promise<T>;
-  /** Checks that no frozen tensor has changed. Throws FrozenChanged naming the tensor; returns true for the report. */
-  assertFrozenIntact(): true;
 }
 
 export interface StagesOptions {
@@ -191,6 +171,10 @@ export function createStages(options: StagesOptions): Stages {
       revision = forRevision;
       return current?.index === index && !resetOptimizer ? current.runtime : open(index, resetOptimizer);
     },
+    entered() {
+      invariant(current !== null, 'no stage has been entered');
+      return current.runtime;
+    },
     adapt(pooled) {
       invariant(current !== null, 'statistics are adapted in a stage');
       const { index, runtime } = current;
@@ -210,18 +194,16 @@ export function createStages(options: StagesOptions): Stages {
     restoreSource() {
       if (state.size > 0) replaceState(new Map());
     },
-    outline: () => outlineOf(state),
+    current: synced,
     takeOver(outline) {
       current?.step.release();
       const incoming = outlinedState(outline, state);
       const isOpenFor = (trainState: TrainState): boolean => current !== null && isEnteredAt(trainState, current.index);
-      if (!isOpenFor(incoming) || !isOpenFor(state)) return replaceState(incoming);
-      // The open stage matches the incoming state, so it stays open and only the values change.
-      for (const [name, tensor] of incoming) state.set(name, tensor);
+      // If the open stage matches the incoming state, it stays open and only the values change.
+      if (isOpenFor(incoming) && isOpenFor(state)) for (const [name, tensor] of incoming) state.set(name, tensor);
+      else replaceState(incoming);
+      return state;
     },
-    copyPart: (from, words, to) => copyPart(synced(), from, words, to),
-    // A receiver would apply steps to its parts on the host, whose rounding need not match a device's.
-    isElementwiseIn: (index) => !model.device && isEnteredAt(state, index),
     arrived: publish,
     encode: () => encodeState(synced()),
     encodedLength: () => encodedLength(state),
@@ -295,7 +277,10 @@ function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
     grids: { input: inputGrids(context.graph), boundary: boundaryGrids(context.graph, program.partition.boundary) },
     stepsPerEpoch: steps,
     stageSteps: stageStepsMax(stage, steps),
-    tensorSet: tensorSetOf(layout),
+    bits: sumBitsOf(context),
+    onNonFinite: context.job.train.onNonFinite,
+    hasAccuracy: objectiveOf(context.job.task).learning.isCorrect !== undefined,
+    gradientBuffers: (shards) => (model.device ? 1 : shards),
     backward: step.backward,
     collect: step.collect,
     warmUp() {
@@ -303,9 +288,9 @@ function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
       for (const { slots } of state.values()) for (const slot of slots.values()) prefault(slot);
       model.writeWeights(valuesOf(state, names));
     },
-    apply(reduced, learningRate, part = null) {
+    apply(reduced, learningRate) {
       changed();
-      return step.apply(reduced, learningRate, part);
+      return step.apply(reduced, learningRate);
     },
   };
 }
@@ -322,11 +307,6 @@ function openStep({ context, model, index, stage, statistics, program, state }: 
   };
   const { device } = model;
   return device ? deviceStep({ ...options, device, microBatch, bits: sumBitsOf(context) }) : hostStep(options);
-}
-
-/** Identifies a set of tensors: hex sha256 of their names, shapes and offsets. */
-export function tensorSetOf({ entries }: TensorLayout): string {
-  return createHash('sha256').update(JSON.stringify(entries)).digest('hex');
 }
 
 function updateRuleOf(

@@ -6,8 +6,6 @@ import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { areFinite, blocksOf, bytesIn, type Range, type UpdateBlock, updateBlock } from './update-kernels.ts';
 
 export interface TensorUpdate {
-  /** Number of leading elements to update. */
-  readonly count: number;
   /** The tensor's values, [length], changed in place. */
   readonly value: Float32Array;
   /** The optimizer's slots by name, [length] each, changed in place. */
@@ -46,10 +44,7 @@ export function decayOf(optimizer: Optimizer): number {
   return optimizer.kind === 'adamw' ? optimizer.weightDecay : 0;
 }
 
-/**
- * Updates one tensor in place. Returns the name of a slot, or `value`, that became NaN or infinite; null when all is
- * well.
- */
+/** Updates one tensor in place. Returns `value` or the name of a slot if it became NaN or infinite, and else null. */
 export function updateTensor(optimizer: Optimizer, tensor: TensorUpdate): string | null {
   const block = updateBlock();
   const step = stepOf(optimizer, tensor);
@@ -58,7 +53,7 @@ export function updateTensor(optimizer: Optimizer, tensor: TensorUpdate): string
   });
   const all = [{ name: 'value', values: tensor.value, part: block.value }, ...slots];
   const nonFinite = new Set<string>();
-  for (const range of blocksOf(tensor.count)) {
+  for (const range of blocksOf(tensor.value.length)) {
     const { start, end } = range;
     for (const { values, part } of all) part.set(values.subarray(start, end));
     tensor.readGradient(range);

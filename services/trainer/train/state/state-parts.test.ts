@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { copyPart, outlinedState, outlineOf, partLayout, StateParts } from './state-parts.ts';
-import type { StatePosition, TensorState, TrainState } from './train-state.ts';
+import { outlinedState, partLayout, readParts, writeParts } from './state-parts.ts';
+import type { TensorState, TrainState } from './train-state.ts';
 
 /** Floats with the bits of these integers. */
 const bits = (...words: number[]) => new Float32Array(Int32Array.from(words).buffer);
@@ -18,35 +18,44 @@ const state: TrainState = new Map<string, TensorState>([
   ],
 ]);
 
-test('a part has value, slots and average of its elements together, in the order of their names', () => {
-  const parts: number[][] = [];
-  for (let next: StatePosition | null = { tensor: '', element: 0 }; next; ) {
-    const words = new Int32Array(5);
-    next = copyPart(state, next, words, 'words');
-    parts.push([...words]);
+/** Sends the state through parts of this many words, into the vectors of `before` where they fit. */
+function transferred(words: number, before: TrainState = new Map()) {
+  const part = new Int32Array(words);
+  let received: TrainState = new Map();
+  const receiver = readParts((outline) => {
+    received = outlinedState(outline, before);
+    return received;
+  }, part);
+  let parts = 0;
+  for (const _ of writeParts(state, part)) {
+    if (parts++ === 0) receiver.next();
+    if (receiver.next().done) return { received, parts };
   }
-  assert.deepEqual(parts, [[1, 3, 5, 7, 0], [2, 4, 6, 8, 9]]); // biome-ignore format: one part a row
+  return assert.fail('the receiver waits for more parts than were sent');
+}
+
+/** Words of the header and the outline. */
+const outlineWords = 14;
+
+test('a state arrives whole for every size of the parts, and both sides count the same parts', () => {
+  for (let words = outlineWords; words <= outlineWords + 10; words++) {
+    assert.deepEqual(transferred(words), { received: state, parts: Math.ceil((outlineWords + 9) / words) });
+  }
 });
 
-test('an outline has all but the numbers, and memory of the right length is used again', () => {
+test('memory of the right length is used again', () => {
   const [fitting, short] = [bits(0), bits(0)];
-  const held = (value: Float32Array): TensorState => ({ shape: [1], value, slots: new Map(), updates: 0 });
-  const taken = outlinedState(outlineOf(state), new Map(Object.entries({ a: held(short), b: held(fitting) })));
-  const [beginning, words] = [{ tensor: '', element: 0 }, new Int32Array(9)];
-  copyPart(state, beginning, words, 'words');
-  copyPart(taken, beginning, words, 'state');
-  assert.deepEqual(taken, state);
-  assert.equal(taken.get('b')?.value, fitting);
+  const tensor = (value: Float32Array): TensorState => ({ shape: [1], value, slots: new Map(), updates: 0 });
+  const { received } = transferred(100, new Map(Object.entries({ a: tensor(short), b: tensor(fitting) })));
+  assert.deepEqual(received, state);
+  assert.equal(received.get('b')?.value, fitting);
 });
 
-test('a part has four words of its own, and room for all bytes of a state that is smaller', () => {
-  const lengths = [{ bytes: 1000, partBytes: 16 }, { bytes: 9, partBytes: 16 }].map((sizes) => partLayout(sizes).length); // biome-ignore format: one line of thought
-  assert.deepEqual(lengths, [4 + 4, 4 + 3]);
+test('a part has two words of its own, and room for all bytes of a state that is smaller', () => {
+  const lengths = [1000, 9].map((bytes) => partLayout({ bytes, partBytes: 16 }).length);
+  assert.deepEqual(lengths, [2 + 4, 2 + 3]);
 });
 
 test('an outline has to fit into the first part', () => {
-  const passed = { outline: () => new Uint8Array(8), takeOver: () => undefined, copyPart: () => null };
-  const write = (partBytes: number) => new StateParts(passed, { bytes: 1000, partBytes }).write(null);
-  write(8);
-  assert.throws(() => write(4), /outline .* 8 bytes.* 4/);
+  assert.throws(() => transferred(outlineWords - 1), /outline .* 4\d bytes.* 44/);
 });

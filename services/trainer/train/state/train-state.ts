@@ -42,19 +42,6 @@ export interface TensorState {
 
 export type TrainState = Map<string, TensorState>;
 
-/** A position in a state, with tensors in byte order of their names. */
-export interface StatePosition {
-  readonly tensor: string;
-  readonly element: number;
-}
-
-/** Number of the tensor's elements that precede the position. */
-export function elementsBefore(position: StatePosition, tensor: string, length: number): number {
-  const order = compareNames(tensor, position.tensor);
-  if (order === 0) return position.element;
-  return order < 0 ? length : 0;
-}
-
 /**
  * Adds the tensors that a stage trains. Those in the state keep their value and, unless `reset`, their slots and count
  * where the optimizer has the same slots; others start from their initial weights in `source`.

@@ -8,7 +8,7 @@ import type { LayoutEntry, TensorLayout } from '@thaw/common/model/weights/tenso
 import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { decayOf, updateTensor } from './optimizers.ts';
-import { elementsBefore, type StatePosition, type TensorState, type TrainState } from './train-state.ts';
+import type { TensorState, TrainState } from './train-state.ts';
 import { blocksOf, bytesIn, type Range, readSums, updateBlock } from './update-kernels.ts';
 import { updateAverage } from './weight-averages.ts';
 
@@ -48,40 +48,24 @@ export interface Applied {
   readonly penalty: number;
 }
 
-/** Values that only a member with the whole state can compute. */
-export type Measured = Pick<Applied, 'gradientNorm' | 'penalty'>;
-
-/** How much of the state a receiver has during a state transfer, plus the sender's measurements over all of it. */
-export interface HeldPart extends Measured {
-  /** Elements from this position on have not arrived yet and are not updated. */
-  readonly until: StatePosition;
-}
-
 /**
- * Updates the state in place by one step. `part`: how much of it this member holds; null: all.
- * Throws NonFinite when a value becomes NaN or infinite: the state is then lost and must not be stored.
+ * Updates the state in place by one step. Throws NonFinite when a value becomes NaN or infinite: the state is then lost
+ * and must not be stored.
  */
 export function applyUpdate(
   state: TrainState,
   layout: TensorLayout,
-  options: {
-    readonly rule: UpdateRule;
-    readonly reduced: ReducedGradient;
-    readonly learningRate: number;
-    readonly part?: HeldPart | null;
-  },
+  options: { readonly rule: UpdateRule; readonly reduced: ReducedGradient; readonly learningRate: number },
 ): Applied {
-  const { rule, reduced, learningRate, part = null } = options;
+  const { rule, reduced, learningRate } = options;
   invariant(reduced.weight > 0, 'an update without samples');
   const tensors = layout.entries.map((entry, index) => tensorOf(state, entry, { index, rule, reduced }));
-  const { gradientNorm, penalty } = part ?? measure(tensors);
+  const { gradientNorm, penalty } = measure(tensors);
   const factor = clipFactor(rule, gradientNorm);
   for (const [index, tensor] of tensors.entries()) {
     const { held, name } = tensor;
     held.updates += 1;
-    const count = part ? elementsBefore(part.until, name, held.value.length) : held.value.length;
     const nonFinite = updateTensor(rule.optimizer, {
-      count,
       value: held.value,
       slots: held.slots,
       update: held.updates,
@@ -94,7 +78,7 @@ export function applyUpdate(
     });
     // Optimizer slots are checked too, because an infinite slot would silently stop its tensor from training.
     if (nonFinite !== null) throw becameNonFinite(name, nonFinite, options);
-    if (rule.emaDecay !== null) updateAverage(held, count, { stage: rule.stage.index, decay: rule.emaDecay });
+    if (rule.emaDecay !== null) updateAverage(held, { stage: rule.stage.index, decay: rule.emaDecay });
   }
   return { learningRate, gradientNorm, penalty };
 }
@@ -143,7 +127,7 @@ function tensorOf(
  * Gradient norm and penalty over all tensors, before anything is changed. The update computes the gradient again, which
  * is cheaper than keeping it.
  */
-function measure(tensors: readonly Trained[]): Measured {
+function measure(tensors: readonly Trained[]): Omit<Applied, 'learningRate'> {
   const { kernels, value } = updateBlock();
   let squares = 0;
   let penalty = 0;

@@ -54,9 +54,9 @@ function averagedState(): TrainState {
   const state = aState([1, 1, 1, 1, 1]);
   const tensor = state.get(spec.name) ?? assert.fail();
   tensor.value.fill(1);
-  updateAverage(tensor, tensor.value.length, { stage: 1, decay: 0.5 });
+  updateAverage(tensor, { stage: 1, decay: 0.5 });
   tensor.value.fill(3);
-  updateAverage(tensor, tensor.value.length, { stage: 1, decay: 0.5 });
+  updateAverage(tensor, { stage: 1, decay: 0.5 });
   return state;
 }
 

@@ -13,15 +13,15 @@ export interface AverageRule {
   readonly decay: number;
 }
 
-/** Updates a tensor's average, after an update of the tensor's first `count` elements. */
-export function updateAverage(tensor: TensorState, count: number, { stage, decay }: AverageRule): void {
+/** Updates a tensor's average, after an update of its values. */
+export function updateAverage(tensor: TensorState, { stage, decay }: AverageRule): void {
   const { value, average } = tensor;
   if (!average) {
     tensor.average = { stage, values: value.slice() };
     return;
   }
   const { values } = average;
-  for (let i = 0; i < count; i++) {
+  for (let i = 0; i < values.length; i++) {
     values[i] = decay * (values[i] as number) + (1 - decay) * (value[i] as number);
   }
 }

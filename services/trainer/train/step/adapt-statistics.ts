@@ -14,10 +14,10 @@ import type { EngineModel, MomentsProgram } from '../../engine/engine.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import { trainRefs } from '../stage/train-refs.ts';
 import { invalidStatistics, pooledMoments, type StatisticsRule, shardStatistics } from '../state/batch-statistics.ts';
-import { hostedShards } from './epoch.ts';
-import type { EpochWork } from './epoch-work.ts';
+import { hostedShards } from './epoch-work.ts';
+import type { MeasureWork } from './feature-statistics.ts';
 
-export interface AdaptWork extends EpochWork {
+export interface AdaptWork extends MeasureWork {
   readonly model: EngineModel;
 }
 
@@ -74,7 +74,7 @@ function adaptRule({ source, manifest, job, shards }: JobContext, layout: Statis
  * The shard's samples in all views, in the order of the epoch, in blocks of even size: classes are mixed and no block
  * is short.
  */
-function shardBlocks({ context, directive }: EpochWork, shard: number): SampleRef[][] {
+function shardBlocks({ context, directive }: AdaptWork, shard: number): SampleRef[][] {
   const { job, shards } = context;
   const order = epochOrder({ seed: job.train.seed, epoch: directive.epoch, shard, rows: shards[shard] as Uint32Array });
   const refsOf = trainRefs(context);

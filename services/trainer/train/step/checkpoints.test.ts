@@ -36,6 +36,7 @@ function aTrainer() {
       },
     },
     { encode: () => Uint8Array.of(++copies, 0), changes: () => changes },
+    () => performance.now(),
   );
   const after = (step: number, more: Partial<StepDone> = {}): Promise<void> => {
     const acknowledgedPlan = plan?.number ?? 0;
@@ -45,7 +46,6 @@ function aTrainer() {
       revision: 5,
       step,
       self: 1,
-      isPartial: false,
       acknowledgedPlan,
       endStoredBy: null,
       sums,
@@ -56,7 +56,7 @@ function aTrainer() {
     plan = { term: 1, number, change: 'snapshot', snapshot: { member } };
   };
   const halt = (number: number, revision: number): void => {
-    plan = { term: 1, number, change: 'halt', halt: { revision, nextShards: [], partBytes: 0 } };
+    plan = { term: 1, number, change: 'halt', halt: { revision, nextShards: [] } };
   };
   const lose = (): void => {
     isThere = false;
@@ -166,13 +166,6 @@ test('a checkpoint upload is reused while the state is unchanged and the store s
     storing.map(({ isKept }) => isKept),
     [true, true, true, false, true],
   );
-});
-
-test('a member that lacks parts of the state copies nothing, and reports no digest', async () => {
-  const { after, sent, copies } = aTrainer();
-  await after(4, { endStoredBy: 0, isPartial: true });
-  const empty = { term: 1, revision: 5, step: 4, plan: 0, sums, digest: '', bytes: 0, pauseSeconds: 0 };
-  assert.deepEqual([sent, copies()], [[empty], 0]);
 });
 
 test('the pause and the size of a copy go to the metrics', async (context) => {

@@ -8,7 +8,7 @@ import type { EpochSums } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import type { Blob } from '../../comms/messages.ts';
-import type { Stages } from '../stage/stage-runtime.ts';
+import type { TrainedStages } from '../stage/training-stage.ts';
 
 export interface Checkpoints {
   /** The number of the highest plan that this member knows, and acknowledges. */
@@ -29,8 +29,6 @@ export interface StepDone {
   readonly self: number;
   /** The highest plan that every member has acknowledged. */
   readonly acknowledgedPlan: number;
-  /** Whether this member still lacks parts of the state: it then reports no digest, and those of the others count. */
-  readonly isPartial: boolean;
   /** The member that stores the state at the epoch's end; null before the epoch's last step. */
   readonly endStoredBy: number | null;
   /** Sums over the epoch so far. */
@@ -42,11 +40,12 @@ const inFlightMax = 2;
 
 /**
  * Creates this member's checkpointing. A failed upload fails the link immediately, because there may be no later
- * checkpoint that could report it.
+ * checkpoint that could report it. `now`: monotonic milliseconds.
  */
 export function createCheckpoints(
   link: Pick<CommsLink, 'plan' | 'store' | 'keep' | 'digest' | 'send' | 'observe' | 'fail'>,
-  stages: Pick<Stages, 'encode' | 'changes'>,
+  stages: Pick<TrainedStages, 'encode' | 'changes'>,
+  now: () => number,
 ): Checkpoints {
   const inFlight = new Set<Promise<void>>();
   let lastExecutedPlan = 0;
@@ -55,15 +54,13 @@ export function createCheckpoints(
   const take = async (done: StepDone, isStoring: boolean): Promise<void> => {
     const { term, revision, step, sums } = done;
     const checkpointFields = { term, revision, step, plan: lastExecutedPlan, sums: { ...sums } };
-    if (done.isPartial)
-      return link.send({ snapshotTaken: { ...checkpointFields, digest: '', bytes: 0, pauseSeconds: 0 } });
-    const started = performance.now();
+    const started = now();
     while (inFlight.size >= inFlightMax) await Promise.race(inFlight);
     const bytes = stages.encode();
     const { length } = bytes;
     const stored = isStoring ? link.store(bytes) : link.digest(bytes);
     newest = isStoring ? { changes: stages.changes(), blob: stored } : null;
-    const pauseSeconds = (performance.now() - started) / 1000;
+    const pauseSeconds = (now() - started) / 1000;
     link.observe({ kind: 'snapshot', pauseSeconds, bytes: length });
     const reported = stored
       .then(
@@ -93,7 +90,7 @@ export function createCheckpoints(
   };
 }
 
-export function isHaltAgreed(
+function isHaltAgreed(
   plan: Plan__Output | null,
   { revision, acknowledgedPlan }: Pick<StepDone, 'revision' | 'acknowledgedPlan'>,
 ): boolean {

@@ -61,7 +61,7 @@ test("a micro-batch has the samples of its step in the epoch's view, and the epo
     sampleIds: taken.map(String),
     epoch: 5,
   };
-  assert.deepEqual(await make(12, 2), { batch, count: 3 });
+  assert.deepEqual(await make(12, 2), { shard: 2, batch, count: 3 });
 });
 
 test('whole rows are mixed, with the share and the partners of their step and shard', async () => {

@@ -1,35 +1,65 @@
-// Types for the inputs of an epoch and the all-reduced result of a step.
+// The inputs of the training loop, and what it learns from a round.
 
+import type { Round } from '@thaw/common/schedule/rounds.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
 import type { Collective, Generation, StepResult } from '../../collective/collective.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
-import type { JobContext } from '../stage/job-context.ts';
-import type { StageRuntime } from '../stage/stage-runtime.ts';
+import type { TrainingStage } from '../stage/training-stage.ts';
+import type { Applied } from '../state/update-rule.ts';
 import type { Checkpoints, StepDone } from './checkpoints.ts';
-import type { StateTransfer } from './state-transfer.ts';
+import type { EpochBatches } from './epoch-batches.ts';
 import type { StepGradients } from './step-gradients.ts';
 
-export interface EpochWork {
-  readonly directive: Train__Output;
-  readonly term: number;
-  readonly revision: number;
+export interface Membership {
   readonly generation: Generation;
   /** This member's index in the generation. */
   readonly self: number;
-  readonly context: JobContext;
-  readonly runtime: StageRuntime;
+  /** The revision of the directive. */
+  readonly revision: number;
+}
+
+/** One member's part in a directive to train. */
+export interface Assignment extends Membership {
+  readonly directive: Train__Output;
+}
+
+export function hostedShards({ generation, self }: Pick<Membership, 'generation' | 'self'>): number[] {
+  return [...generation.shardOwners.keys()].filter((shard) => generation.shardOwners[shard] === self);
+}
+
+export interface EpochData {
+  /** Computes the features that the epoch will read and the cache lacks. */
+  fill(): Promise<void>;
+  batchesOf(shards: readonly number[]): EpochBatches;
+}
+
+export interface EpochWork extends Assignment {
+  readonly term: number;
+  readonly runtime: TrainingStage;
+  readonly data: EpochData;
   readonly collective: Pick<Collective, 'exchange'>;
   readonly gradients: StepGradients;
   readonly link: Pick<CommsLink, 'board' | 'check' | 'interruptible' | 'observe'>;
   readonly checkpoints: Pick<Checkpoints, 'known' | 'afterStep' | 'isHaltAgreed'>;
-  /** The live transfer of the training state to members that lack it. */
-  readonly handOver: StateTransfer;
-  /** Called after each step with the step that the state has reached, and the sums of its epoch. */
+  /** Monotonic milliseconds. */
+  readonly now: () => number;
+  /** Called after each round with the step that the state has reached, and the sums of its epoch. */
   readonly applied: (step: number, sums: StepDone['sums']) => void;
 }
 
-/** A step's result, with the metric sums separated from the batch statistics. */
-export interface SummedStep extends StepResult {
-  /** The step's metric sums by name, such as the number of correct predictions. */
-  readonly figures: Readonly<Record<string, number>>;
+/** A round that has been all-reduced and applied. All fields but `samples` and the bytes are equal on every member. */
+export interface RoundOutcome {
+  readonly round: Round;
+  readonly reduced: Pick<StepResult, 'count' | 'loss' | 'bytes' | 'acknowledgedPlan'>;
+  /** The round's metric sums by name, such as the number of correct predictions. Null if its sums must not count. */
+  readonly metrics: Readonly<Record<string, number>> | null;
+  /** The learning rate of the last step. */
+  readonly learningRate: number;
+  /** Means over the steps that were applied; null if there were none. */
+  readonly applied: Omit<Applied, 'learningRate'> | null;
+  readonly stepsSkipped: number;
+  /** The skipped steps that had NaN or infinity. */
+  readonly stepsNonFinite: number;
+  /** Samples that this member has computed. */
+  readonly samples: number;
 }

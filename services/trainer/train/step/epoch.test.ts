@@ -4,9 +4,7 @@ import { epochOrder, microBatchRows } from '@thaw/common/data/epoch-order.ts';
 import type { StatisticsLayout } from '@thaw/common/model/stages/batch-statistics.ts';
 import { fixedPointScale, notANumber } from '@thaw/common/wire/frames/announcement.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
-import type { HandOver__Output } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
 import type { StepResult } from '../../collective/collective.ts';
-import type { StateTransfer } from './state-transfer.ts';
 import { anEpoch, haltingPlan, microBatch, noGradients, perEpoch, seed, shards } from './testing/recorded-epoch.ts';
 
 test('an epoch resumed after any step uses the same samples and reaches the same sums', async () => {
@@ -338,49 +336,4 @@ test('the learning rate follows the steps of the stage, wherever the epoch start
   const { sums } = await trained;
   // Eight steps follow the warm-up, of which these are the fourth and the fifth.
   assert.deepEqual([updates.map(({ learningRate }) => learningRate), sums.learningRate], [[5, 4], 4]);
-});
-
-const part = { gradientNorm: 1, penalty: 0, until: { tensor: 'head/kernel', element: 1 } };
-
-/** The epoch of one of two members, the second of which gets the state from the first until step 3. */
-async function handingOver(self: number) {
-  let next = 1;
-  const isPartial = () => self === 1 && next < 3;
-  const afterStep: StateTransfer['afterStep'] = async (step, apply) => {
-    const applied = apply(isPartial() ? part : null);
-    next = step + 1;
-    return applied;
-  };
-  const members = ['0', '1'].map((incarnation) => ({ incarnation, name: `trainer-${incarnation}` }));
-  const generation = { number: 2, members, shardOwners: [0, 1], firstStep: 1 };
-  const { trained, contributed, asked, updates, done } = anEpoch({
-    member: { self, generation, handOver: { wholeFrom: 3, isPartial, afterStep } },
-    directive: { handOver: { shardOwners: [0, 0] } as HandOver__Output },
-    agreed: () => ({ count: 6, weight: 6 }),
-  });
-  await trained;
-  return {
-    shards: contributed.map((ofStep) => ofStep.map(({ shard }) => shard)),
-    asked,
-    parts: updates.map(({ part }) => part),
-    isPartial: done.map(({ isPartial }) => isPartial),
-  };
-}
-
-test('the member that sends the state computes the shards of a new one until that has all of it', async () => {
-  assert.deepEqual(await handingOver(0), {
-    shards: [[0, 1], [0, 1], [0]],
-    asked: ['fill', '6 then 6', '6 then 4', '4 then 0'],
-    parts: [null, null, null],
-    isPartial: [false, false, false],
-  });
-});
-
-test('a new member updates the part that it has, and computes no features with it', async () => {
-  assert.deepEqual(await handingOver(1), {
-    shards: [[], [], [1]],
-    asked: ['0 then 0', '0 then 3', 'fill', '3 then 0'],
-    parts: [part, part, null],
-    isPartial: [true, false, false],
-  });
 });

@@ -14,8 +14,10 @@ import { notANumber } from '@thaw/common/wire/frames/announcement.ts';
 import type { ShardContribution } from '../../collective/collective.ts';
 import { labelsOf } from '../../data/labels.ts';
 import { trainRefs } from '../stage/train-refs.ts';
-import { fillFeatures, hostedShards } from './epoch.ts';
-import type { EpochWork } from './epoch-work.ts';
+import { type FillWork, fillFeatures } from './epoch-data.ts';
+import { type EpochWork, hostedShards } from './epoch-work.ts';
+
+export interface MeasureWork extends FillWork, Pick<EpochWork, 'collective' | 'link'> {}
 
 /** With this many samples, the error of a mean is 2% of the standard deviation. */
 const samplesMax = 2048;
@@ -25,7 +27,7 @@ const varianceFloor = 0.02;
 const wordRange = 2 ** 50;
 
 /** Returns the weights of the standardization `layer`. The exchange counts as the step before the stage. */
-export async function measureFeatures(work: EpochWork, layer: Layer): Promise<Weights> {
+export async function measureFeatures(work: MeasureWork, layer: Layer): Promise<Weights> {
   const { directive, collective, link, runtime } = work;
   await fillFeatures(work);
   const shards: ShardContribution[] = [];
@@ -45,7 +47,7 @@ export async function measureFeatures(work: EpochWork, layer: Layer): Promise<We
 }
 
 /** Returns the sum of each feature, the sums of their squares, and the number of feature vectors. */
-async function sumShard(work: EpochWork, layer: Layer, shard: number): Promise<Float64Array> {
+async function sumShard(work: MeasureWork, layer: Layer, shard: number): Promise<Float64Array> {
   const { context, runtime, link, revision } = work;
   const { job, shards, graph } = context;
   const order = epochOrder({ seed: job.train.seed, epoch: 0, shard, rows: shards[shard] as Uint32Array });

@@ -4,7 +4,7 @@ import { blockSize } from '@thaw/common/model/block-size.ts';
 import { stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import { refKey, type SampleRef } from '../../cache/level.ts';
 import { probeSamples } from '../probe/probe.ts';
-import { type FillWork, fillFeatures } from './epoch.ts';
+import { type FillWork, fillFeatures } from './epoch-data.ts';
 import { assignedRefs } from './first-pass.ts';
 
 const validation = 70;

@@ -12,8 +12,8 @@ import { probeSamples } from '../probe/probe.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import { rowsNewIn, trainRefs } from '../stage/train-refs.ts';
 import { assignByFile } from './assign-by-file.ts';
-import { type FillWork, remainingViews } from './epoch.ts';
 import { epochBatches } from './epoch-batches.ts';
+import { type FillWork, remainingViews } from './epoch-data.ts';
 
 /** Maximum file bytes per group. A group's files stay in memory while its views are computed. */
 const groupBytesMax = defaultFetchLimits.windowBytes / 2;

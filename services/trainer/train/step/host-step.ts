@@ -31,14 +31,13 @@ export function hostStep({ model, program, state, rule, statistics }: StepOption
       return { shard, gradient, count, weight: count, loss, statistics: packMetrics(metrics, measured) };
     },
     collect: (_step, shards) => ({ shards }),
-    apply(reduced, learningRate, part = null) {
-      const applied = applyUpdate(state, layout, { rule, reduced, learningRate, part });
+    apply(reduced, learningRate) {
+      const applied = applyUpdate(state, layout, { rule, reduced, learningRate });
       if (running.length > 0) {
         const pooled = pooledMoments(statisticsRule(), reduced.statistics, reduced.count);
         updateRunningStatistics(state, running, { pooled, set: false });
       }
-      // A member that holds only a part of the state computes nothing with it: `arrived` writes the weights.
-      if (!part) model.writeWeights(valuesOf(state, names));
+      model.writeWeights(valuesOf(state, names));
       return applied;
     },
     syncState: () => undefined,

@@ -2,26 +2,33 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Observation } from '../../comms/messages.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
-import type { EpochWork } from './epoch-work.ts';
-import { observeStep } from './observe-step.ts';
+import type { EpochWork, RoundOutcome } from './epoch-work.ts';
+import { observeRound } from './observe-step.ts';
 
-function aTrainer(task = 'imageClassification') {
+const reduced = { count: 8, loss: 4, bytes: { sent: 30, received: 12 }, acknowledgedPlan: 0 };
+
+function aTrainer(hasAccuracy = true) {
   const board = progressBoard(newBoardBuffer());
   const observed: Observation[] = [];
   const link = { board, observe: (one: Observation) => observed.push(one) };
-  const steps = (step: number, given: object = {}, exchange = 1, { generation = 5, stage = 1 } = {}) => {
+  const steps = (step: number, given: Partial<RoundOutcome> = {}, exchange = 1, { generation = 5, stage = 1 } = {}) => {
     const work = {
       link,
       directive: { stage, epoch: 2 },
       generation: { number: generation },
-      context: { job: { task, train: {} } },
-      runtime: { layout: { length: 10 } },
+      runtime: { layout: { length: 10 }, bits: 32, hasAccuracy },
     } as unknown as EpochWork;
-    const bytes = { sent: 30, received: 12 };
-    const result = { step, count: 8, loss: 4, figures: { correct: 6 }, bytes, nonFinite: [], ...given };
-    const seconds = { data: 0.5, features: 0.25, compute: 1, exchange, apply: 0.25 };
-    const applied = { penalty: 0.125, learningRate: 0.01, gradientNorm: 3 };
-    observeStep(work, { result, applied, contributions: [{ count: 3 }, { count: 1 }], seconds } as never);
+    const outcome: RoundOutcome = {
+      round: { first: step, last: step },
+      reduced,
+      metrics: { correct: 6 },
+      learningRate: 0.01,
+      applied: { penalty: 0.125, gradientNorm: 3 },
+      stepsSkipped: 0,
+      stepsNonFinite: 0,
+      samples: 4,
+    };
+    observeRound(work, { ...outcome, ...given }, { data: 0.5, features: 0.25, compute: 1, exchange, apply: 0.25 });
   };
   return { board, observed, steps };
 }
@@ -36,20 +43,33 @@ test('the board shows the loss with its penalty, the accuracy, and the total thr
   );
   assert.deepEqual([board.get('learningRate'), board.get('gradientNorm')], [0.01, 3]);
   const [observation] = observed;
-  assert.ok(observation?.kind === 'step');
-  assert.deepEqual([observation.samples, observation.reducedBytes, observation.isFinite], [4, 42, true]);
+  assert.ok(observation?.kind === 'round');
+  assert.deepEqual([observation.samples, observation.reducedBytes, observation.steps], [4, 42, 1]);
+});
+
+test('the times of a round are spread over its steps', () => {
+  const { board, observed, steps } = aTrainer();
+  steps(4, { round: { first: 1, last: 4 } });
+  steps(8, { round: { first: 5, last: 8 } });
+  const fields = ['step', 'stepSeconds', 'ownSeconds', 'exchangeSeconds', 'samplesPerSecond'] as const;
+  assert.deepEqual(
+    fields.map((field) => board.get(field)),
+    [8, 0.75, 0.5, 0.25, 8 / 3],
+  );
+  const [observation] = observed;
+  assert.ok(observation?.kind === 'round');
+  assert.deepEqual([observation.steps, observation.seconds.compute], [4, 0.25]);
 });
 
 test('a step without samples or with an infinite loss keeps the last loss, and is still reported', () => {
   const { board, observed, steps } = aTrainer();
   steps(1);
-  steps(2, { loss: Number.POSITIVE_INFINITY });
-  steps(3, { count: 0, loss: 0 });
-  steps(4, { nonFinite: ['a'] });
-  assert.deepEqual([board.get('loss'), board.get('step')], [0.625, 4]);
+  steps(2, { reduced: { ...reduced, loss: Number.POSITIVE_INFINITY }, metrics: null, stepsNonFinite: 1 });
+  steps(3, { reduced: { ...reduced, count: 0, loss: 0 } });
+  assert.deepEqual([board.get('loss'), board.get('step')], [0.625, 3]);
   assert.deepEqual(
-    observed.map((one) => one.kind === 'step' && one.isFinite),
-    [true, false, true, false],
+    observed.map((one) => one.kind === 'round' && one.stepsNonFinite),
+    [0, 1, 0],
   );
 });
 
@@ -69,7 +89,7 @@ test('seconds are smoothed from the second step of a generation or stage on', ()
 });
 
 test('a task without a notion of correct predictions has no accuracy', () => {
-  const { board, steps } = aTrainer('regression');
+  const { board, steps } = aTrainer(false);
   steps(1);
   assert.ok(Number.isNaN(board.get('accuracy')));
 });

@@ -10,6 +10,7 @@ import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { SampleRef } from '../../cache/level.ts';
+import { tensorSetOf } from '../../collective/announce.ts';
 import { singleMemberCollective, singleMemberGeneration } from '../../collective/single-member.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import { createEngine } from '../../engine/create-engine.ts';
@@ -22,7 +23,6 @@ import {
   smallPreprocessing,
 } from '../../testing/small-model.ts';
 import type { JobContext } from '../stage/job-context.ts';
-import { tensorSetOf } from '../stage/stage-runtime.ts';
 import { measureBlocks, type RankWork } from './rank-blocks.ts';
 
 /** The image size does not matter here, and the JavaScript engine is slow per pixel. */

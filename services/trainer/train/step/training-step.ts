@@ -6,18 +6,15 @@ import type { StepContribution, StepResult } from '../../collective/collective.t
 import type { EngineModel, MicroBatch, StageProgram } from '../../engine/engine.ts';
 import type { StatisticsRule } from '../state/batch-statistics.ts';
 import type { TrainState } from '../state/train-state.ts';
-import type { Applied, HeldPart, UpdateRule } from '../state/update-rule.ts';
+import type { Applied, UpdateRule } from '../state/update-rule.ts';
 
 export interface TrainingStep<Shard extends ComputedShard = ComputedShard> {
   /** Computes a shard's gradient. `buffer` supplies host memory for it, if it needs any. */
   backward(work: ShardWork, buffer: () => Float32Array): Shard;
   /** Returns this member's input to the all-reduce. */
   collect(step: number, shards: readonly Shard[]): Pick<StepContribution, 'shards' | 'summed'>;
-  /**
-   * Applies the all-reduced step to the state and the model's weights. `part`: how much of the state this member holds;
-   * null: all. Throws NonFinite.
-   */
-  apply(result: StepResult, learningRate: number, part?: HeldPart | null): Applied;
+  /** Applies the all-reduced step to the state and the model's weights. Throws NonFinite. */
+  apply(result: StepResult, learningRate: number): Applied;
   /** Brings the values in the TrainState up to date. Call it before reading them. */
   syncState(): void;
   /** Frees the step's own copy of the state, without saving it. The next step starts from the TrainState. */

@@ -18,12 +18,11 @@ import { newBoardBuffer, progressBoard } from '../../../comms/progress-board.ts'
 import type { MicroBatch, StageProgram } from '../../../engine/engine.ts';
 import type { JobContext } from '../../stage/job-context.ts';
 import type { StageRuntime } from '../../stage/stage-runtime.ts';
-import type { HeldPart } from '../../state/update-rule.ts';
 import type { StepDone } from '../checkpoints.ts';
 import { trainEpoch } from '../epoch.ts';
+import { epochData } from '../epoch-data.ts';
 import type { EpochWork } from '../epoch-work.ts';
 import { emptyShard } from '../host-step.ts';
-import { noStateTransfer } from '../state-transfer.ts';
 import { createStepGradients, type StepGradients } from '../step-gradients.ts';
 import type { ShardWork } from '../training-step.ts';
 
@@ -63,10 +62,9 @@ interface Options {
   readonly stageEpochs?: number;
   /** Gradients of the first step that this member has computed before. */
   readonly gradients?: StepGradients;
-  /** Overrides for the directive, the stage, and the member's role in its generation. */
+  /** Overrides for the directive and the stage. */
   readonly directive?: Partial<Train__Output>;
   readonly stage?: Partial<StageRuntime['stage']>;
-  readonly member?: Partial<Pick<EpochWork, 'generation' | 'self' | 'handOver'>>;
 }
 
 export function noGradients(): StepGradients<ShardContribution> {
@@ -83,7 +81,7 @@ export function anEpoch(options: Options = {}) {
   const { agreed = () => ({}), stageEpochs = 1, gradients = noGradients() } = options;
   const seen = { loaded: [] as number[], order: [] as string[], batches: [] as HostBatch[], applied: [] as number[] };
   const asked: string[] = [];
-  const updates: { readonly learningRate: number; readonly part: HeldPart | null }[] = [];
+  const updates: { readonly learningRate: number }[] = [];
   const contributed: (readonly ShardContribution[])[] = [];
   const board = progressBoard(newBoardBuffer());
   const program = {
@@ -136,6 +134,9 @@ export function anEpoch(options: Options = {}) {
     stepsPerEpoch: perEpoch,
     stageSteps: stageEpochs * perEpoch,
     statistics: { moved, adapted: noStatistics },
+    bits: 32,
+    onNonFinite: options.onNonFinite ?? 'fail',
+    hasAccuracy: true,
     backward({ shard, batch, count }: ShardWork): ShardContribution {
       if (count === 0) return emptyShard(shard, moved.length);
       seen.batches.push(batch as HostBatch);
@@ -144,9 +145,9 @@ export function anEpoch(options: Options = {}) {
       return { shard, gradient: new Float32Array(layout.length).fill(1), count, weight: count, loss, statistics };
     },
     collect: (_step: number, computed: readonly ShardContribution[]) => ({ shards: computed }),
-    apply({ step }: StepResult, learningRate: number, part: HeldPart | null) {
+    apply({ step }: StepResult, learningRate: number) {
       seen.applied.push(step);
-      updates.push({ learningRate, part });
+      updates.push({ learningRate });
       return { learningRate, gradientNorm: 1, penalty: 0.25 };
     },
   } as unknown as StageRuntime;
@@ -162,10 +163,12 @@ export function anEpoch(options: Options = {}) {
     afterStep: async (step) => void done.push(step),
   };
   const positions: (readonly [step: number, samples: number])[] = [];
-  const membership = { term: 1, revision: 1, generation, self: 0, handOver: noStateTransfer, ...options.member };
+  const membership = { term: 1, revision: 1, generation, self: 0 };
   const of = { ...membership, directive, context, runtime, collective, link, checkpoints };
   const trained = trainEpoch({
     ...of,
+    data: epochData(of),
+    now: () => performance.now(),
     gradients,
     applied: (step, { count }) => void positions.push([step, Number(count)]),
   });
@@ -173,19 +176,12 @@ export function anEpoch(options: Options = {}) {
 }
 
 function aContext(options: Options): JobContext {
-  const {
-    onNonFinite = 'fail',
-    classWeights = null,
-    mixup = null,
-    cutmix = null,
-    validation = [],
-    views = 1,
-  } = options;
+  const { classWeights = null, mixup = null, cutmix = null, validation = [], views = 1 } = options;
   const rows = Array.from({ length: 19 }, (_, i) => i);
   return {
     job: {
       task: 'imageClassification',
-      train: { seed, onNonFinite, classWeights, mixup, cutmix },
+      train: { seed, classWeights, mixup, cutmix },
       data: { views, augment: [] },
     },
     manifest: {

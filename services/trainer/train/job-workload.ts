@@ -1,0 +1,143 @@
+// The work of a trainer that depends on the job's model and dataset: batches, features, evaluation and measurements.
+
+import { evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
+import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
+import { sourceState } from '@thaw/common/wire/source-state.ts';
+import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
+import type { FeatureWork } from '@thaw/proto/gen/thaw/v1/FeatureWork.ts';
+import { type FeatureCounts, samplesComputed, takeCounts, takeSavings } from '../cache/feature-counts.ts';
+import type { FeatureStore } from '../cache/feature-store.ts';
+import type { LoadBlock } from '../cache/input-level.ts';
+import type { SampleRef } from '../cache/level.ts';
+import type { Collective } from '../collective/collective.ts';
+import type { CommsLink } from '../comms/comms-link.ts';
+import { labelsOf } from '../data/labels.ts';
+import type { Engine, EngineModel } from '../engine/engine.ts';
+import { completePrompts } from '../generation/complete-prompts.ts';
+import type { JobContext } from './stage/job-context.ts';
+import { previousTaskOf, type Stages } from './stage/stage-runtime.ts';
+import type { BaselineCache } from './step/baseline-cache.ts';
+import { beginStage } from './step/begin-stage.ts';
+import { epochData, fillFeatures } from './step/epoch-data.ts';
+import { type Assignment, hostedShards, type Membership } from './step/epoch-work.ts';
+import { evaluateParts, requestedBy } from './step/evaluation.ts';
+import { assignedRefs } from './step/first-pass.ts';
+import { measureBlocks } from './step/rank-blocks.ts';
+import type { Workload } from './trainer.ts';
+
+export interface JobParts {
+  readonly link: CommsLink;
+  readonly context: JobContext;
+  readonly engine: Engine;
+  readonly model: EngineModel;
+  readonly stages: Stages;
+  /** Reads a block of samples in the model's input layout. */
+  readonly loadBlock: LoadBlock;
+  readonly store: FeatureStore;
+  readonly counts: FeatureCounts;
+  readonly collective: Collective;
+  readonly baselines: BaselineCache;
+}
+
+export function jobWorkload(parts: JobParts): Workload {
+  const { link, stages } = parts;
+  const inStage = (assignment: Assignment) => ({ ...parts, ...assignment, runtime: stages.entered() });
+  const written = { bytes: 0 };
+  return {
+    dataOf: (assignment) => epochData(inStage(assignment)),
+    beginStage: (assignment) => beginStage(inStage(assignment), stages),
+    async warmUp(assignment) {
+      await fillFeatures(inStage(assignment));
+      link.check(assignment.revision);
+      stages.entered().warmUp();
+    },
+    shareFeatures: (assignment) => stages.entered().features.share(assignedRefs(inStage(assignment))),
+    evaluate: (work, membership) => evaluate(parts, work, membership),
+    rank: (membership, open) =>
+      stages.withAverages(() => measureBlocks({ ...parts, ...membership, hosted: hostedShards(membership), open })),
+    featureWork: () => featureWork(parts, written),
+  };
+}
+
+async function evaluate(
+  { link, context, stages, model, baselines }: JobParts,
+  work: Evaluate__Output,
+  { generation, self, revision }: Membership,
+) {
+  const runtime = stages.entered();
+  const set = work.split as SetName;
+  const { ids, videos } = columnsOf(context.manifest, set);
+  const { program, features } = set === 'retention' ? previousTaskOf(runtime) : runtime;
+  const blockSize = blockSizeOf(context.graph);
+  const all = evaluationParts(ids.length, blockSize);
+  invariant(all.length === work.partOwners.length, `${all.length} evaluation parts, ${work.partOwners.length} owners`);
+  // The temperature and thresholds are fitted with the same test-time views that inference uses.
+  const usesTestViews = set === 'test' || work.temperatures.length > 0 || work.isForThresholds;
+  const parts = {
+    set,
+    parts: partsOwnedBy(self, work.partOwners, all),
+    labels: (refs: readonly SampleRef[]) => labelsOf(context, refs),
+    samples: ids.length,
+    videos,
+    ...requestedBy(work, context.job.task),
+    views: usesTestViews ? context.job.data.testViews : undefined,
+    blockSize,
+    program,
+    features,
+    board: link.board,
+    checkCanceled: () => checkCanceled(link, revision),
+  };
+  const { prompts } = work;
+  const settings = context.job.model.preprocessing as TextSettings;
+  const promptOptions = { prompts, seed: context.job.train.seed, settings, self, members: generation.members.length };
+  const test = () =>
+    stages.withAverages(async () => ({
+      evaluated: await evaluateParts(parts),
+      completions: await completePrompts(model, {
+        ...promptOptions,
+        board: link.board,
+        checkCanceled: parts.checkCanceled,
+      }),
+    }));
+  const isBaseline = set === 'test' && work.restoreDigest === sourceState && work.stage === 0;
+  return isBaseline ? baselines({ work, self, members: promptOptions.members }, test) : test();
+}
+
+/** Cancellation point: yields to the event loop for messages and decoded samples, then checks for a newer directive. */
+async function checkCanceled(link: CommsLink, revision: number): Promise<void> {
+  await new Promise((resolve) => setImmediate(resolve));
+  link.check(revision);
+}
+
+/** Collects the feature cache's activity since the last call. `written` is its total on disk at that call. */
+function featureWork({ link, engine, store, counts }: JobParts, written: { bytes: number }): FeatureWork {
+  store.shared?.publish();
+  const newCounts = takeCounts(counts);
+  const { memoryHits, diskHits, misses, corrupt, decoded, inputHits } = newCounts;
+  const hits = { memory: memoryHits, disk: diskHits, pixels: inputHits };
+  const bytes = {
+    memory: store.memoryBytes,
+    written: store.folders.reduce((sum, { bytesWritten }) => sum + bytesWritten, 0),
+  };
+  link.observe({ kind: 'features', computed: [...newCounts.computed], hits, misses, decoded, corrupt, bytes });
+  link.observe({ kind: 'engine', ...engine.memory() });
+  const writtenBytes = bytes.written - written.bytes;
+  written.bytes = bytes.written;
+  const saved = takeSavings(counts);
+  return {
+    computed: samplesComputed(newCounts),
+    read: saved.samples,
+    misses,
+    corrupt,
+    memoryBytes: bytes.memory,
+    writtenBytes,
+    savedSeconds: saved.seconds,
+    proved: newCounts.proved,
+    choices: [...newCounts.choices],
+    memoryHits,
+    diskHits,
+  };
+}

@@ -1,0 +1,101 @@
+// Assembles a trainer for the coordinator's job: downloads the job, loads the model, runs the determinism check and
+// reports that it is ready.
+
+import { DurationCache } from '@thaw/common/data/duration-cache.ts';
+import { jobSettingsDigest } from '@thaw/common/job/settings-digests.ts';
+import type { Logger } from '@thaw/common/system/logger.ts';
+import { hasFixedPositions } from '../cache/block-positions.ts';
+import { noFeatureCounts } from '../cache/feature-counts.ts';
+import { openFeatureStore } from '../cache/open-store.ts';
+import { collectiveClient } from '../collective/client.ts';
+import type { Collective } from '../collective/collective.ts';
+import type { CommsLink } from '../comms/comms-link.ts';
+import { openSamples } from '../data/open-samples.ts';
+import { jobWorkload } from './job-workload.ts';
+import { runProbe } from './probe/probe.ts';
+import { probeCache } from './probe/probe-cache.ts';
+import { fetchJob } from './stage/job-context.ts';
+import { loadJobModel } from './stage/load-job-model.ts';
+import { stageFeatures } from './stage/stage-features.ts';
+import { createStages } from './stage/stage-runtime.ts';
+import { baselineCache } from './step/baseline-cache.ts';
+import type { Trainer } from './trainer.ts';
+
+export interface TrainerOptions {
+  readonly incarnation: string;
+  readonly featureBytes: number;
+  /** Disk budget of the cache, unless the job sets one. The default depends on the free space. */
+  readonly diskBytes?: number | undefined;
+  readonly cacheDirectory: string;
+  /** The job's data folder on this machine; null uses the coordinator's path. */
+  readonly dataFolder: string | null;
+  readonly log: Logger;
+  /** The step after which a bit of the weights flips, for tests; null otherwise. */
+  readonly flipBitAfter: number | null;
+}
+
+export async function openTrainer(link: CommsLink, options: TrainerOptions): Promise<Trainer> {
+  link.board.enter('loading');
+  const welcome = await link.welcome();
+  const dataRoot = options.dataFolder || welcome.dataRoot;
+  const context = await fetchJob(link, { ...welcome, dataRoot }, options);
+  const { samples, areLocal, cacheBytes } = await openSamples({
+    ...options,
+    context,
+    servedRoot: welcome.dataRoot,
+    link,
+  });
+  const loaded = await loadJobModel(context, {
+    ...{ samples, lengths: new DurationCache(options.cacheDirectory) },
+    ...(areLocal && { loaderCacheDirectory: options.cacheDirectory }),
+    onBad(bad) {
+      for (const { set, id, reason } of bad) {
+        options.log.warn({ set, id, reason }, 'bad sample');
+        link.observe({ kind: 'badSample', set });
+      }
+      link.send({ badSamples: { samples: bad.map(({ set, id, reason }) => ({ split: set, id, reason })) } });
+    },
+  });
+  const { engine, model, loadBlock } = loaded;
+  const { engineClass } = engine;
+  if (engineClass.device === 'GPU') link.observe({ kind: 'gpuOpened' });
+  const cache = probeCache(options.cacheDirectory, engineClass, loaded.reader.key);
+  const probeOptions = { model, context, loadBlock, hasFixedPositions: hasFixedPositions(engineClass), cache };
+  const probe = await runProbe({ ...probeOptions, tick: () => link.board.tick() });
+  const [collective, stateCollective] = link.startCollectives(2, welcome).map((port) => collectiveClient(port)) as [
+    Collective,
+    Collective,
+  ];
+  const { featureBytes, diskBytes, cacheDirectory, log } = options;
+  const counts = noFeatureCounts();
+  const store = openFeatureStore({
+    ...{ context, memoryBytes: featureBytes, diskBytes, cacheDirectory, counts, log },
+    otherBytes: cacheBytes,
+    writer: cache?.keyOf({ of: 'features' }),
+    bucket: link.features,
+  });
+  const features = stageFeatures({ ...loaded, context, engineClass, store, counts, board: link.board, log });
+  const stages = createStages({ context, model, link, features, log });
+  const { digest: probeDigest, stageDigests: stageProbeDigests } = probe;
+  log.info({ probeDigest, engineClass, ...link.metrics }, 'ready');
+  const { metricsPort } = link.metrics;
+  link.send({ ready: { engineClass, probeDigest, stageProbeDigests: [...stageProbeDigests], metricsPort } });
+  const { graphDigest, weightsDigests, manifestDigest } = welcome;
+  const rules = jobSettingsDigest(context.job, loaded.reader.key);
+  const jobKey = { rules, graphDigest, weightsDigests, manifestDigest, program: stageProbeDigests[0] };
+  const baselines = baselineCache({ cacheDirectory, findings: cache, ofJob: jobKey });
+  return {
+    incarnation: options.incarnation,
+    link,
+    stages,
+    workload: jobWorkload({ link, context, engine, model, stages, loadBlock, store, counts, collective, baselines }),
+    collective,
+    stateCollective,
+    log,
+    now: () => performance.now(),
+    onApplied(step, { generation }) {
+      if (step === options.flipBitAfter) stages.flipBit();
+      log.debug({ step, generation: generation.number, seconds: link.board.get('stepSeconds') }, 'step');
+    },
+  };
+}

@@ -1,0 +1,45 @@
+// Adds up the loss and the metrics of an epoch in fixed point, so that all members and every resumed run agree on them.
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
+import type { EpochWork, RoundOutcome } from './epoch-work.ts';
+
+type Location = Pick<EpochWork, 'directive' | 'runtime'>;
+
+/** Throws NonFinite if divergence makes a sum too large to be exact. */
+export function addRound(location: Location, sums: EpochSums__Output, outcome: RoundOutcome): EpochSums__Output {
+  const { round, reduced, metrics, applied, learningRate } = outcome;
+  const stepsSkipped = sums.stepsSkipped + outcome.stepsSkipped;
+  if (metrics === null) return { ...sums, learningRate, stepsSkipped };
+  const stepsApplied = round.last - round.first + 1 - outcome.stepsSkipped;
+  const values = { loss: reduced.loss, penalty: (applied?.penalty ?? 0) * stepsApplied, ...metrics };
+  const totals = { ...sums.totals };
+  for (const [name, value] of Object.entries(values)) {
+    const total = (totals[name] ?? 0) + Math.round(value * fixedPointScale);
+    if (!Number.isSafeInteger(total)) throw tooLarge(location, round.last, { name, total });
+    totals[name] = total;
+  }
+  return { count: sums.count + reduced.count, stepsSkipped, learningRate, totals };
+}
+
+function tooLarge({ runtime, directive }: Location, step: number, sum: { name: string; total: number }): ThawError {
+  return new ThawError(
+    'NonFinite',
+    `stage "${runtime.stage.name}", step ${step}: the ${sum.name} of this epoch adds up to ${sum.total / fixedPointScale}; ` +
+      `expected less than ${Number.MAX_SAFE_INTEGER / fixedPointScale}. A lower learningRate or gradientClip usually helps`,
+    { data: { stage: directive.stage, step } },
+  );
+}
+
+/** Throws for an epoch without a single sample, which has no loss and no accuracy that could be reported. */
+export function requireSamples({ directive, runtime }: Location, { count, stepsSkipped }: EpochSums__Output): void {
+  if (count > 0) return;
+  const { stage, epochFirstStep, lastStep: step } = directive;
+  const steps = `stage "${runtime.stage.name}", steps ${epochFirstStep} to ${step}: all ${stepsSkipped} were skipped`;
+  const data = { data: { stage, step } };
+  if (runtime.onNonFinite === 'fail')
+    throw new ThawError('TooManyBadSamples', `${steps}, because none of their samples could be read`, data);
+  const reason = 'a loss or gradient contained NaN or infinity or no sample could be read';
+  throw new ThawError('NonFinite', `${steps}, because ${reason}`, data);
+}

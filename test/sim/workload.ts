@@ -1,0 +1,112 @@
+// The simulated work of a trainer: batches, features, evaluation and ranking. Each takes virtual time and checks for new
+// directives where the real one does. Results are functions of the weights.
+
+import { addTotals } from '@thaw/common/evaluation/totals.ts';
+import { someEvaluated } from '@thaw/coordinator/testing/builders.ts';
+import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
+import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
+import type { EpochBatches } from '@thaw/trainer/train/step/epoch-batches.ts';
+import { type Assignment, hostedShards, type Membership } from '@thaw/trainer/train/step/epoch-work.ts';
+import type { Workload } from '@thaw/trainer/train/trainer.ts';
+import { microBatchAt } from './model-state.ts';
+import { samplesOf, wholeModel } from './small-model.ts';
+import type { TrainerProcess } from './trainer-process.ts';
+
+/** The first pass has this many timed parts. */
+export const passParts = 12;
+
+export function simulatedWorkload(self: TrainerProcess): Workload {
+  const { world, link } = self;
+  const batchesOf = ({ directive }: Assignment): EpochBatches => ({
+    cached: () => [],
+    prepare: async () => undefined,
+    async make(step, shard) {
+      await self.work(world.scenario.compute);
+      const at = { step, shard, startsEpoch: step === directive.epochFirstStep };
+      return { shard, batch: microBatchAt(at), count: samplesOf(at) };
+    },
+  });
+  return {
+    dataOf: (assignment) => ({ fill: async () => world.checks.training(self), batchesOf: () => batchesOf(assignment) }),
+    beginStage: async () => undefined,
+    warmUp() {
+      link.board.enter('features');
+      return link.interruptible(self.work(world.scenario.preparing));
+    },
+    shareFeatures: (assignment) => passOver(self, assignment),
+    evaluate: async (work, membership) => ({ evaluated: await evaluateParts(self, work, membership) }),
+    async rank(membership, open) {
+      await open(wholeModel.layout);
+      return rank(self, membership);
+    },
+    featureWork: () => ({}),
+  };
+}
+
+/** A trainer's features reach the shared cache when it finishes or gets other work. A killed trainer leaves nothing. */
+async function passOver(self: TrainerProcess, { generation, self: member }: Membership): Promise<void> {
+  const { world, link } = self;
+  const computed: number[] = [];
+  link.board.enter('features');
+  try {
+    for (let part = member; part < passParts; part += generation.members.length) {
+      if (world.disk.features.has(part)) continue;
+      await link.interruptible(self.work(world.scenario.preparing));
+      link.board.tick();
+      computed.push(part);
+    }
+  } finally {
+    for (const part of computed) world.disk.features.add(part);
+  }
+}
+
+async function evaluateParts(
+  self: TrainerProcess,
+  work: Evaluate__Output,
+  { self: member, revision }: Membership,
+): Promise<Evaluated__Output> {
+  const { link, world } = self;
+  link.board.enter('evaluate');
+  const found: Evaluated__Output[] = [];
+  for (const [part, owner] of work.partOwners.entries()) {
+    if (owner !== member) continue;
+    link.check(revision);
+    await self.work(world.scenario.compute);
+    link.board.tick();
+    found.push(evaluatedPart(self, work, part));
+  }
+  return {
+    parts: found.flatMap(({ parts }) => parts),
+    counts: addTotals(found.map(({ counts }) => ({ sums: {}, counts, kept: {} }))).counts,
+  };
+}
+
+function evaluatedPart({ state }: TrainerProcess, work: Evaluate__Output, part: number): Evaluated__Output {
+  const { split, partOwners, temperatures } = work;
+  const owners = partOwners.map((_, one) => (one === part ? 0 : 1));
+  const once = someEvaluated(owners, 0, state.hash(11, split, part));
+  const losses = temperatures.map((_, i) => [`crossEntropy${i}`, state.hash(1_000_000, split, part, i)]);
+  const parts = once.parts.map((one) => ({ ...one, sums: { ...one.sums, ...Object.fromEntries(losses) } }));
+  return { ...once, parts };
+}
+
+/** Runs one exchange without an update, and computes norms from its sum and the weights. */
+async function rank(self: TrainerProcess, membership: Membership) {
+  const { link, state, world } = self;
+  const { client } = self.collective;
+  const shards = [];
+  for (const [number, shard] of hostedShards(membership).entries()) {
+    link.check(membership.revision);
+    link.board.enter('compute');
+    await self.work(world.scenario.compute);
+    link.board.tick();
+    const { gradient, loss } = state.gradients(wholeModel, { step: 1, shard }, client.gradientAt(number));
+    const count = samplesOf({ step: 1, shard });
+    shards.push({ shard, gradient, count, weight: count, loss });
+  }
+  link.board.enter('exchange');
+  const { sums, exponents } = await link.interruptible(client.exchange({ step: 1, acknowledgedPlan: 0, shards }));
+  const norm = (what: string): number => 1 + state.hash(1000, what, ...sums, ...exponents);
+  const norms = (block: string) => ({ block, gradient: norm(`${block} gradient`), weights: norm(block) });
+  return { count: 64, blocks: ['last', 'middle', 'first'].map(norms) };
+}
