@@ -2,24 +2,16 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { Report } from '@thaw/common/results/report.ts';
 import { taskWorkload, writeWorkload } from '../gpu/workloads.ts';
 import { seededRandom } from '../sim/random.ts';
-import { assertBitwiseIdentical, trainedBy } from '../support/determinism.ts';
+import { trainedBy } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
+import { relativeDistance } from '../support/tensor-distance.ts';
 import { writeChaosJob } from './chaos/chaos-job.ts';
-import { always, atOnce, type Fault } from './chaos/fault.ts';
-import { killOne, killServer } from './chaos/faults/signals.ts';
+import { interrupt, killOne, killServer } from './chaos/faults/signals.ts';
 import { play } from './chaos/play.ts';
-
-const interrupt: Fault = {
-  kind: 'Ctrl-C',
-  isPossible: always,
-  async inject(run) {
-    process.kill(run.pid, 'SIGINT');
-    return { description: 'the run is interrupted', victims: [], healed: atOnce };
-  },
-};
 
 describe('the device path', { skip: await skipWithoutEngine() }, () => {
   it('has one digest for one trainer and for four on two nodes, through kills, a join and a resume', async (context) => {
@@ -49,14 +41,17 @@ describe('the device path', { skip: await skipWithoutEngine() }, () => {
 
   // Between them, these cover cached features, stages without frozen layers, pixels, adapters and generation.
   for (const task of ['objectDetection', 'chat'] as const) {
-    it(`gives the results of the host path with two trainers: ${task}`, async (context) => {
+    it(`gives the losses of the host path with two trainers: ${task}`, async (context) => {
       const folder = await temporaryFolder(context);
       await writeWorkload(folder, taskWorkload(task));
       const trained = (trainers: number, switchValue: string) => {
         process.env.THAW_TEST_DEVICE_PATH = switchValue;
         return trainedBy([trainers], folder, { args: ['--gpus', '0'] });
       };
-      assertBitwiseIdentical(await trained(2, '1'), await trained(1, ''));
+      const losses = ({ stages }: Report): number[] =>
+        stages.flatMap(({ history }) => history.map(({ validation }) => Number(validation?.loss)));
+      const distance = relativeDistance(losses(await trained(2, '1')), losses(await trained(1, '')));
+      assert.ok(distance < 1e-4, `${distance}`);
     });
   }
 });

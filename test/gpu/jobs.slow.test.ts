@@ -23,6 +23,22 @@ it('trains a CNN on Blackwell, with TF32 by default and every part of the update
   assert.ok(counters['flops gemm tf32'] && counters['flops conv f32']);
 });
 
+it('takes local steps on two GPUs, with every part of a round on the GPU', async (context) => {
+  const stages = [{ name: 'all', trainable: ['**'], steps: 5, batchNorm: 'train', l2sp: 0.01 }];
+  const train = { localSteps: 2, ema: { decay: 0.9 }, gradientClip: { norm: 1 } };
+  const job = await aGpuJob(context, { ...images, stages, train }, { NULL_GPU_COUNT: '2' });
+  const { devices } = await trainOnGpu(
+    job,
+    '--trainers',
+    '2',
+    '--set',
+    'trainers.replicas=2',
+    '--set',
+    'trainers.min=2',
+  );
+  assert.equal(devices.length, 2);
+});
+
 it('trains a video transformer without TF32 if the job asks for float32', async (context) => {
   const job = await aGpuJob(context, transformerWorkloads.vjepa2);
   const { gpu, counters } = await trainOnGpu(job, '--set', 'trainers.products=float32');

@@ -104,6 +104,8 @@ async function trainedStages({ job, graph, weights, manifest, dataRoot, plan }: 
       directive,
       runtime,
       now: () => 0,
+      turn: async () => undefined,
+      log: { debug: () => undefined },
       applied: () => undefined,
     };
     await trainEpoch({ ...work, data: epochData(work), ...unitGradients(runtime) });

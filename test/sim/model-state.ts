@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { noStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { MicroBatch, MicroBatchGradient } from '@thaw/trainer/engine/engine.ts';
+import type { Replica } from '@thaw/trainer/train/rounds/replica.ts';
 import type { TrainedStages, TrainingStage } from '@thaw/trainer/train/stage/training-stage.ts';
 import { outlinedState } from '@thaw/trainer/train/state/state-parts.ts';
 import {
@@ -67,7 +68,7 @@ export class ModelState implements TrainedStages {
   }
 
   #openStage(index: number, reset: boolean): TrainingStage {
-    const { plan, optimizers } = this.#scenario;
+    const { plan, optimizers, localSteps } = this.#scenario;
     const { name, stepsPerEpoch, steps } = plan.stages[index] as Scenario['plan']['stages'][number];
     const tensors = stageTensors(index);
     const { layout, specs } = tensors;
@@ -94,7 +95,8 @@ export class ModelState implements TrainedStages {
       },
       state: this.#state,
       rule,
-      statistics: { layout: noStatistics, samplesMax: 1, contributionsMax: 1 },
+      shards: plan.shards,
+      statistics: { layout: noStatistics, samplesMax: plan.shards, contributionsMax: plan.shards },
     });
     return {
       ...step,
@@ -102,7 +104,11 @@ export class ModelState implements TrainedStages {
         this.#changes += 1;
         return step.apply(reduced, learningRate);
       },
-      stage: { name, learningRate: 0.01, warmupSteps: 2, curve: 'linear' },
+      beginRound: (round) => {
+        this.#changes += 1;
+        return inPieces(step.beginRound(round), layout.length);
+      },
+      stage: { name, learningRate: 0.01, warmupSteps: 2, curve: 'linear', localSteps: localSteps[index] as number },
       layout,
       statistics: { moved: noStatistics },
       stepsPerEpoch,
@@ -125,6 +131,38 @@ export class ModelState implements TrainedStages {
   #write(values: Weights): void {
     for (const [name, { data }] of values) this.#weights.set(name, data.slice());
   }
+}
+
+const pieceElements = 7;
+
+/** Writes and reads a round's words piece by piece, as a GPU does. */
+function inPieces(replica: Replica, length: number): Replica {
+  const pieceEnds = Array.from({ length: Math.ceil(length / pieceElements) }, (_, piece) =>
+    Math.min(length, (piece + 1) * pieceElements),
+  );
+  const pieceOf = (vector: Int32Array, piece: number) => vector.subarray(piece * pieceElements, pieceEnds[piece]);
+  const early = new Map<number, Int32Array>();
+  return {
+    ...replica,
+    sum() {
+      const [whole, words] = [replica.sum(), new Int32Array(length)];
+      whole.write(0, new Int32Array(0), words);
+      return {
+        ...whole,
+        pieceEnds,
+        write(piece, _exponents, parts) {
+          pieceOf(parts, piece).set(pieceOf(words, piece));
+          return true;
+        },
+        read: (piece, sums) => void early.set(piece, pieceOf(sums, piece).slice()),
+      };
+    },
+    average(reduced) {
+      const sums = reduced.sums.slice();
+      for (const [piece, values] of early) pieceOf(sums, piece).set(values);
+      replica.average({ ...reduced, sums });
+    },
+  };
 }
 
 function noDevice(): never {

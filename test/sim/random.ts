@@ -14,6 +14,7 @@ const purposes = {
   fuzz: 8,
   sharing: 9,
   mesh: 10,
+  rounds: 11,
 } as const;
 
 export type Purpose = keyof typeof purposes;

@@ -36,6 +36,8 @@ export interface Scenario {
   readonly plan: JobPlan;
   /** The optimizer of each stage. */
   readonly optimizers: readonly Optimizer[];
+  /** The local steps of each stage. */
+  readonly localSteps: readonly number[];
   readonly control: Range;
   readonly exchange: Range;
   /** The share of the exchange's frames that never arrive. */
@@ -91,6 +93,7 @@ export function scenarioOf(seed: number): Scenario {
     seed,
     plan: planOf(chance),
     optimizers: [0, 1, 2].map(() => chance.pick(optimizers)),
+    localSteps: localStepsOf(seed),
     control: [1, chance.pick([2, 20, 300, 1500])],
     exchange: [1, chance.pick([2, 20, 200])],
     lost: chance.pick([0, 0, 0.02, 0.2]),
@@ -113,6 +116,11 @@ export function scenarioOf(seed: number): Scenario {
     preparing: [0, chance.pick([10, 300, 3000])],
   };
   return withMesh(withSharing(chance.happens(0.2) ? withLongSteps(drawn) : drawn));
+}
+
+function localStepsOf(seed: number): number[] {
+  const chance = seededRandom(seed, 'rounds');
+  return [0, 1, 2].map(() => chance.pick([1, 1, 1, 2, 3, 8]));
 }
 
 /** Spreads the trainers over nodes. Those that share no memory may still share a node, as pods do. */

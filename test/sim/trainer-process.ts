@@ -117,8 +117,9 @@ export class TrainerProcess implements Identity {
       workload: simulatedWorkload(this),
       collective: this.collective.client,
       stateCollective: this.#stateCollective.client,
-      log: { info: () => undefined },
+      log: { info: () => undefined, debug: () => undefined },
       now: () => this.now(),
+      turn: () => this.sleep(0),
       onApplied: (step, { generation }) => world.checks.applied(this, { step, generation: generation.number }),
     });
   }

@@ -1,5 +1,5 @@
 // Preloaded into a run's processes by pacing.ts. While the control file exists, a process pauses after it logs a step or
-// prints a text.
+// a local step, or prints a text.
 
 const fs = require('node:fs');
 
@@ -23,7 +23,7 @@ function pauseAfter(owner, method, isMatch) {
 }
 
 if (text === undefined) {
-  const isStep = (data) => typeof data === 'string' && data.endsWith('"msg":"step"}\n');
+  const isStep = (data) => typeof data === 'string' && /"msg":"(local )?step"}\n$/.test(data);
   pauseAfter(fs, 'writeSync', (_descriptor, data) => isStep(data) && JSON.parse(data).step >= from);
 } else {
   let printed = 0;

@@ -6,7 +6,7 @@ import { collectiveClient } from './client.ts';
 import type { OpenOptions } from './collective.ts';
 import type { Outcome } from './core/outcome.ts';
 import type { FromHost, ToHost } from './messages.ts';
-import { wordVector } from './shared-buffers.ts';
+import { stepBuffers } from './shared-buffers.ts';
 import { serveSingleMember, singleMemberGeneration } from './single-member.ts';
 
 const layout = tensorLayout([{ name: 'head/bias', shape: [3] }]);
@@ -208,18 +208,23 @@ test('a caller that sums its own gradients writes them once the scale is known, 
   const members = ['a', 'b'].map((name) => ({ name, incarnation: name.repeat(16) }));
   await open(1, { generation: { ...opening.generation, members } });
   const { memory } = heard().opening;
-  const replies = [false, true];
-  const write = (exponents: Int32Array, target: Int32Array): boolean => {
-    target.fill(exponents[0] as number);
+  const replies = [false, true, true];
+  const write = (piece: number, exponents: Int32Array, parts: Int32Array): boolean => {
+    parts.fill(piece + (exponents[0] as number), 2 * piece, 2 + piece);
     return replies.shift() ?? assert.fail('out of memory');
   };
-  const summed = { maxima: Uint32Array.of(5), statistics: BigInt64Array.of(2n), write };
+  const read: number[] = [];
+  const measured = { maxima: Uint32Array.of(5), statistics: BigInt64Array.of(2n) };
+  const summed = { ...measured, pieceEnds: [2, 3], write, read: (piece: number) => void read.push(piece) };
   const shards = [{ shard: 0, gradient: null, count: 1, weight: 1, loss: 1, statistics: BigInt64Array.of(1n) }];
   const result = collective.exchange({ step: 1, acknowledgedPlan: 0, shards, summed });
-  const { announcement, isSummed } = heard();
-  assert.deepEqual([isSummed, ...announcement.maxima, ...announcement.statistics], [true, 5, 1n, 2n]);
-  for (const step of [9, 1, 1, 1]) tell({ kind: 'scaled', opening: 1, step, exponents: Int32Array.of(7) });
+  const { announcement, pieceEnds } = heard();
+  assert.deepEqual([...pieceEnds, ...announcement.maxima, ...announcement.statistics], [2, 3, 5, 1n, 2n]);
+  for (const step of [9, 1]) tell({ kind: 'reduced', opening: 1, step, piece: step });
+  for (const step of [9, 1, 1, 1])
+    tell({ kind: 'scaled', opening: 1, step, exponents: Int32Array.of(7), order: [1, 0] });
   await assert.rejects(result, /out of memory/);
-  assert.deepEqual([heard(), heard()], [{ kind: 'summed', opening: 1, step: 1 }, undefined]);
-  assert.deepEqual([...wordVector(memory)], [7, 7, 7]);
+  const written = (pieces: number) => ({ kind: 'written', opening: 1, step: 1, pieces });
+  assert.deepEqual([heard(), heard(), heard()], [written(1), written(2), undefined]);
+  assert.deepEqual([[...stepBuffers(memory, 1).parts], read], [[7, 7, 8], [1]]);
 });

@@ -11,6 +11,7 @@ import { announcementOf, broadcastAnnouncement } from './announce.ts';
 import type { Collective, OpenOptions, StepContribution, StepResult, SummedGradients } from './collective.ts';
 import { outcomeOf } from './core/outcome.ts';
 import { scaleOf } from './core/scale.ts';
+import type { StepBuffers } from './core/step-record.ts';
 import { attachKernelMemory, loadVectorKernels } from './core/vector-kernels.ts';
 import { loadMemoryFiles } from './memory-file.ts';
 import type { FromHost, ToHost } from './messages.ts';
@@ -155,7 +156,8 @@ function exchange(state: State, local: StepContribution): Promise<StepResult> {
   const announcement = announcementOf(opened, gradients, local);
   if (summed && opened.generation.members.length === 1) return localResult(state, opened, step, announcement);
   words.fill(buffers.given, step);
-  if (summed) return begin(state, opened, { step, announcement, gradients: [0], shards: [], isSummed: true }, summed);
+  if (summed)
+    return begin(state, opened, { step, announcement, gradients: [], shards: [], pieceEnds: summed.pieceEnds }, summed);
   return begin(state, opened, {
     step,
     announcement,
@@ -234,7 +236,10 @@ function received(state: State, message: FromHost): void {
       state.closing.shift()?.resolve();
       break;
     case 'scaled':
-      writeSum(state, message);
+      copyPieces(state, message, (summed, { parts }) => writeParts(state, message, summed, parts));
+      break;
+    case 'reduced':
+      copyPieces(state, message, (summed, { sums }) => summed.read?.(message.piece, sums));
       break;
     case 'done':
       finish(state, message);
@@ -246,13 +251,31 @@ function received(state: State, message: FromHost): void {
   if (!isWaiting(state)) state.port.unref();
 }
 
-function writeSum(state: State, { opening, step, exponents }: Extract<FromHost, { kind: 'scaled' }>): void {
+/** Lets the caller of a pending exchange copy from or to the step's buffers. */
+function copyPieces(
+  state: State,
+  { step }: { readonly step: number },
+  copy: (summed: SummedGradients, buffers: StepBuffers) => void,
+): void {
   const { opened, exchange: pending } = state;
-  if (!opened || pending?.step !== step) return;
+  if (!opened || pending?.step !== step || !pending.summed) return;
   try {
-    if (pending.summed?.write(exponents, wordVector(opened.memory))) post(state, { kind: 'summed', opening, step });
+    copy(pending.summed, stepBuffers(opened.memory, step));
   } catch (thrown) {
     fail(state, toThawError(thrown));
+  }
+}
+
+function writeParts(
+  state: State,
+  scaled: Extract<FromHost, { kind: 'scaled' }>,
+  summed: SummedGradients,
+  parts: Int32Array,
+): void {
+  const { opening, step, exponents, order } = scaled;
+  for (const [index, piece] of order.entries()) {
+    if (!summed.write(piece, exponents, parts)) return;
+    post(state, { kind: 'written', opening, step, pieces: index + 1 });
   }
 }
 

@@ -78,11 +78,15 @@ export interface SummedGradients {
   readonly maxima: Uint32Array;
   /** Statistics that are already summed over the shards. They follow those of the shards in the result. */
   readonly statistics: BigInt64Array;
+  /** Where each piece of the vector ends. Pieces are sent and received while others are still being copied. */
+  readonly pieceEnds: readonly number[];
   /**
-   * Writes the sum of the quantized gradients, once the members have agreed on the exponents. It is never called on a
-   * single member. Returns false if the caller has abandoned the step.
+   * Writes one piece of the sum of the quantized gradients into the whole vector `parts`, once the members have agreed on
+   * the exponents. It is never called on a single member. Returns false if the caller has abandoned the step.
    */
-  write(exponents: Int32Array, target: Int32Array): boolean;
+  write(piece: number, exponents: Int32Array, parts: Int32Array): boolean;
+  /** Called for some of the pieces whose all-reduced `sums` are complete before the step is. */
+  read?(piece: number, sums: Int32Array): void;
 }
 
 export interface ShardContribution {

@@ -160,7 +160,7 @@ export async function startCollectiveHost(
         return port.postMessage(reply);
       }
       case 'begin':
-      case 'summed':
+      case 'written':
         return exchanges.get(port)?.receive(message);
       case 'close':
         exchanges.get(port)?.leave();

@@ -36,10 +36,11 @@ export type ToHost =
       readonly gradients: readonly number[];
       /** The shard of each gradient. */
       readonly shards: readonly number[];
-      /** Whether the compute thread writes the integer sum to the vector itself, when it receives `scaled`. */
-      readonly isSummed?: boolean;
+      /** Set if the compute thread writes the step's parts itself, in these pieces, when it receives `scaled`. */
+      readonly pieceEnds?: readonly number[];
     }
-  | { readonly kind: 'summed'; readonly opening: number; readonly step: number }
+  /** The first `pieces` pieces of the order in `scaled` are written. */
+  | { readonly kind: 'written'; readonly opening: number; readonly step: number; readonly pieces: number }
   | { readonly kind: 'close' };
 
 /** The messages about a step, which the open exchange handles. */
@@ -48,7 +49,16 @@ export type StepMessage = Exclude<ToHost, { kind: 'open' | 'close' }>;
 export type FromHost =
   /** The collective is open. `machine` is the machine ID in this member's announcements. */
   | { readonly kind: 'opened'; readonly opening: number; readonly machine: bigint }
-  | { readonly kind: 'scaled'; readonly opening: number; readonly step: number; readonly exponents: Int32Array }
+  | {
+      readonly kind: 'scaled';
+      readonly opening: number;
+      readonly step: number;
+      readonly exponents: Int32Array;
+      /** The pieces, in the order in which they are sent. */
+      readonly order: readonly number[];
+    }
+  /** A piece's sums are complete. */
+  | { readonly kind: 'reduced'; readonly opening: number; readonly step: number; readonly piece: number }
   | {
       readonly kind: 'done';
       readonly opening: number;

@@ -6,6 +6,7 @@ import { generationSubjects } from '@thaw/common/wire/frames/subjects.ts';
 import { createExchange, type Effect } from './core/exchange.ts';
 import { type ChunkLocation, type GeometryOptions, geometryDefaults, geometryOf, sendOrder } from './core/geometry.ts';
 import { copyWords, type GradientSum, quantizeRange, roundingKey } from './core/gradient-sum.ts';
+import { type PieceSchedule, pieceSchedule } from './core/pieces.ts';
 import { attachKernelMemory } from './core/vector-kernels.ts';
 import { frameSender } from './frame-sender.ts';
 import type { Transport } from './links.ts';
@@ -101,8 +102,8 @@ export function openExchange(transport: Transport, options: OpenExchangeOptions)
   let gradientShards: readonly number[] = [];
   /** The sum being quantized, once the step has a scale. `chunks` counts the finished chunks in send order. */
   let quantizing: (GradientSum & { readonly step: number; chunks: number }) | null = null;
-  /** The contents of `gradients`: floats to quantize, words to copy, or nothing until the compute thread has summed. */
-  let given: 'floats' | 'words' | 'pending' = 'floats';
+  /** Set if the compute thread writes the parts: how many pieces it has written, and how many it was told to read. */
+  let pieces: (PieceSchedule & { written: number; reduced: number }) | null = null;
   let waiting = '';
 
   const applyEffects = (effects: readonly Effect[]): void => {
@@ -114,25 +115,36 @@ export function openExchange(transport: Transport, options: OpenExchangeOptions)
         const { step, exponents } = effect;
         const keys = bits === 16 ? gradientShards.map((shard) => roundingKey(step, shard)) : null;
         quantizing = { step, chunks: 0, layout, exponents, gradients, keys, target: stepBuffers(memory, step).parts };
-        if (given === 'pending') post({ kind: 'scaled', opening: opening.opening, step, exponents });
+        if (pieces) post({ kind: 'scaled', opening: opening.opening, step, exponents, order: pieces.order });
       } else finished(effect);
     }
   };
   /** Quantizes the chunks that are due, and sends each while it is still in the CPU cache. */
   const quantizeDueChunks = (): void => {
-    while (quantizing && given !== 'pending' && exchange.isNextDue()) {
+    while (quantizing && exchange.isNextDue()) {
+      if (pieces && pieces.written < (pieces.needed[quantizing.chunks] as number)) return;
       const { start, end } = order[quantizing.chunks++] as ChunkLocation;
-      if (given === 'floats') quantizeRange(quantizing, start, end);
-      else copyWords(quantizing, start, end);
+      if (sender !== null) copyWords(quantizing, start, end);
+      else if (!pieces) quantizeRange(quantizing, start, end);
       applyEffects(exchange.quantized(quantizing.step, quantizing.chunks));
+    }
+  };
+  const reportReducedPieces = (): void => {
+    while (pieces && quantizing) {
+      const piece = pieces.order[pieces.reduced];
+      if (piece === undefined || !pieces.chunksOf[piece]?.every(exchange.hasSum)) return;
+      pieces.reduced += 1;
+      post({ kind: 'reduced', opening: opening.opening, step: quantizing.step, piece });
     }
   };
   const applyAndFlush = (effects: readonly Effect[]): void => {
     applyEffects(effects);
     quantizeDueChunks();
     frames.flush();
+    reportReducedPieces();
   };
   const finished = ({ outcome }: Extract<Effect, { kind: 'done' }>): void => {
+    pieces = null;
     const now = timer.now();
     const scaled = started.scaled || now;
     bufferStates.free(buffers.given, outcome.step);
@@ -174,12 +186,11 @@ export function openExchange(transport: Transport, options: OpenExchangeOptions)
       : [];
   const stopTicking = timer.every(tickMilliseconds, tick);
   const begin = (message: Extract<StepMessage, { kind: 'begin' }>): void => {
-    const { step, announcement, isSummed } = message;
+    const { step, announcement, pieceEnds } = message;
     quantizing = null;
     gradients = message.gradients.map((vector) => gradientVector(memory, vector));
     gradientShards = message.shards;
-    if (isSummed) given = 'pending';
-    else given = sender === null ? 'floats' : 'words';
+    pieces = pieceEnds ? { ...pieceSchedule(order, pieceEnds), written: 0, reduced: 0 } : null;
     Object.assign(started, { begun: timer.now(), scaled: 0, sentBytes: frames.sentBytes, receivedBytes });
     bufferStates.free(buffers.sums, step);
     bufferStates.fill(buffers.sums, step);
@@ -190,8 +201,8 @@ export function openExchange(transport: Transport, options: OpenExchangeOptions)
     receive(message) {
       if (message.opening !== opening.opening) return;
       if (message.kind === 'begin') return begin(message);
-      if (message.step !== quantizing?.step) return;
-      given = 'words';
+      if (!pieces || message.step !== quantizing?.step) return;
+      pieces.written = message.pieces;
       applyAndFlush([]);
     },
     drained: () => frames.drained(),

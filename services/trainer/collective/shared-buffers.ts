@@ -183,7 +183,7 @@ export function vectorsWith(memory: SharedMemory, gradients: readonly Float32Arr
   });
 }
 
-/** The buffer for a broadcast sender's data, or for a sum that the compute thread has quantized. */
+/** The buffer for a broadcast sender's data. */
 export function wordVector(memory: SharedMemory): Int32Array {
   const { buffer, byteOffset, length } = gradientVector(memory, 0);
   return new Int32Array(buffer, byteOffset, length);

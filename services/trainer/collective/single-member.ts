@@ -50,7 +50,7 @@ export function serveSingleMember(port: MessagePort): void {
         post({ kind: 'opened', opening: message.opening.opening, machine: open.machine });
         break;
       case 'begin':
-      case 'summed':
+      case 'written':
         open?.receive(message);
         break;
       case 'close':

@@ -51,6 +51,8 @@ export async function runRangeTest(subject: RangeSubject, notify: (notice: Notic
     link,
     checkpoints: noCheckpoints,
     now: () => performance.now(),
+    turn: async () => undefined,
+    log: { debug: () => undefined },
     applied: () => undefined,
   };
   try {

@@ -1,6 +1,7 @@
 // Assembles a trainer for the coordinator's job: downloads the job, loads the model, runs the determinism check and
 // reports that it is ready.
 
+import { setImmediate as turn } from 'node:timers/promises';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { jobSettingsDigest } from '@thaw/common/job/settings-digests.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
@@ -93,6 +94,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
     stateCollective,
     log,
     now: () => performance.now(),
+    turn,
     onApplied(step, { generation }) {
       if (step === options.flipBitAfter) stages.flipBit();
       log.debug({ step, generation: generation.number, seconds: link.board.get('stepSeconds') }, 'step');

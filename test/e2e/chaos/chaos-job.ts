@@ -9,6 +9,7 @@ const perClass = 60;
 export interface ChaosJob {
   /** The number of epochs in each of the two stages. */
   readonly epochs: number;
+  readonly localSteps?: number;
 }
 
 /** The total number of steps. The job has no early stopping. */
@@ -16,7 +17,7 @@ export function stepsOf({ epochs }: ChaosJob): number {
   return 2 * epochs * stepsPerEpoch;
 }
 
-const changes = ({ epochs }: ChaosJob): Fields => ({
+const changes = ({ epochs, localSteps = 1 }: ChaosJob): Fields => ({
   metadata: { name: 'chaos' },
   spec: {
     model: {
@@ -28,6 +29,7 @@ const changes = ({ epochs }: ChaosJob): Fields => ({
     snapshot: { everySeconds: 0.5 },
     train: {
       microBatch: 2,
+      localSteps,
       ema: { decay: 0.9 },
       schedule: {
         stages: [

@@ -9,7 +9,7 @@ import { type Planned, type Schedule, type Trigger, triggerText } from './schedu
 
 export interface PlayOptions extends Omit<RunOptions, 'trainers' | 'env'> {
   /** Slows training from a step until a trigger, so that a short job cannot finish before the trigger. */
-  readonly slow?: { readonly from: number; readonly until: Trigger };
+  readonly slow?: { readonly from: number; readonly milliseconds?: number; readonly until: Trigger };
 }
 
 export interface Happened {

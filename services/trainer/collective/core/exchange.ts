@@ -67,6 +67,8 @@ export interface Exchange {
   quantized(step: number, chunks: number): Effect[];
   /** Whether the next chunk in send order should be quantized now; chunks beyond the send window can wait. */
   isNextDue(): boolean;
+  /** Whether the current step has the complete sum of a chunk. */
+  hasSum(location: ChunkLocation): boolean;
   /** Takes a decoded frame of this generation. Throws ProtocolViolation when a member breaks the protocol. */
   receive(frame: Frame, borrow?: Borrow): Effect[];
   /** Sends NACKs for missing frames when due. Call it about every 50 ms; `now` is monotonic milliseconds. */
@@ -102,6 +104,7 @@ export function createExchange(options: ExchangeOptions): Exchange {
     begin: (step, announcement, buffers) => begin(state, step, { announcement, buffers }),
     quantized: (step, chunks) => onQuantized(state, step, chunks),
     isNextDue: () => isNextDue(state),
+    hasSum: ({ slice, chunk }) => state.current?.isHeld[chunkNumber(geometry, slice, chunk)] === 1,
     receive: (frame, borrow = borrowNothing) => receive(state, frame, borrow),
     tick: (now) => tick(state, now),
     waitingFor: () => (state.current ? waitingFor(state.current) : []),

@@ -54,7 +54,7 @@ export function quantizeRange(sum: GradientSum, start: number, end: number): voi
   }
 }
 
-/** Fills target[start, end) with 32-bit words that replace the gradients: a broadcast's data, or a finished sum. */
+/** Fills target[start, end) with the 32-bit words of a broadcast, which replace the gradients. */
 export function copyWords({ gradients: [words], target }: GradientSum, start: number, end: number): void {
   if (words) target.set(new Int32Array(words.buffer, words.byteOffset + start * 4, end - start), start);
 }

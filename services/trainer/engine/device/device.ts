@@ -32,9 +32,14 @@ export interface FunctionDefinition {
   readonly label: string;
   readonly inputs: readonly Node[];
   readonly outputs: readonly Node[];
-  /** Whether TensorFlow may rewrite the graph. It reorders arithmetic, which changes rounding. */
-  readonly isOptimized: boolean;
+  readonly compilation: Compilation;
 }
+
+/**
+ * `exact` runs every operation as written. `optimized` lets Grappler rewrite the graph, and `fused` compiles it with
+ * XLA. Both change rounding, in the same way on every trainer of an engine class.
+ */
+export type Compilation = 'exact' | 'optimized' | 'fused';
 
 export class Device {
   readonly library: Library;
@@ -126,14 +131,15 @@ export class Device {
   #execute(
     name: string,
     inputs: readonly DeviceTensor[],
-    { outputs, isOptimized }: FunctionDefinition,
+    { outputs, compilation }: FunctionDefinition,
   ): DeviceTensor[] {
     const { library } = this;
     const operation = this.#checked((status) => library.TFE_NewOp(this.#context, name, status));
     try {
       this.#checked((status) => library.TFE_OpSetDevice(operation, this.#name, status));
       // Grappler optimizes a function only if the call has a ConfigProto. An empty one selects the defaults.
-      if (isOptimized) library.TFE_OpSetAttrString(operation, 'config_proto', '', 0);
+      if (compilation === 'optimized') library.TFE_OpSetAttrString(operation, 'config_proto', '', 0);
+      if (compilation === 'fused') library.TFE_OpSetAttrBool(operation, '_XlaMustCompile', 1);
       // TFE_Execute checks the inputs.
       for (const { handle } of inputs) library.TFE_OpAddInput(operation, handle, library.status);
       const results = new BigUint64Array(outputs.length);

@@ -33,6 +33,8 @@ export function graphOps(graph: GraphBuilder) {
     sub: binary('Sub'),
     mul: binary('Mul'),
     div: binary('RealDiv'),
+    maximum: binary('Maximum'),
+    minimum: binary('Minimum'),
     atLeast: binary('GreaterEqual'),
     atMost: binary('LessEqual'),
     and: binary('BitwiseAnd'),

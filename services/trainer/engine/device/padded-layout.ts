@@ -1,12 +1,21 @@
 // The layout of gradients and training state on a device: one matrix in which every tensor starts a new row and is
 // padded with zeros. A row belongs to one tensor, so per-tensor factors broadcast over rows and one kernel processes
-// many tensors. The matrix is processed in chunks, which bounds the memory of float64 intermediates.
+// many tensors. Kernels process the matrix in chunks, and it crosses the bus in smaller pieces.
 
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 
 export const rowElements = 256;
-/** Rows per chunk: 16 MiB in float32, which keeps a GPU busy for longer than a kernel launch takes. */
-const chunkRowsDefault = 2 ** 14;
+
+export interface Partitioning {
+  readonly chunkRows: number;
+  readonly pieceRows: number;
+}
+
+/**
+ * An update needs a second copy of the chunk that it replaces, so a chunk has at most 256 MiB. Most models have one.
+ * A piece has 4 MiB: its copy takes longer than the call, and the network need not wait for more.
+ */
+const partitioningDefault: Partitioning = { chunkRows: 2 ** 18, pieceRows: 2 ** 12 };
 
 export interface PaddedLayout extends TensorLayout {
   /** The first row of each entry. */
@@ -14,6 +23,7 @@ export interface PaddedLayout extends TensorLayout {
   /** For each row, the index of its entry. */
   readonly entryOfRow: Int32Array;
   readonly chunks: readonly Chunk[];
+  readonly pieces: readonly Piece[];
 }
 
 export interface Chunk {
@@ -21,11 +31,16 @@ export interface Chunk {
   readonly rows: number;
 }
 
+export interface Piece extends Chunk {
+  /** The index of the chunk that contains the piece. */
+  readonly chunk: number;
+}
+
 export function paddedLength(length: number): number {
   return Math.ceil(length / rowElements) * rowElements;
 }
 
-export function paddedLayout(layout: TensorLayout, chunkRows = chunkRowsDefault): PaddedLayout {
+export function paddedLayout(layout: TensorLayout, { chunkRows, pieceRows } = partitioningDefault): PaddedLayout {
   const firstRows: number[] = [];
   let rows = 0;
   for (const { length } of layout.entries) {
@@ -34,11 +49,31 @@ export function paddedLayout(layout: TensorLayout, chunkRows = chunkRowsDefault)
   }
   const entryOfRow = new Int32Array(rows);
   for (const [entry, first] of firstRows.entries()) entryOfRow.fill(entry, first, firstRows[entry + 1]);
-  const chunks = Array.from({ length: Math.ceil(rows / chunkRows) }, (_, index) => ({
-    firstRow: index * chunkRows,
-    rows: Math.min(chunkRows, rows - index * chunkRows),
+  const chunks = split({ firstRow: 0, rows }, chunkRows);
+  const pieces = chunks.flatMap((rowsOf, chunk) => split(rowsOf, pieceRows).map((piece) => ({ ...piece, chunk })));
+  return { ...layout, firstRows, entryOfRow, chunks, pieces };
+}
+
+function split({ firstRow, rows }: Chunk, rowsMax: number): Chunk[] {
+  return Array.from({ length: Math.ceil(rows / rowsMax) }, (_, index) => ({
+    firstRow: firstRow + index * rowsMax,
+    rows: Math.min(rowsMax, rows - index * rowsMax),
   }));
-  return { ...layout, firstRows, entryOfRow, chunks };
+}
+
+/** The index of each row's first element in the unpadded vector. */
+export function rowStarts(layout: PaddedLayout): Uint32Array {
+  return Uint32Array.from(layout.entryOfRow, (_, row) => rowStart(layout, row));
+}
+
+/** Where each piece ends in the unpadded vector. */
+export function pieceEnds(layout: PaddedLayout): number[] {
+  return [...layout.pieces.slice(1).map(({ firstRow }) => rowStart(layout, firstRow)), layout.length];
+}
+
+function rowStart({ entries, entryOfRow, firstRows }: PaddedLayout, row: number): number {
+  const entry = entryOfRow[row] as number;
+  return (entries[entry]?.offset as number) + (row - (firstRows[entry] as number)) * rowElements;
 }
 
 /** The host's values of each entry, as 32-bit elements. An entry without values is all zeros on the device. */

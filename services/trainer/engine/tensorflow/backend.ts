@@ -122,7 +122,7 @@ export class TensorflowBackend extends tf.KernelBackend {
   /** Takes over a finished graph. It runs in a session, or as a function whose outputs stay on the `device`. */
   open(graph: GraphBuilder, inputs: readonly Node[], outputs: readonly Node[], device: Device | null): Executable {
     if (device) {
-      const compiled = device.define(graph, { label: 'graph', inputs, outputs, isOptimized: true });
+      const compiled = device.define(graph, { label: 'graph', inputs, outputs, compilation: 'optimized' });
       graph.dispose();
       return {
         run: (tensors) =>

@@ -105,6 +105,7 @@ export interface Library {
   TFE_NewOp(context: Pointer, name: string, status: Pointer): Pointer;
   TFE_OpSetDevice(operation: Pointer, device: string, status: Pointer): void;
   TFE_OpSetAttrString(operation: Pointer, name: string, value: string, bytes: number): void;
+  TFE_OpSetAttrBool(operation: Pointer, name: string, value: number): void;
   TFE_OpAddInput(operation: Pointer, handle: Pointer, status: Pointer): void;
   TFE_Execute(operation: Pointer, results: BigUint64Array, count: Int32Array, status: Pointer): void;
   TFE_DeleteOp(operation: Pointer): void;
@@ -202,6 +203,7 @@ const signatures: Readonly<Record<keyof Functions, readonly [string, ...string[]
   TFE_NewOp: [pointer, pointer, text, pointer],
   TFE_OpSetDevice: ['void', pointer, text, pointer],
   TFE_OpSetAttrString: ['void', pointer, text, text, 'size_t'],
+  TFE_OpSetAttrBool: ['void', pointer, text, 'uint8_t'],
   TFE_OpAddInput: ['void', pointer, pointer, pointer],
   TFE_Execute: ['void', pointer, pointer, pointer, pointer],
   TFE_DeleteOp: ['void', pointer],

@@ -18,6 +18,12 @@ export interface DeviceStatistics {
   sum(shards: readonly { readonly moments: DeviceTensor | null; readonly count: number }[]): BigInt64Array;
   /** Updates the running statistics from the all-reduced sums. */
   update(sums: BigInt64Array, samples: number): void;
+  /** Replaces the running statistics with those that the sums describe, after a round of `steps`. */
+  set(sums: BigInt64Array, samples: number, steps: number): void;
+  /** Returns a reference to the running statistics, which the caller disposes. */
+  share(): DeviceTensor;
+  /** Updates a replica's running statistics with a micro-batch's, and disposes the old ones. */
+  follow(local: DeviceTensor, moments: DeviceTensor): DeviceTensor;
   /** Copies the running statistics into the TrainState. */
   download(): void;
   dispose(): void;
@@ -43,6 +49,19 @@ export function deviceStatistics(device: Device, { model, state, statistics: rul
   let running = device.write({ dtype: 'float32', shape: [length] }, (values) => {
     for (const { tensor, start } of parts) (values as Float32Array).set(tensor.value, start);
   });
+  const following = deviceKernel(device, 'statistics', (ops, local, moments) => {
+    const shares = entries.flatMap(({ channels, momentum }) => new Array<number>(2 * channels).fill(1 - momentum));
+    return [ops.add(local, ops.mul(ops.sub(moments, local), ops.vector(shares, 'float32')))];
+  });
+  /** `kept` is a factor on each layer's momentum. */
+  const pool = (sums: BigInt64Array, { samples, kept, steps }: Record<'samples' | 'kept' | 'steps', number>): void => {
+    const numbers = constantOf([samples, kept], 'float64');
+    const [updated, ...views] = updating.run(running, numbers, { shape: [length], values: sums });
+    running.dispose();
+    running = updated;
+    model.adoptWeights(new Map(parts.map(({ name }, index) => [name, views[index] as DeviceTensor])));
+    for (const { tensor } of parts) tensor.updates += steps;
+  };
   return {
     sum(shards) {
       const counts = constantOf(
@@ -55,22 +74,20 @@ export function deviceStatistics(device: Device, { model, state, statistics: rul
       sums.dispose();
       return values;
     },
-    update(sums, samples) {
-      const [updated, ...views] = updating.run(running, constantOf([samples], 'float64'), {
-        shape: [length],
-        values: sums,
-      });
-      running.dispose();
-      running = updated;
-      model.adoptWeights(new Map(parts.map(({ name }, index) => [name, views[index] as DeviceTensor])));
-      for (const { tensor } of parts) tensor.updates += 1;
+    update: (sums, samples) => pool(sums, { samples, kept: 1, steps: 1 }),
+    set: (sums, samples, steps) => pool(sums, { samples, kept: 0, steps }),
+    share: () => device.share(running),
+    follow(local, moments) {
+      const [followed] = following.run(local, moments);
+      local.dispose();
+      return followed;
     },
     download: () =>
       device.read(running, (values) => {
         for (const { tensor, start, channels } of parts)
           tensor.value.set(values.subarray(start, start + channels) as Float32Array);
       }),
-    dispose: () => disposeAll([summing, updating, running]),
+    dispose: () => disposeAll([summing, updating, following, running]),
   };
 }
 
@@ -101,7 +118,8 @@ function sumGraph(ops: GraphOps, rule: Rule, inputs: readonly Node[]): Node {
 
 function updateGraph(ops: GraphOps, rule: Rule, inputs: readonly Node[]): Node {
   const { add, sub, mul, div } = ops;
-  const [running, samples, sums] = inputs as [Node, Node, Node];
+  const [running, numbers, sums] = inputs as [Node, Node, Node];
+  const [samples, kept] = ops.split(numbers, 0) as [Node, Node];
   const { reference, meanOf, isVariance, scale, column } = channelsOf(ops, rule, running);
   const centered = div(
     div(ops.cast(sums, 'float64'), scale),
@@ -111,9 +129,13 @@ function updateGraph(ops: GraphOps, rule: Rule, inputs: readonly Node[]): Node {
     ),
   );
   const meanOffset = meanOf(centered);
-  const variance = ops.op('Maximum', [sub(centered, mul(meanOffset, meanOffset)), ops.scalar(0, 'float64')]);
+  const variance = ops.maximum(sub(centered, mul(meanOffset, meanOffset)), 0);
   const pooled = ops.select(isVariance, variance, add(reference, meanOffset));
-  const [before, now] = [column(({ momentum }) => momentum), column(({ momentum }) => 1 - momentum)];
+  const before = mul(
+    column(({ momentum }) => momentum),
+    kept,
+  );
+  const now = sub(ops.scalar(1, 'float64'), before);
   return ops.cast(add(mul(reference, before), mul(pooled, now)), 'float32');
 }
 

@@ -1,28 +1,34 @@
 // The training step of GPU jobs. Weights, optimizer state and gradients stay on the device. A single trainer moves no
 // gradient at all; with several, each downloads the quantized sum of its shards and uploads the all-reduced sum.
 
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { packMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import { statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
-import type { ShardContribution, SummedGradients } from '../../collective/collective.ts';
+import type { ShardContribution, StepResult } from '../../collective/collective.ts';
 import type { SumBits } from '../../collective/core/scale.ts';
 import { type Device, disposeAll } from '../../engine/device/device.ts';
-import { paddedLayout } from '../../engine/device/padded-layout.ts';
+import { type Partitioning, paddedLayout } from '../../engine/device/padded-layout.ts';
 import type { DeviceGradient } from '../../engine/engine.ts';
 import { withTrainingRemedies } from '../../engine/gpu-memory-error.ts';
-import { valuesOf } from '../state/train-state.ts';
+import type { Replica } from '../rounds/replica.ts';
+import { type TensorState, valuesOf } from '../state/train-state.ts';
+import { type Applied, becameNonFinite } from '../state/update-rule.ts';
 import { emptyShard } from '../step/host-step.ts';
 import type { ComputedShard, StepOptions, TrainingStep } from '../step/training-step.ts';
-import { type DeviceMatrix, deviceMatrix } from './device-matrix.ts';
+import { deviceMatrix } from './device-matrix.ts';
 import { type DeviceOptimizer, deviceOptimizer } from './device-optimizer.ts';
-import { type DeviceStatistics, deviceStatistics } from './device-statistics.ts';
+import { deviceReplica, type RoundKernels, roundKernels, type SharedState } from './device-replica.ts';
+import { deviceState } from './device-state.ts';
+import { deviceStatistics } from './device-statistics.ts';
 import { type DeviceSum, deviceSum, type MeasuredGradient } from './device-sum.ts';
+import { type DeviceTransfer, deviceTransfer } from './device-transfer.ts';
 
 export interface DeviceStepOptions extends StepOptions {
   readonly device: Device;
   readonly bits: SumBits;
   readonly microBatch: number;
-  /** Tests set fewer than the default, to split small models into several chunks. */
-  readonly chunkRows?: number;
+  /** Tests set fewer rows than the default, to split small models into several chunks and pieces. */
+  readonly partitioning?: Partitioning;
 }
 
 interface DeviceShard extends ComputedShard {
@@ -36,13 +42,13 @@ interface ShardResults extends MeasuredGradient, Pick<DeviceGradient, 'moments' 
 }
 
 /** Everything that the step holds on the device. */
-interface Resident {
-  readonly matrix: DeviceMatrix;
+interface Resident extends SharedState {
   readonly sum: DeviceSum;
-  readonly optimizer: DeviceOptimizer;
-  readonly statistics: DeviceStatistics | null;
-  /** The shards with samples in the step that is being all-reduced. */
-  collected: readonly DeviceShard[];
+  /** A stage uses one of these two, which is created on first use. */
+  optimizer?: DeviceOptimizer;
+  rounds?: RoundKernels;
+  /** The shards with samples in the step that is being all-reduced, and the transfer of their sum. */
+  collected: { readonly shards: readonly DeviceShard[]; readonly transfer: DeviceTransfer } | null;
   /** Whether the device has newer values than the TrainState. */
   isAhead: boolean;
 }
@@ -71,53 +77,42 @@ export function deviceStep(options: DeviceStepOptions): TrainingStep<DeviceShard
         };
       });
     },
-    collect: (step, shards) =>
+    collect: (step, shards) => onDevice((loaded) => collect(loaded, { ...options, step }, shards)),
+    apply: (result, learningRate) => onDevice((loaded) => apply(loaded, options, result, learningRate)),
+    beginRound: (round) =>
       onDevice((loaded) => {
-        loaded.collected = shards.filter(({ results }) => results !== null);
-        if (loaded.collected.length > 0) return { shards: shards.map(contributionOf), summed: summed(loaded, step) };
-        return { shards: shards.map(({ shard }) => emptyShard(shard, options.statistics.layout.length)) };
-      }),
-    apply: (result, learningRate) =>
-      onDevice((loaded) => {
-        const { sum, optimizer, statistics, collected } = loaded;
-        const sums = result.isLocal ? sum.quantize(resultsOf(collected), result) : sum.upload(result.sums);
-        disposeAll(collected);
+        loaded.rounds ??= roundKernels(loaded.matrix, options);
         loaded.isAhead = true;
-        try {
-          statistics?.update(result.statistics, result.count);
-          return optimizer.update(sums, result, learningRate);
-        } finally {
-          disposeAll(sums);
-        }
+        return withRemedies(deviceReplica(options, { ...loaded, ...loaded.rounds }, round), options.microBatch);
       }),
     syncState() {
       if (!resident?.isAhead) return;
-      resident.optimizer.download();
+      resident.state.download();
       resident.statistics?.download();
       resident.isAhead = false;
     },
     release() {
       if (!resident) return;
-      disposeAll([resident.optimizer, resident.statistics, resident.sum, resident.matrix]);
+      const { collected, optimizer, rounds, sum, matrix } = resident;
+      disposeAll([collected?.transfer, optimizer, rounds, resident.state, resident.statistics, sum, matrix]);
       // The model's weights are views, and a single one would keep all values on the device.
       const { model, state, program, statistics } = options;
       model.writeWeights(
         valuesOf(state, [...program.layout.entries.map(({ name }) => name), ...statisticsNames(statistics.layout)]),
       );
-      resident.collected = [];
       resident = null;
     },
   };
 }
 
 function load(options: DeviceStepOptions): Resident {
-  const matrix = deviceMatrix(options.device, paddedLayout(options.program.layout, options.chunkRows));
+  const matrix = deviceMatrix(options.device, paddedLayout(options.program.layout, options.partitioning));
   return {
     matrix,
     sum: deviceSum(matrix, options.bits),
-    optimizer: deviceOptimizer(matrix, options),
+    state: deviceState(matrix, options),
     statistics: options.statistics.layout.length > 0 ? deviceStatistics(options.device, options) : null,
-    collected: [],
+    collected: null,
     isAhead: false,
   };
 }
@@ -131,18 +126,68 @@ function contributionOf({ shard, results }: DeviceShard): ShardContribution {
   return { shard, gradient: null, count, weight: count, loss, statistics: packMetrics(metrics, new BigInt64Array(0)) };
 }
 
-function summed(resident: Resident, step: number): SummedGradients {
-  const { sum, statistics, collected } = resident;
-  const results = resultsOf(collected);
+function collect(resident: Resident, options: StepOptions & { step: number }, all: readonly DeviceShard[]) {
+  const { matrix, sum, statistics } = resident;
+  const shards = all.filter(({ results }) => results !== null);
+  const results = resultsOf(shards);
+  const transfer = deviceTransfer(matrix, (exponents) =>
+    results.length > 0 && resultsOf(shards).length === results.length
+      ? sum.quantize(results, { step: options.step, exponents })
+      : null,
+  );
+  resident.collected?.transfer.dispose();
+  resident.collected = { shards, transfer };
+  if (results.length === 0)
+    return { shards: all.map(({ shard }) => emptyShard(shard, options.statistics.layout.length)) };
+  const measured = { maxima: sum.maximaOf(results), statistics: statistics?.sum(results) ?? new BigInt64Array(0) };
+  return { shards: all.map(contributionOf), summed: { ...transfer, ...measured } };
+}
+
+function apply(resident: Resident, { rule }: StepOptions, reduced: StepResult, learningRate: number): Applied {
+  const { matrix, state, statistics, collected } = resident;
+  invariant(collected !== null && reduced.weight > 0, 'an update without samples');
+  resident.optimizer ??= deviceOptimizer(matrix, { rule, isLocal: false });
+  const { optimizer } = resident;
+  const sums = collected.transfer.sums(reduced);
+  disposeAll([collected.transfer, ...collected.shards]);
+  resident.isAhead = true;
+  state.count(1);
+  statistics?.update(reduced.statistics, reduced.count);
+  const table = optimizer.tableOf({ ...reduced, learningRate, updates: state.tensors.map(({ updates }) => updates) });
+  const measured = optimizer.measure(table, sums, state.matrices);
+  const totals = optimizer.update(table, sums, state.matrices, measured);
+  disposeAll([table, measured, ...sums]);
+  state.publish(state.matrices);
+  const { nonFinite, ...applied } = optimizer.read(totals);
+  totals.dispose();
+  if (nonFinite.length === 0) return { learningRate, ...applied };
+  state.download();
+  throw becameNonFinite(...firstNonFinite(resident, nonFinite), { rule, reduced });
+}
+
+/** Names the tensor, and `value` or its slot. A gradient whose square overflows counts against the value. */
+function firstNonFinite(
+  { matrix, state }: SharedState,
+  [entry = 0]: readonly number[],
+): [tensor: string, part: string] {
+  const { value, slots } = state.tensors[entry] as TensorState;
+  const [part = 'value'] = [['value', value] as const, ...slots].find(([, all]) => !all.every(Number.isFinite)) ?? [];
+  return [matrix.layout.entries[entry]?.name as string, part];
+}
+
+/** Adds the remedies to an out-of-memory error of the methods that allocate. */
+function withRemedies(replica: Replica, microBatch: number): Replica {
+  const guarded =
+    <Args extends unknown[], T>(method: (...args: Args) => T) =>
+    (...args: Args): T =>
+      withTrainingRemedies(microBatch, () => method(...args));
+  const { beginShard, backward, update, endShard, average } = replica;
   return {
-    maxima: sum.maximaOf(results),
-    statistics: statistics?.sum(results) ?? new BigInt64Array(0),
-    write(exponents, target) {
-      if (resident.collected !== collected || resultsOf(collected).length < results.length) return false;
-      const sums = sum.quantize(results, { step, exponents });
-      sum.download(sums, target);
-      disposeAll(sums);
-      return true;
-    },
+    ...replica,
+    beginShard: guarded(beginShard),
+    backward: guarded(backward),
+    update: guarded(update),
+    endShard: guarded(endShard),
+    average: guarded(average),
   };
 }

@@ -1,14 +1,14 @@
 // Measures, quantizes and sums a trainer's shard gradients on the device. The integers are those that
-// collective/core/gradient-sum.ts computes on the host.
+// collective/core/gradient-sum.ts computes on the host, because every operation but the rounding is exact.
 
 import { roundingKey } from '../../collective/core/gradient-sum.ts';
 import type { SumBits } from '../../collective/core/scale.ts';
 import { type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
-import { deviceKernel } from '../../engine/device/device-kernel.ts';
+import { deviceKernel, fusedKernel } from '../../engine/device/device-kernel.ts';
 import type { GraphOps } from '../../engine/device/graph-ops.ts';
-import { entriesOf, type PaddedLayout, rowElements } from '../../engine/device/padded-layout.ts';
+import { rowElements } from '../../engine/device/padded-layout.ts';
 import type { Node } from '../../engine/tensorflow/graph.ts';
-import { constantOf } from '../../engine/tensorflow/tensor-memory.ts';
+import { type Constant, constantOf } from '../../engine/tensorflow/tensor-memory.ts';
 import { type Chunks, chunkAt, type DeviceMatrix } from './device-matrix.ts';
 
 export interface MeasuredGradient {
@@ -28,38 +28,37 @@ export interface DeviceSum {
     gradients: readonly MeasuredGradient[],
     scale: { readonly step: number; readonly exponents: Int32Array },
   ): Chunks;
-  upload(sums: Int32Array): Chunks;
-  download(sums: Chunks, target: Int32Array): void;
   dispose(): void;
 }
 
-/**
- * Adding this to a float64 rounds it half to even, and leaves the integer in the low 32 bits of the result. TensorFlow's
- * Rint takes eight kernels on a GPU.
- */
-const roundingOffset = 1.5 * 2 ** 52;
-
 export function deviceSum(matrix: DeviceMatrix, bits: SumBits): DeviceSum {
   const { device, layout } = matrix;
-  const measuring = deviceKernel(device, 'maxima', (ops, gradient) => [
-    tensorMaxima(ops, layout, gradient),
-    ...layout.chunks.map(({ firstRow, rows }) => ops.slice(gradient, firstRow, rows)),
-  ]);
-  const quantizing = deviceKernel(device, 'quantize', (ops, ...inputs) => {
-    const [factors, keys, entries, starts, ...gradients] = inputs as [Node, Node, Node, Node, ...Node[]];
-    const factor = ops.gather(factors, entries);
-    const noise = bits === 16 ? roundingNoise(ops, starts, keys) : [];
-    const rounded = gradients.map((gradient, index) => {
-      const scaled = ops.mul(gradient, factor);
-      const wide = ops.cast(noise[index] ? ops.add(scaled, noise[index]) : scaled, 'float64');
-      return ops.bitcast(ops.add(wide, roundingOffset), 'int64');
-    });
-    return [ops.bitcast(ops.cast(ops.op('AddN', [rounded]), 'int32'), 'float32')];
+  const measuringRows = fusedKernel(device, 'row_maxima', (ops, chunk) => {
+    // A maximum may drop NaN, depending on the kernel.
+    const infinity = ops.scalar(Number.POSITIVE_INFINITY, 'float32');
+    return [ops.max(ops.select(ops.op('IsNan', [chunk]), infinity, ops.op('Abs', [chunk])), [1])];
   });
-  const starts = rowStarts(matrix);
+  // A deterministic segment reduction is a sequential loop in XLA.
+  const measuring = deviceKernel(device, 'maxima', (ops, ...rows) => {
+    const segments = [ops.vector(layout.entryOfRow, 'int64'), ops.scalar(layout.entries.length)];
+    return [ops.op('UnsortedSegmentMax', [ops.concat(rows), ...segments])];
+  });
+  const quantizing = fusedKernel(device, 'quantize', (ops, ...inputs) => {
+    const [factors, entries, starts, ...rest] = inputs as [Node, Node, Node, ...Node[]];
+    const noise = bits === 16 ? roundingNoise(ops, starts, rest.pop() as Node) : [];
+    const factor = ops.gather(factors, entries);
+    const rounded = rest.map((gradient, index) => {
+      const scaled = ops.mul(gradient, factor);
+      return ops.cast(ops.op('Rint', [noise[index] ? ops.add(scaled, noise[index]) : scaled]), 'int32');
+    });
+    return [ops.bitcast(rounded.reduce(ops.add), 'float32')];
+  });
   return {
     measure(gradient) {
-      const [maxima, ...chunks] = measuring.run(gradient);
+      const chunks = matrix.chunksOf(gradient);
+      const rows = chunks.map((chunk) => measuringRows.run(chunk)[0]);
+      const [maxima] = measuring.run(...rows);
+      disposeAll(rows);
       return { maxima, chunks };
     },
     maximaOf(gradients) {
@@ -72,58 +71,35 @@ export function deviceSum(matrix: DeviceMatrix, bits: SumBits): DeviceSum {
       return new Uint32Array(largest.buffer);
     },
     quantize(gradients, { step, exponents }) {
-      const factors = device.upload(
-        constantOf(
-          Array.from(exponents, (exponent) => 2 ** exponent),
-          'float32',
-          [exponents.length, 1],
-        ),
-      );
-      const keys = device.upload(
-        constantOf(
-          gradients.map(({ shard }) => roundingKey(step, shard) >>> 0),
-          'float64',
-        ),
-      );
-      const matrices = [matrix.entries, starts, ...gradients.map(({ chunks }) => chunks)];
-      const sums = layout.chunks.map((_, index) => quantizing.run(factors, keys, ...chunkAt(index, matrices))[0]);
-      disposeAll([factors, keys]);
+      const powers = Array.from(exponents, (exponent) => 2 ** exponent);
+      const factors = device.upload(constantOf(powers, 'float32', [exponents.length, 1]));
+      const keys = bits === 16 ? [device.upload(keysOf(gradients.map(({ shard }) => roundingKey(step, shard))))] : [];
+      const matrices = [matrix.entries, matrix.starts, ...gradients.map(({ chunks }) => chunks)];
+      const sums = layout.chunks.map((_, index) => quantizing.run(factors, ...chunkAt(index, matrices), ...keys)[0]);
+      disposeAll([factors, ...keys]);
       return sums;
     },
-    upload: (sums) => matrix.upload(entriesOf(layout, sums)),
-    download: (sums, target) => matrix.download(sums, entriesOf(layout, target)),
-    dispose: () => disposeAll([measuring, quantizing, ...starts]),
+    dispose: () => disposeAll([measuringRows, measuring, quantizing]),
   };
 }
 
-function tensorMaxima(ops: GraphOps, { entries, entryOfRow }: PaddedLayout, gradient: Node): Node {
-  const magnitudes = ops.op('Abs', [gradient]);
-  // A maximum may drop NaN, depending on the kernel. A sum never does.
-  const hasNan = ops.op('IsNan', [ops.sum(magnitudes, [1])]);
-  const rows = ops.select(hasNan, ops.scalar(Number.POSITIVE_INFINITY, 'float32'), ops.max(magnitudes, [1]));
-  return ops.op('UnsortedSegmentMax', [rows, ops.vector(entryOfRow, 'int64'), ops.scalar(entries.length)]);
-}
-
-/** For each chunk, the index of each row's first element in the unpadded vector, [rows, 1]. */
-function rowStarts({ device, layout: { chunks, entries, entryOfRow, firstRows } }: DeviceMatrix): DeviceTensor[] {
-  const starts = Uint32Array.from(
-    entryOfRow,
-    (entry, row) => (entries[entry]?.offset as number) + (row - (firstRows[entry] as number)) * rowElements,
-  );
-  return chunks.map(({ firstRow, rows }) =>
-    device.upload({ shape: [rows, 1], values: starts.subarray(firstRow, firstRow + rows) }),
+/** Rounding keys in the form that roundingNoise() takes. */
+export function keysOf(keys: readonly number[]): Constant {
+  return constantOf(
+    keys.map((key) => key >>> 0),
+    'uint32',
   );
 }
 
 /** The noise of stochastic rounding in [-0.5, 0.5) for each key, with the hash of `dither` in vector-kernels.wat. */
-function roundingNoise(ops: GraphOps, starts: Node, keys: Node): Node[] {
+export function roundingNoise(ops: GraphOps, starts: Node, keys: Node): Node[] {
   const { add, and, mul, shiftRight, xor } = ops;
   const element = add(starts, ops.vector([...Array(rowElements).keys()], 'uint32'));
   const counter = add(mul(shiftRight(element, 3), 4), and(element, 3));
   const half = mul(and(element, 4), 4);
   const mix = (x: Node, shift: number): Node => xor(x, shiftRight(x, shift));
   return ops.split(keys, 0).map((key) => {
-    const hash = mix(mul(mix(mul(mix(add(counter, ops.cast(key, 'uint32')), 16), 0x7feb352d), 15), 0x846ca68b), 16);
+    const hash = mix(mul(mix(mul(mix(add(counter, key), 16), 0x7feb352d), 15), 0x846ca68b), 16);
     return ops.sub(mul(ops.cast(and(shiftRight(hash, half), 0xffff), 'float32'), 2 ** -16), 0.5);
   });
 }

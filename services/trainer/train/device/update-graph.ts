@@ -1,68 +1,93 @@
-// One chunk's weight update as a TensorFlow graph. It has the float64 operations of update-kernels.wat in the same
-// order, so every element gets the same bits. Only the sums for the gradient norm and the penalty have another order.
+// One chunk's weight update as a float32 graph, which XLA fuses into one pass over the state. The formulas are those of
+// update-kernels.wat.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
-import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import type { GraphOps } from '../../engine/device/graph-ops.ts';
 import type { Node } from '../../engine/tensorflow/graph.ts';
 import { slotNames } from '../state/optimizers.ts';
 import { isPenalized, type UpdateRule } from '../state/update-rule.ts';
 
-/** The columns of the table that has a row of factors for each tensor. */
-export const factorNames = ['scale', 'weight', 'l2', 'clip', 'rate', 'decay'] as const;
+/** The columns of the table that has a row of factors for each tensor. The mean gradient is sum x scale x share. */
+export const factorNames = ['scale', 'share', 'l2', 'rate', 'decay'] as const;
 export type Factors<T> = Readonly<Record<(typeof factorNames)[number], T>>;
 
 /**
- * The inputs of both graphs. `totals` accumulates over the chunks: the squared gradient norm, twice the penalty, and the
- * number of non-finite vectors. `state` has the value, the slots, and the average once there is one.
+ * The inputs of both graphs. `totals` has the squared gradient norm, twice the penalty, and a nonFiniteMark(). `state`
+ * has the slots, and the average once there is one.
  */
-type Inputs = [totals: Node, table: Node, entries: Node, sums: Node, anchor: Node, value: Node, ...state: Node[]];
+type Inputs = [totals: Node, table: Node, entries: Node, sum: Node, anchor: Node, value: Node, ...state: Node[]];
 
-/** Returns the new totals. Clipping needs them before the update. */
-export function measureGraph(ops: GraphOps, rule: UpdateRule, inputs: Node[]): Node[] {
-  return [gradientOf(ops, rule, inputs as Inputs).totalsWith(ops.scalar(0, 'float64'))];
+export interface UpdateKind {
+  readonly rule: UpdateRule;
+  /** Whether the gradient is a shard's floats in a local step, instead of all-reduced integers. */
+  readonly isLocal: boolean;
 }
 
-/** Returns the new totals, then the new value, slots and average. */
-export function updateGraph(ops: GraphOps, rule: UpdateRule, inputs: Node[]): Node[] {
+/** Returns the totals with this chunk's gradient. */
+export function measureGraph(ops: GraphOps, kind: UpdateKind, inputs: Node[]): Node[] {
+  const [totals, table, entries] = inputs as Inputs;
+  const { gradient, penalties } = gradientOf(ops, kind, inputs as Inputs);
+  const squares = ops.sum(ops.mul(gradient, gradient), [1]);
+  const total = (rows: Node | null): Node => (rows ? ops.sum(ops.cast(rows, 'float64')) : ops.scalar(0, 'float64'));
+  const sums = ops.add(totals, ops.stack([total(squares), total(penalties), total(null)]));
+  return [withNonFiniteMark(ops, sums, { table, entries, isFinite: ops.op('IsFinite', [squares]) })];
+}
+
+/** Takes the totals of all chunks' gradients. Returns the new totals, then the new value, slots and average. */
+export function updateGraph(ops: GraphOps, kind: UpdateKind, inputs: Node[]): Node[] {
   const { add, sub, mul } = ops;
-  const wide = (x: Node): Node => ops.cast(x, 'float64');
-  const narrow = (x: Node): Node => ops.cast(x, 'float32');
-  const { gradient, w, state, factors, totalsWith } = gradientOf(ops, rule, inputs as Inputs);
-  const g = rule.clipNorm === null ? gradient : mul(gradient, factors.clip);
-  const [stepped, ...slots] = optimizerStep(ops, rule.optimizer, { w, g, rate: factors.rate, slots: state.map(wide) });
-  const value = narrow(sub(stepped, mul(factors.decay, w)));
-  const updated = [value, ...slots.map(narrow)];
-  const areFinite = updated.map((vector) => wide(ops.all(ops.op('IsFinite', [vector]))));
-  const totals = totalsWith(areFinite.reduce((count, flag) => sub(count, flag), ops.scalar(updated.length, 'float64')));
-  const { emaDecay } = rule;
-  if (emaDecay === null) return [totals, ...updated];
-  const average = state[slotNames(rule.optimizer).length];
-  return [
-    totals,
-    ...updated,
-    average ? narrow(add(mul(wide(average), emaDecay), mul(wide(value), 1 - emaDecay))) : value,
-  ];
+  const [totals, table, entries, , , w, ...state] = inputs as Inputs;
+  const { clipNorm, emaDecay, optimizer } = kind.rule;
+  const { gradient, factors } = gradientOf(ops, kind, inputs as Inputs);
+  const g = clipNorm === null ? gradient : mul(gradient, clipFactor(ops, totals, clipNorm));
+  const [stepped, ...slots] = optimizerStep(ops, kind.rule, { w, g, rate: factors.rate, slots: state });
+  const value = sub(stepped, mul(factors.decay, w));
+  // A replica's state is checked when its shard ends.
+  if (kind.isLocal) return [totals, value, ...slots];
+  const checked = withNonFiniteMark(ops, totals, { table, entries, isFinite: finiteRows(ops, [value, ...slots]) });
+  if (emaDecay === null) return [checked, value, ...slots];
+  const average = state[slotNames(optimizer).length];
+  return [checked, value, ...slots, average ? add(average, mul(sub(value, average), 1 - emaDecay)) : value];
 }
 
-/** The mean gradient, including penalties. */
-function gradientOf(ops: GraphOps, rule: UpdateRule, [totals, table, entries, sums, anchor, value, ...state]: Inputs) {
-  const { add, sub, mul, div, cast } = ops;
+/** Looks up each row's factors, [rows, 1], in the columns of a table. */
+export function columnsOf<Name extends string>(ops: GraphOps, names: readonly Name[], table: Node, entries: Node) {
   const columns = ops.split(ops.gather(table, entries), 1);
-  const factors = Object.fromEntries(factorNames.map((name, index) => [name, columns[index]])) as Factors<Node>;
-  const w = cast(value, 'float64');
-  const mean = div(mul(cast(ops.bitcast(sums, 'int32'), 'float64'), factors.scale), factors.weight);
-  let gradient = cast(cast(mean, 'float32'), 'float64');
-  let penalty = ops.scalar(0, 'float64');
-  if (isPenalized(rule)) {
-    const away = sub(w, cast(anchor, 'float64'));
-    const [l2, l2sp] = [mul(factors.l2, w), mul(away, rule.l2sp)];
-    gradient = add(add(gradient, l2), l2sp);
-    penalty = ops.sum(add(mul(l2, w), mul(l2sp, away)));
-  }
-  const squares = ops.sum(mul(gradient, gradient));
-  const totalsWith = (nonFinite: Node): Node => add(totals, ops.stack([squares, penalty, nonFinite]));
-  return { gradient, w, state, factors, totalsWith };
+  return Object.fromEntries(names.map((name, index) => [name, columns[index]])) as Record<Name, Node>;
+}
+
+/** Whether each row is finite in all of the matrices. */
+export function finiteRows(ops: GraphOps, matrices: readonly Node[]): Node {
+  const flags = matrices.map((matrix) => ops.op('IsFinite', [matrix]));
+  return ops.all(
+    flags.reduce((all, flag) => ops.op('LogicalAnd', [all, flag])),
+    [1],
+  );
+}
+
+/** Raises the third total to the number of tensors from the first one with NaN or infinity on. It stays 0 without any. */
+export function withNonFiniteMark(ops: GraphOps, totals: Node, rows: { table: Node; entries: Node; isFinite: Node }) {
+  const remaining = ops.sub(ops.scalar(rows.table.shape[0] as number, 'float32'), ops.cast(rows.entries, 'float32'));
+  const mark = ops.max(ops.select(rows.isFinite, ops.scalar(0, 'float32'), remaining));
+  const [squares, penalties, before] = ops.split(totals, 0) as [Node, Node, Node];
+  return ops.concat([squares, penalties, ops.maximum(before, ops.cast(mark, 'float64'))]);
+}
+
+function clipFactor(ops: GraphOps, totals: Node, clipNorm: number): Node {
+  const norm = ops.op('Sqrt', [ops.slice(totals, 0, 1)]);
+  return ops.cast(ops.div(ops.scalar(clipNorm, 'float64'), ops.maximum(norm, clipNorm)), 'float32');
+}
+
+/** The mean gradient including penalties, and twice the penalty of each row. */
+function gradientOf(ops: GraphOps, { rule, isLocal }: UpdateKind, [, table, entries, sum, anchor, w]: Inputs) {
+  const { add, sub, mul } = ops;
+  const factors = columnsOf(ops, factorNames, table, entries);
+  const floats = isLocal ? sum : mul(ops.cast(ops.bitcast(sum, 'int32'), 'float32'), factors.scale);
+  const mean = mul(floats, factors.share);
+  if (!isPenalized(rule)) return { gradient: mean, penalties: null, factors };
+  const away = sub(w, anchor);
+  const [l2, l2sp] = [mul(factors.l2, w), mul(away, rule.l2sp)];
+  return { gradient: add(add(mean, l2), l2sp), penalties: ops.sum(add(mul(l2, w), mul(l2sp, away)), [1]), factors };
 }
 
 interface Operands {
@@ -73,10 +98,12 @@ interface Operands {
 }
 
 /** Returns the value before weight decay, then the slots in the order of slotNames(). */
-function optimizerStep(ops: GraphOps, optimizer: Optimizer, { w, g, rate, slots }: Operands): [Node, ...Node[]] {
+function optimizerStep(ops: GraphOps, rule: UpdateRule, { w, g, rate, slots }: Operands): [Node, ...Node[]] {
+  const { optimizer, squareFactor = 1 } = rule;
   const { add, sub, mul, div } = ops;
   const sqrt = (x: Node): Node => ops.op('Sqrt', [x]);
-  const meanSquare = (before: Node, decay: number): Node => add(mul(before, decay), mul(mul(g, 1 - decay), g));
+  const meanSquare = (before: Node, decay: number): Node =>
+    add(mul(before, decay), mul(mul(g, (1 - decay) * squareFactor), g));
   const [first, second] = slots as readonly [Node, Node];
   switch (optimizer.kind) {
     case 'sgd':

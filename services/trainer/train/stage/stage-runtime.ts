@@ -12,6 +12,7 @@ import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { probeWeights, standardizationOf } from '@thaw/common/model/standardization.ts';
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
+import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
@@ -260,6 +261,7 @@ function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
   const { context, model, stage, statistics, program, oldTask, features, state, changed } = parts;
   const { layout } = program;
   const { moved } = statistics;
+  const hasLocalSteps = localStepsOf(stage) > 1;
   const steps = stepsPerEpoch(
     context.shards.map(({ length }) => length),
     stage.microBatch,
@@ -277,10 +279,14 @@ function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
     grids: { input: inputGrids(context.graph), boundary: boundaryGrids(context.graph, program.partition.boundary) },
     stepsPerEpoch: steps,
     stageSteps: stageStepsMax(stage, steps),
-    bits: sumBitsOf(context),
+    // A round's words have their own format, which int16 does not change.
+    bits: hasLocalSteps ? 32 : sumBitsOf(context),
     onNonFinite: context.job.train.onNonFinite,
     hasAccuracy: objectiveOf(context.job.task).learning.isCorrect !== undefined,
-    gradientBuffers: (shards) => (model.device ? 1 : shards),
+    gradientBuffers(shards) {
+      if (model.device) return 0;
+      return hasLocalSteps ? 1 : shards;
+    },
     backward: step.backward,
     collect: step.collect,
     warmUp() {
@@ -292,6 +298,10 @@ function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
       changed();
       return step.apply(reduced, learningRate);
     },
+    beginRound(round) {
+      changed();
+      return step.beginRound(round);
+    },
   };
 }
 
@@ -302,6 +312,7 @@ function openStep({ context, model, index, stage, statistics, program, state }: 
     model,
     program,
     state,
+    shards,
     rule: updateRuleOf(context, { index, stage }, program.layout),
     statistics: { layout: statistics.moved, samplesMax: shards * microBatch, contributionsMax: shards },
   };

@@ -9,7 +9,7 @@ import type { SumBits } from '../../collective/core/scale.ts';
 import type { TrainState } from '../state/train-state.ts';
 import type { TrainingStep } from '../step/training-step.ts';
 
-export interface TrainingStage extends Pick<TrainingStep, 'backward' | 'collect' | 'apply'> {
+export interface TrainingStage extends Pick<TrainingStep, 'backward' | 'collect' | 'apply' | 'beginRound'> {
   readonly stage: Pick<ResolvedStage, 'name' | 'learningRate' | 'warmupSteps' | 'curve' | 'localSteps'>;
   /** The trainable tensors. */
   readonly layout: TensorLayout;

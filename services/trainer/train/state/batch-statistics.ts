@@ -92,7 +92,7 @@ export function pooledMoments(rule: StatisticsRule, sums: BigInt64Array, samples
 export function updateRunningStatistics(
   state: TrainState,
   { entries }: StatisticsLayout,
-  { pooled, set }: { readonly pooled: Float64Array; readonly set: boolean },
+  { pooled, set }: { readonly pooled: ArrayLike<number>; readonly set: boolean },
 ): void {
   for (const { mean, variance, offset, channels, momentum } of entries) {
     const keep = set ? 0 : momentum;

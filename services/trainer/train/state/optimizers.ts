@@ -15,6 +15,8 @@ export interface TensorUpdate {
   readonly learningRate: number;
   /** Decoupled weight decay (Loshchilov & Hutter, ICLR 2019); 0 for biases and normalization layers. */
   readonly decay: number;
+  /** A factor on the squared gradient in the second moment; 1 by default. */
+  readonly squareFactor?: number | undefined;
   /**
    * Puts the gradient of a range into the block, which holds the range's values; penalties and clipping are included.
    */
@@ -69,7 +71,10 @@ export function updateTensor(optimizer: Optimizer, tensor: TensorUpdate): string
 type Step = (kernels: UpdateBlock['kernels'], bytes: number) => void;
 
 /** Returns the kernel call that updates one block. The block's slots are in the order of slotNames. */
-function stepOf(optimizer: Optimizer, { learningRate, decay: decayRate, update }: TensorUpdate): Step {
+function stepOf(
+  optimizer: Optimizer,
+  { learningRate, decay: decayRate, update, squareFactor = 1 }: TensorUpdate,
+): Step {
   const decay = learningRate * decayRate;
   switch (optimizer.kind) {
     case 'sgd':
@@ -84,12 +89,13 @@ function stepOf(optimizer: Optimizer, { learningRate, decay: decayRate, update }
       // Kingma & Ba, ICLR 2015, with Keras' placement of epsilon.
       const { beta1, beta2, epsilon } = optimizer;
       const rate = stepSize(optimizer, learningRate, update);
-      return (kernels, bytes) => kernels.adam(bytes, beta1, beta2, epsilon, rate, decay);
+      return (kernels, bytes) => kernels.adam(bytes, beta1, beta2, (1 - beta2) * squareFactor, epsilon, rate, decay);
     }
     case 'rmsprop': {
       // Hinton's lecture 6e, with Keras' placement of epsilon and momentum.
       const { rho, epsilon, momentum } = optimizer;
-      return (kernels, bytes) => kernels.rmsprop(bytes, rho, epsilon, momentum, learningRate, decay);
+      return (kernels, bytes) =>
+        kernels.rmsprop(bytes, rho, (1 - rho) * squareFactor, epsilon, momentum, learningRate, decay);
     }
     default:
       return assertNever(optimizer, 'optimizer');
@@ -103,7 +109,7 @@ export function stepSize(optimizer: Optimizer, learningRate: number, update: num
 }
 
 /** Exponentiation by squaring. It uses only multiplication, so it is bitwise identical in every JavaScript engine. */
-function powerOf(base: number, exponent: number): number {
+export function powerOf(base: number, exponent: number): number {
   let power = 1;
   for (let rest = exponent, square = base; rest > 0; rest = Math.floor(rest / 2), square *= square) {
     if (rest % 2 === 1) power *= square;

@@ -9,14 +9,23 @@ import { updateKernelsBase64 } from './gen/update-kernels.ts';
  */
 interface Kernels extends KernelMemory {
   readGradient(bytes: number, lead: number, scale: number, weight: number): void;
+  readFloats(bytes: number, lead: number, weight: number): void;
   addPenalties(bytes: number, l2: number, l2sp: number, penalty: number): number;
   addSquares(bytes: number, sum: number): number;
   clip(bytes: number, factor: number): void;
   largestMagnitude(from: number, to: number): number;
   sgd(bytes: number, rate: number, decay: number): void;
   momentum(bytes: number, momentum: number, nesterov: boolean, rate: number, decay: number): void;
-  adam(bytes: number, beta1: number, beta2: number, epsilon: number, rate: number, decay: number): void;
-  rmsprop(bytes: number, rho: number, epsilon: number, momentum: number, rate: number, decay: number): void;
+  adam(bytes: number, beta1: number, beta2: number, share: number, epsilon: number, rate: number, decay: number): void;
+  rmsprop(
+    bytes: number,
+    rho: number,
+    share: number,
+    epsilon: number,
+    momentum: number,
+    rate: number,
+    decay: number,
+  ): void;
 }
 
 export interface UpdateBlock {
@@ -68,9 +77,9 @@ export function* blocksOf(length: number): Generator<Range> {
  * Copies a range of the gradient sums into the block, and returns their alignment offset in bytes. V8 copies from
  * shared memory byte by byte unless both sides are equally aligned to 8 bytes.
  */
-export function readSums({ sums }: UpdateBlock, all: Int32Array, { start, end }: Range): number {
+export function readSums({ sums }: UpdateBlock, all: Int32Array | Float32Array, { start, end }: Range): number {
   const lead = (all.byteOffset / elementBytes + start) & 1;
-  sums.set(all.subarray(start, end), lead);
+  sums.set(new Int32Array(all.buffer, all.byteOffset + start * elementBytes, end - start), lead);
   return lead * elementBytes;
 }
 

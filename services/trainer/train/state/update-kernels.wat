@@ -19,6 +19,17 @@
       (local.set $at (i32.add (local.get $at) (i32.const 8)))
       (br_if $next (i32.lt_u (local.get $at) (local.get $end)))))
 
+  ;; gradient = sum / weight, for sums that are float32.
+  (func (export "readFloats") (param $end i32) (param $lead i32) (param $weight f64)
+    (local $at i32)
+    (loop $next
+      (v128.store offset=65536 (i32.shl (local.get $at) (i32.const 1))
+        (f64x2.div
+          (f64x2.promote_low_f32x4 (v128.load64_zero offset=98304 (i32.add (local.get $at) (local.get $lead))))
+          (f64x2.splat (local.get $weight))))
+      (local.set $at (i32.add (local.get $at) (i32.const 8)))
+      (br_if $next (i32.lt_u (local.get $at) (local.get $end)))))
+
   ;; gradient += l2 w + l2sp (w - anchor); returns penalty + l2 w w + l2sp (w - anchor) (w - anchor)
   (func (export "addPenalties") (param $end i32) (param $l2 f64) (param $l2sp f64) (param $penalty f64) (result f64)
     (local $at i32) (local $w f64) (local $away f64) (local $place i32)
@@ -109,9 +120,10 @@
       (local.set $at (i32.add (local.get $at) (i32.const 8)))
       (br_if $next (i32.lt_u (local.get $at) (local.get $end)))))
 
-  ;; m = beta1 m + (1 - beta1) g; v = beta2 v + (1 - beta2) g g; step = rate m / (sqrt v + epsilon)
+  ;; m = beta1 m + (1 - beta1) g; v = beta2 v + share g g; step = rate m / (sqrt v + epsilon)
   (func (export "adam")
-    (param $end i32) (param $beta1 f64) (param $beta2 f64) (param $epsilon f64) (param $rate f64) (param $decay f64)
+    (param $end i32) (param $beta1 f64) (param $beta2 f64) (param $share f64) (param $epsilon f64)
+    (param $rate f64) (param $decay f64)
     (local $at i32) (local $w v128) (local $g v128) (local $m v128) (local $v v128)
     (loop $next
       (local.set $w (f64x2.promote_low_f32x4 (v128.load64_zero (local.get $at))))
@@ -126,7 +138,7 @@
           (f64x2.splat (local.get $beta2))
           (f64x2.promote_low_f32x4 (v128.load64_zero offset=49152 (local.get $at))))
         (f64x2.mul
-          (f64x2.mul (f64x2.splat (f64.sub (f64.const 1) (local.get $beta2))) (local.get $g)) (local.get $g))))
+          (f64x2.mul (f64x2.splat (local.get $share)) (local.get $g)) (local.get $g))))
       (v128.store64_lane offset=32768 0 (local.get $at) (f32x4.demote_f64x2_zero (local.get $m)))
       (v128.store64_lane offset=49152 0 (local.get $at) (f32x4.demote_f64x2_zero (local.get $v)))
       (v128.store64_lane 0 (local.get $at) (f32x4.demote_f64x2_zero
@@ -140,9 +152,10 @@
       (local.set $at (i32.add (local.get $at) (i32.const 8)))
       (br_if $next (i32.lt_u (local.get $at) (local.get $end)))))
 
-  ;; v = rho v + (1 - rho) g g; step = rate g / sqrt(v + epsilon), with $momentum above 0 + momentum (the last step)
+  ;; v = rho v + share g g; step = rate g / sqrt(v + epsilon), with $momentum above 0 + momentum (the last step)
   (func (export "rmsprop")
-    (param $end i32) (param $rho f64) (param $epsilon f64) (param $momentum f64) (param $rate f64) (param $decay f64)
+    (param $end i32) (param $rho f64) (param $share f64) (param $epsilon f64) (param $momentum f64)
+    (param $rate f64) (param $decay f64)
     (local $at i32) (local $w v128) (local $g v128) (local $v v128) (local $step v128)
     (loop $next
       (local.set $w (f64x2.promote_low_f32x4 (v128.load64_zero (local.get $at))))
@@ -151,7 +164,7 @@
         (f64x2.mul
           (f64x2.splat (local.get $rho))
           (f64x2.promote_low_f32x4 (v128.load64_zero offset=32768 (local.get $at))))
-        (f64x2.mul (f64x2.mul (f64x2.splat (f64.sub (f64.const 1) (local.get $rho))) (local.get $g)) (local.get $g))))
+        (f64x2.mul (f64x2.mul (f64x2.splat (local.get $share)) (local.get $g)) (local.get $g))))
       (v128.store64_lane offset=32768 0 (local.get $at) (f32x4.demote_f64x2_zero (local.get $v)))
       (local.set $step (f64x2.div
         (f64x2.mul (f64x2.splat (local.get $rate)) (local.get $g))

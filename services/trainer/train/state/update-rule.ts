@@ -23,6 +23,8 @@ export interface UpdateRule {
   readonly l2sp: number;
   readonly pretrained: Weights;
   readonly clipNorm: number | null;
+  /** A factor on the squared gradient in the second moment; 1 by default. */
+  readonly squareFactor?: number;
   /** Decay of the moving average of the weights; null = none. */
   readonly emaDecay: number | null;
   /** The stage that is named when a value becomes NaN or infinite. */
@@ -38,6 +40,14 @@ export interface ReducedGradient {
   /** The divisor of the gradient sum; greater than 0. */
   readonly weight: number;
 }
+
+/** One shard's gradient in a local step. */
+export interface LocalGradient extends Pick<ReducedGradient, 'step' | 'weight'> {
+  /** The sum over the samples, in layout order. */
+  readonly gradient: Float32Array;
+}
+
+type Gradient = ReducedGradient | LocalGradient;
 
 /** The metrics of an applied optimizer update. */
 export interface Applied {
@@ -55,7 +65,7 @@ export interface Applied {
 export function applyUpdate(
   state: TrainState,
   layout: TensorLayout,
-  options: { readonly rule: UpdateRule; readonly reduced: ReducedGradient; readonly learningRate: number },
+  options: { readonly rule: UpdateRule; readonly reduced: Gradient; readonly learningRate: number },
 ): Applied {
   const { rule, reduced, learningRate } = options;
   invariant(reduced.weight > 0, 'an update without samples');
@@ -71,6 +81,7 @@ export function applyUpdate(
       update: held.updates,
       learningRate: learningRate * (rule.rateFactors[index] as number),
       decay: rule.roles[index] === 'kernel' ? decayOf(rule.optimizer) : 0,
+      squareFactor: rule.squareFactor,
       readGradient(range) {
         readGradient(tensor, range);
         if (factor !== null) updateBlock().kernels.clip(bytesIn(range), factor);
@@ -84,7 +95,7 @@ export function applyUpdate(
 }
 
 /** The factor that clips the gradient; null if it is not clipped. */
-export function clipFactor({ clipNorm }: UpdateRule, gradientNorm: number): number | null {
+function clipFactor({ clipNorm }: UpdateRule, gradientNorm: number): number | null {
   return clipNorm !== null && gradientNorm > clipNorm ? clipNorm / gradientNorm : null;
 }
 
@@ -93,8 +104,8 @@ interface Trained {
   readonly name: string;
   /** The tensor's values and optimizer slots in the training state. */
   readonly held: TensorState;
-  /** Integer sums of this tensor's gradient. */
-  readonly sums: Int32Array;
+  /** Sums of this tensor's gradient: all-reduced integers, or a shard's floats. */
+  readonly sums: Int32Array | Float32Array;
   /** The dequantization factor. The mean gradient is sums x scale / weight. */
   readonly scale: number;
   readonly weight: number;
@@ -107,15 +118,15 @@ interface Trained {
 function tensorOf(
   state: TrainState,
   { name, offset, length }: LayoutEntry,
-  { index, rule, reduced }: { index: number; rule: UpdateRule; reduced: ReducedGradient },
+  { index, rule, reduced }: { index: number; rule: UpdateRule; reduced: Gradient },
 ): Trained {
   const held = state.get(name);
   invariant(held !== undefined, `${name} is trained but not in the state`);
   return {
     name,
     held,
-    sums: reduced.sums.subarray(offset, offset + length),
-    scale: 2 ** -(reduced.exponents[index] as number),
+    sums: ('sums' in reduced ? reduced.sums : reduced.gradient).subarray(offset, offset + length),
+    scale: 'sums' in reduced ? 2 ** -(reduced.exponents[index] as number) : 1,
     weight: reduced.weight,
     l2: rule.roles[index] === 'kernel' ? rule.l2 : 0,
     l2sp: rule.l2sp,
@@ -151,7 +162,8 @@ function readGradient(tensor: Trained, range: Range, penalty = 0): number {
   const block = updateBlock();
   const bytes = bytesIn(range);
   const lead = readSums(block, tensor.sums, range);
-  block.kernels.readGradient(bytes, lead, tensor.scale, tensor.weight);
+  if (tensor.sums instanceof Float32Array) block.kernels.readFloats(bytes, lead, tensor.weight);
+  else block.kernels.readGradient(bytes, lead, tensor.scale, tensor.weight);
   if (!isPenalized(tensor)) return penalty;
   if (tensor.pretrained) block.anchor.set(tensor.pretrained.subarray(range.start, range.end));
   else block.anchor.fill(0);
@@ -166,7 +178,7 @@ export function isPenalized({ l2, l2sp }: Pick<UpdateRule, 'l2' | 'l2sp'>): bool
 export function becameNonFinite(
   tensor: string,
   part: string,
-  { rule: { stage }, reduced: { step } }: { readonly rule: UpdateRule; readonly reduced: ReducedGradient },
+  { rule: { stage }, reduced: { step } }: { readonly rule: UpdateRule; readonly reduced: Pick<Gradient, 'step'> },
 ): ThawError {
   const what = part === 'value' ? tensor : `the optimizer's ${part} of ${tensor}`;
   return new ThawError(

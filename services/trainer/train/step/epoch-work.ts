@@ -1,6 +1,7 @@
 // The inputs of the training loop, and what it learns from a round.
 
 import type { Round } from '@thaw/common/schedule/rounds.ts';
+import type { Logger } from '@thaw/common/system/logger.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
 import type { Collective, Generation, StepResult } from '../../collective/collective.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
@@ -41,8 +42,11 @@ export interface EpochWork extends Assignment {
   readonly gradients: StepGradients;
   readonly link: Pick<CommsLink, 'board' | 'check' | 'interruptible' | 'observe'>;
   readonly checkpoints: Pick<Checkpoints, 'known' | 'afterStep' | 'isHaltAgreed'>;
+  readonly log: Pick<Logger, 'debug'>;
   /** Monotonic milliseconds. */
   readonly now: () => number;
+  /** Yields to the event loop. */
+  readonly turn: () => Promise<void>;
   /** Called after each round with the step that the state has reached, and the sums of its epoch. */
   readonly applied: (step: number, sums: StepDone['sums']) => void;
 }

@@ -5,6 +5,7 @@ import { noSums, unpackMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import { localStepsOf, type Round, roundsOf } from '@thaw/common/schedule/rounds.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { StepResult } from '../../collective/collective.ts';
+import { trainRound } from '../rounds/local-steps.ts';
 import { addRound, requireSamples } from './epoch-sums.ts';
 import type { EpochWork, RoundOutcome } from './epoch-work.ts';
 import { isSkipped, nonFiniteParts } from './non-finite.ts';
@@ -27,12 +28,13 @@ export interface EpochResult {
 
 export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
   const { directive, runtime, checkpoints, term, revision, self } = work;
+  const localSteps = localStepsOf(runtime.stage);
   const epoch = await startEpoch(work);
   let sums = directive.soFar ?? noSums;
   let appliedStep = directive.firstStep - 1;
   let reducedBytes = 0;
-  for (const round of roundsOf(directive, localStepsOf(runtime.stage))) {
-    const outcome = await trainStep(epoch, round);
+  for (const round of roundsOf(directive, localSteps)) {
+    const outcome = await (localSteps === 1 ? trainStep(epoch, round) : trainRound(epoch, round));
     const { acknowledgedPlan, bytes } = outcome.reduced;
     sums = addRound(work, sums, outcome);
     appliedStep = round.last;
@@ -44,7 +46,9 @@ export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
     if (checkpoints.isHaltAgreed({ revision, acknowledgedPlan })) break;
   }
   if (appliedStep === directive.lastStep) requireSamples(work, sums);
-  const computeNext = async (): Promise<void> => void (await computeGradients(epoch, appliedStep + 1));
+  const computeNext = async (): Promise<void> => {
+    if (localSteps === 1) await computeGradients(epoch, appliedStep + 1);
+  };
   return { sums, reducedBytes, appliedStep, seconds: epoch.clock.total, computeNext };
 }
 
@@ -59,12 +63,13 @@ async function trainStep(epoch: RunningEpoch, round: Round): Promise<RoundOutcom
 
 /** Computes the gradients of this member's shards, except those that it computed before a membership change. */
 async function computeGradients(epoch: RunningEpoch, step: number): Promise<ComputedShard[]> {
-  const { runtime, gradients, directive, link, shards, batches } = epoch;
+  const { runtime, gradients, directive, link, shards } = epoch;
+  const batches = epoch.batchesOf(shards);
   gradients.begin(directive.stage, step, shards);
   const missing = shards.filter((shard) => gradients.found(shard) === null);
   epoch.enter('features');
   const upcoming = step < directive.lastStep ? batches.cached(step + 1) : [];
-  await (missing.length < shards.length ? epoch.data.batchesOf(missing) : batches).prepare(step, upcoming);
+  await epoch.batchesOf(missing).prepare(step, upcoming);
   for (const shard of missing) {
     link.check(epoch.revision);
     epoch.enter('compute');

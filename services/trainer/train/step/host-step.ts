@@ -4,6 +4,7 @@
 import { packMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import { statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
 import type { ShardContribution } from '../../collective/collective.ts';
+import { hostReplica, type ReplicaMemory } from '../rounds/host-replica.ts';
 import {
   pooledMoments,
   type StatisticsRule,
@@ -14,7 +15,8 @@ import { valuesOf } from '../state/train-state.ts';
 import { applyUpdate } from '../state/update-rule.ts';
 import type { StepOptions, TrainingStep } from './training-step.ts';
 
-export function hostStep({ model, program, state, rule, statistics }: StepOptions): TrainingStep<ShardContribution> {
+export function hostStep(options: StepOptions): TrainingStep<ShardContribution> {
+  const { model, program, state, rule, statistics } = options;
   const { layout } = program;
   const running = statistics.layout;
   const names = [...layout.entries.map(({ name }) => name), ...statisticsNames(running)];
@@ -22,6 +24,7 @@ export function hostStep({ model, program, state, rule, statistics }: StepOption
     ...statistics,
     reference: valuesOf(state, statisticsNames(running)),
   });
+  let memory: ReplicaMemory | null = null;
   return {
     backward({ shard, batch, count }, buffer) {
       if (count === 0) return emptyShard(shard, running.length);
@@ -40,8 +43,14 @@ export function hostStep({ model, program, state, rule, statistics }: StepOption
       model.writeWeights(valuesOf(state, names));
       return applied;
     },
+    beginRound(round) {
+      memory ??= { local: new Map(), words: new Int32Array(layout.length) };
+      return hostReplica(options, round, memory);
+    },
     syncState: () => undefined,
-    release: () => undefined,
+    release() {
+      memory = null;
+    },
   };
 }
 

@@ -11,7 +11,7 @@ import { type StepClock, stepClock } from './step-clock.ts';
 export interface RunningEpoch extends EpochWork {
   /** The shards that this member computes. */
   readonly shards: readonly number[];
-  readonly batches: EpochBatches;
+  batchesOf(shards: readonly number[]): EpochBatches;
   readonly clock: StepClock;
   /** Starts a part of a step, on the clock and on the progress board. */
   enter(part: 'features' | 'compute' | 'exchange' | 'apply'): void;
@@ -28,6 +28,7 @@ export async function startEpoch(work: EpochWork): Promise<RunningEpoch> {
   await data.fill();
   clock.lap();
   const shards = hostedShards(work);
+  const batches = new Map<string, EpochBatches>();
   const enter: RunningEpoch['enter'] = (part) => {
     clock.enter(part);
     // The board's `features` is the pass over the dataset, and not the reading of a step's features.
@@ -36,7 +37,12 @@ export async function startEpoch(work: EpochWork): Promise<RunningEpoch> {
   return {
     ...work,
     shards,
-    batches: data.batchesOf(shards),
+    batchesOf(some) {
+      // Batches shuffle their shards when they are created, so they are kept for the epoch.
+      const found = batches.get(some.join()) ?? data.batchesOf(some);
+      batches.set(some.join(), found);
+      return found;
+    },
     clock,
     enter,
     learningRateAt: (step) => learningRateAt({ ...runtime, stepInStage: step - directive.stageFirstStep }),

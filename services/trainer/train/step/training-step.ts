@@ -4,6 +4,7 @@
 
 import type { StepContribution, StepResult } from '../../collective/collective.ts';
 import type { EngineModel, MicroBatch, StageProgram } from '../../engine/engine.ts';
+import type { Replica, ScheduledRound } from '../rounds/replica.ts';
 import type { StatisticsRule } from '../state/batch-statistics.ts';
 import type { TrainState } from '../state/train-state.ts';
 import type { Applied, UpdateRule } from '../state/update-rule.ts';
@@ -15,6 +16,8 @@ export interface TrainingStep<Shard extends ComputedShard = ComputedShard> {
   collect(step: number, shards: readonly Shard[]): Pick<StepContribution, 'shards' | 'summed'>;
   /** Applies the all-reduced step to the state and the model's weights. Throws NonFinite. */
   apply(result: StepResult, learningRate: number): Applied;
+  /** Starts a round of local steps, which takes the place of the three methods above. */
+  beginRound(round: ScheduledRound): Replica;
   /** Brings the values in the TrainState up to date. Call it before reading them. */
   syncState(): void;
   /** Frees the step's own copy of the state, without saving it. The next step starts from the TrainState. */
@@ -40,6 +43,8 @@ export interface StepOptions {
   readonly program: Pick<StageProgram, 'layout' | 'gradients' | 'gradientsOnDevice'>;
   readonly state: TrainState;
   readonly rule: UpdateRule;
+  /** The job's number of shards. */
+  readonly shards: number;
   /** The running statistics that every step updates. */
   readonly statistics: Omit<StatisticsRule, 'reference'>;
 }

@@ -23,6 +23,15 @@ export const stopBroker = stop('nats-server', stopped);
 export const killServer = signalOne("trainer's nats-server", 'SIGKILL', 'killed');
 export const stopServer = stop("trainer's nats-server", stopped);
 
+export const interrupt: Fault = {
+  kind: 'Ctrl-C',
+  isPossible: always,
+  async inject(run) {
+    process.kill(run.pid, 'SIGINT');
+    return { description: 'the run is interrupted', victims: [], healed: atOnce };
+  },
+};
+
 /** Kills the trainers and servers of one of the nodes that node-names.cjs assigns. */
 export const loseNode: Fault = {
   kind: 'a lost node',

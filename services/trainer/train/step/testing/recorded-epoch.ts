@@ -169,6 +169,8 @@ export function anEpoch(options: Options = {}) {
     ...of,
     data: epochData(of),
     now: () => performance.now(),
+    turn: async () => undefined,
+    log: { debug: () => undefined },
     gradients,
     applied: (step, { count }) => void positions.push([step, Number(count)]),
   });

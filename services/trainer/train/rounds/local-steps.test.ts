@@ -1,0 +1,210 @@
+// The production loop with local steps on a least-squares problem, against a plain float64 implementation.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { noStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
+import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import { philox } from '@thaw/common/random/stream.ts';
+import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
+import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import { relativeDistance } from '../../../../test/support/tensor-distance.ts';
+import { singleMemberCollective, singleMemberGeneration } from '../../collective/single-member.ts';
+import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
+import { enterStage, type TensorState, type TrainState } from '../state/train-state.ts';
+import { noCheckpoints } from '../step/checkpoints.ts';
+import { trainEpoch } from '../step/epoch.ts';
+import type { EpochWork } from '../step/epoch-work.ts';
+import { hostStep } from '../step/host-step.ts';
+import { createStepGradients } from '../step/step-gradients.ts';
+import type { StepOptions } from '../step/training-step.ts';
+
+const [length, shards, learningRate] = [400, 4, 0.002];
+const spec = { name: 'kernel', shape: [length], role: 'kernel' } as const;
+const layout = tensorLayout([spec]);
+const adam = { kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-7 } as const;
+
+/** The optimum is 0, and a sample's target is mostly noise. The curvatures span six orders of magnitude. */
+function gradientAt(weights: ArrayLike<number>, step: number, shard: number): number[] {
+  const { uniform } = philox(step, shard);
+  return Array.from(weights, (weight, i) => 10 ** -(i % 7) * (weight + 20 * (uniform() - 0.5)));
+}
+
+interface Options {
+  readonly optimizer: Optimizer;
+  readonly steps: number;
+  readonly localSteps: number;
+  readonly emaDecay?: number;
+  readonly onNonFinite?: 'fail' | 'skipStep';
+  readonly trouble?: (step: number, shard: number) => 'empty' | 'NaN' | null;
+}
+
+async function trained({ optimizer, steps, localSteps, emaDecay, onNonFinite = 'fail', trouble }: Options) {
+  const state: TrainState = new Map();
+  let weights: Float32Array = new Float32Array(length).fill(1);
+  enterStage(state, [spec], { optimizer, reset: false, source: new Map([['kernel', { ...spec, data: weights }]]) });
+  const gradients = ({ step, shard }: { step: number; shard: number }, gradient: Float32Array) => {
+    gradient.set(gradientAt(weights, step, shard));
+    if (trouble?.(step, shard) === 'NaN') gradient[3] = Number.NaN;
+    return { gradient, loss: 0.5, figures: { correct: 1 }, moments: new Float32Array(0) };
+  };
+  const writeWeights: StepOptions['model']['writeWeights'] = (values) => {
+    weights = values.get('kernel')?.data.slice() as Float32Array;
+  };
+  const rule = {
+    optimizer,
+    rateFactors: [1],
+    roles: ['kernel'],
+    l2: 0,
+    l2sp: 0,
+    pretrained: new Map(),
+    clipNorm: null,
+  };
+  const step = hostStep({
+    model: { writeWeights },
+    program: { layout, gradients },
+    rule: { ...rule, emaDecay: emaDecay ?? null, stage: { index: 0, name: 'only' } },
+    statistics: { layout: noStatistics, samplesMax: shards, contributionsMax: shards },
+    state,
+    shards,
+  } as unknown as StepOptions);
+  const [collective, generation] = [singleMemberCollective(), singleMemberGeneration(shards, 'alone')];
+  await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards });
+  const stage = { name: 'only', learningRate, warmupSteps: 0, curve: 'constant', localSteps };
+  const board = progressBoard(newBoardBuffer());
+  const shown: number[] = [];
+  const make = async (at: number, shard: number) => {
+    shown.push(board.get('step'));
+    return { shard, batch: { step: at, shard }, count: trouble?.(at, shard) === 'empty' ? 0 : 1 };
+  };
+  const { sums } = await trainEpoch({
+    directive: { stage: 0, epoch: 0, stageFirstStep: 1, epochFirstStep: 1, firstStep: 1, lastStep: steps },
+    runtime: { ...step, stage, layout, statistics: { moved: noStatistics }, stepsPerEpoch: steps, onNonFinite },
+    data: { fill: async () => {}, batchesOf: () => ({ cached: () => [], prepare: async () => {}, make }) },
+    link: { board, check() {}, observe() {}, interruptible: (work: unknown) => work },
+    gradients: createStepGradients(collective),
+    checkpoints: noCheckpoints,
+    log: { debug() {} },
+    now: () => 0,
+    turn: async () => {},
+    applied() {},
+    generation,
+    collective,
+    self: 0,
+  } as unknown as EpochWork).finally(() => collective.close());
+  return { tensor: state.get('kernel') as TensorState, sums, shown };
+}
+
+/** One weight's state. Optimizers without a second moment or a momentum leave theirs at 0. */
+interface Element {
+  w: number;
+  m: number;
+  v: number;
+}
+
+/** Takes step number `t`, and returns its step size. */
+function optimizerStep(optimizer: Optimizer, x: Element, g: number, t: number): number {
+  if (optimizer.kind === 'adam' || optimizer.kind === 'adamw') {
+    const rate = (learningRate * Math.sqrt(1 - optimizer.beta2 ** t)) / (1 - optimizer.beta1 ** t);
+    x.m += (1 - optimizer.beta1) * (g - x.m);
+    x.v += (1 - optimizer.beta2) * ((g * g) / shards - x.v);
+    x.w = x.w * (1 - learningRate * decayOf(optimizer)) - (rate * x.m) / (Math.sqrt(x.v) + optimizer.epsilon);
+    return rate;
+  }
+  if (optimizer.kind === 'rmsprop') x.v += (1 - optimizer.rho) * ((g * g) / shards - x.v);
+  const scale = optimizer.kind === 'rmsprop' ? 1 / Math.sqrt(x.v + optimizer.epsilon) : 1;
+  x.m = ('momentum' in optimizer ? optimizer.momentum : 0) * x.m + learningRate * scale * g;
+  x.w -= x.m;
+  return learningRate;
+}
+
+const decayOf = (optimizer: Optimizer): number => (optimizer.kind === 'adamw' ? optimizer.weightDecay : 0);
+const mean = (values: readonly number[]): number => values.reduce((sum, x) => sum + x, 0) / values.length;
+/** The logarithm that a float32's bit pattern is, and its inverse. */
+const bitsOf = (x: number): number => new Int32Array(Float32Array.of(Math.max(x, 2 ** -64)).buffer)[0] as number;
+const fromBits = (bits: number): number => new Float32Array(Int32Array.of(bits).buffer)[0] as number;
+
+function expectedElements({ optimizer, steps, localSteps }: Options): Element[] {
+  let shared = Array.from({ length }, (): Element => ({ w: 1, m: 0, v: 0 }));
+  for (let first = 1; first <= steps; first += localSteps) {
+    const rates: number[] = [];
+    const replicas = Array.from({ length: shards }, (_, shard) => {
+      const replica = structuredClone(shared);
+      for (let t = first; t < first + localSteps && t <= steps; t++) {
+        const gradient = gradientAt(
+          replica.map(({ w }) => w),
+          t,
+          shard,
+        );
+        for (const [i, x] of replica.entries())
+          rates[t - first] = optimizerStep(optimizer, x, gradient[i] as number, t);
+      }
+      return replica;
+    });
+    shared = shared.map((start, i) => {
+      const own = replicas.map((replica) => replica[i] as Element);
+      const [w, v] = [mean(own.map((x) => x.w)), fromBits(mean(own.map((x) => bitsOf(x.v))))];
+      const meanStep = (start.w * (1 - learningRate * decayOf(optimizer)) ** rates.length - w) / rates.length;
+      return {
+        w,
+        v,
+        m: 'beta1' in optimizer ? (meanStep / mean(rates)) * (Math.sqrt(v) + optimizer.epsilon) : meanStep,
+      };
+    });
+  }
+  return shared;
+}
+
+const changeOf = (values: ArrayLike<number>): number[] => Array.from(values, (value) => value - 1);
+
+for (const optimizer of [
+  { kind: 'sgd' },
+  { kind: 'momentum', momentum: 0.9, nesterov: false },
+  adam,
+  { ...adam, kind: 'adamw', weightDecay: 2 },
+  { kind: 'rmsprop', rho: 0.9, epsilon: 1e-7, momentum: 0.5 },
+] as const) {
+  test(`rounds of ${optimizer.kind} average the weights and second moments, and derive the momentum`, async () => {
+    const options = { optimizer, steps: 14, localSteps: 4 };
+    const [{ tensor }, expected] = [await trained(options), expectedElements(options)];
+    const distance = relativeDistance(changeOf(tensor.value), changeOf(expected.map(({ w }) => w)));
+    assert.ok(distance < ('epsilon' in optimizer ? 1e-2 : 1e-4), `${distance}`);
+    assert.equal(tensor.updates, 14);
+    const moments = tensor.slots.get('v') ?? tensor.slots.get('meanSquare') ?? [];
+    // Every second moment is close to its own value, however small it is.
+    for (const [i, v] of [...moments].entries()) assert.ok(Math.abs(v / (expected[i]?.v as number) - 1) < 0.03);
+  });
+}
+
+test('Adam gets as far with local steps as with the global batch, at the same learning rate', async () => {
+  const progress = async (localSteps: number): Promise<number> =>
+    mean(changeOf((await trained({ optimizer: adam, steps: 96, localSteps })).tensor.value));
+  const ratio = (await progress(16)) / (await progress(1));
+  assert.ok(ratio > 0.9 && ratio < 1.1, `${ratio}`);
+});
+
+test('the average of the weights decays by the steps of a round', async () => {
+  const after = async (steps: number) =>
+    (await trained({ optimizer: adam, steps, localSteps: 4, emaDecay: 0.5 })).tensor;
+  const [first, second] = [await after(4), await after(7)];
+  const expected = second.value.map((value, i) => (first.value[i] as number) / 8 + (value * 7) / 8);
+  assert.ok(relativeDistance(changeOf(second.average?.values ?? []), changeOf(expected)) < 1e-4);
+});
+
+test('a shard skips a step with NaN or without samples, and the sums count only the others', async () => {
+  const trouble = (step: number, shard: number) => {
+    if (shard === 3 || step === 6) return 'empty';
+    return step === 2 && shard === 1 ? 'NaN' : null;
+  };
+  const options = { optimizer: { kind: 'sgd' }, steps: 6, localSteps: 5, trouble } as const;
+  const { sums, tensor } = await trained({ ...options, onNonFinite: 'skipStep' });
+  const totals = { loss: 7 * fixedPointScale, correct: 14 * fixedPointScale, penalty: 0 };
+  assert.deepEqual(sums, { count: 14, stepsSkipped: 2, learningRate, totals });
+  assert.ok(tensor.value.every(Number.isFinite));
+  await assert.rejects(trained(options), { code: 'NonFinite', data: { stage: 0, step: 2, tensor: 'kernel' } });
+});
+
+test('the progress moves during a round, and reaches its last step only with the average', async () => {
+  const { shown } = await trained({ optimizer: adam, steps: 8, localSteps: 4 });
+  assert.deepEqual(shown, shown.toSorted());
+  assert.deepEqual([...new Set(shown)], [0, 1, 2, 3, 4, 5, 6, 7]);
+});

@@ -1,0 +1,99 @@
+// A round of local SGD (Stich, ICLR 2019): every shard takes its own optimizer steps from the shared state, and one
+// all-reduce averages the results. A round that is abandoned leaves the shared state as it was.
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Round } from '@thaw/common/schedule/rounds.ts';
+import type { ShardContribution } from '../../collective/collective.ts';
+import { invalidStatistics } from '../state/batch-statistics.ts';
+import type { RoundOutcome } from '../step/epoch-work.ts';
+import { isSkipped, nonFiniteParts } from '../step/non-finite.ts';
+import { type RoundObserver, roundObserver } from '../step/observe-step.ts';
+import type { RunningEpoch } from '../step/running-epoch.ts';
+import type { ShardWork } from '../step/training-step.ts';
+import type { Replica } from './replica.ts';
+import { readTotals, ShardTotals } from './round-totals.ts';
+
+interface RunningRound {
+  readonly epoch: RunningEpoch;
+  readonly round: Round;
+  readonly replica: Replica;
+  readonly observer: RoundObserver;
+}
+
+export async function trainRound(epoch: RunningEpoch, round: Round): Promise<RoundOutcome> {
+  const steps = round.last - round.first + 1;
+  const learningRates = Array.from({ length: steps }, (_, i) => epoch.learningRateAt(round.first + i));
+  const replica = epoch.runtime.beginRound({ ...round, learningRates });
+  const running = { epoch, round, replica, observer: roundObserver(epoch, round) };
+  try {
+    const shards: ShardContribution[] = [];
+    for (const shard of epoch.shards) shards.push(await trainShard(running, shard));
+    const hasChange = shards.some(({ weight }) => weight > 0);
+    const reduced = await epoch.allReduce(round, { shards, ...(hasChange && { summed: replica.sum() }) });
+    epoch.enter('apply');
+    const { statistics, ...totals } = readTotals(reduced.statistics, steps);
+    requireValidStatistics(running, statistics);
+    if (reduced.weight > 0) replica.average({ ...reduced, statistics });
+    const samples = shards.reduce((sum, { count }) => sum + count, 0);
+    return { round, reduced, samples, learningRate: learningRates.at(-1) as number, ...totals };
+  } finally {
+    replica.dispose();
+  }
+}
+
+/** Takes one shard's steps: batch, backward pass, update. The next batch is built while a GPU computes. */
+async function trainShard({ epoch, round, replica, observer }: RunningRound, shard: number) {
+  const batchAt = shardBatches(epoch, round, shard);
+  const totals = new ShardTotals(round);
+  replica.beginShard();
+  let next = await batchAt(round.first);
+  for (let step = round.first; step <= round.last; step++) {
+    const { count } = next;
+    epoch.enter('compute');
+    if (count > 0) replica.backward(step, next, epoch.gradients.next);
+    if (step < round.last) next = await batchAt(step + 1);
+    if (count === 0) continue;
+    epoch.enter('compute');
+    const measured = replica.measure();
+    epoch.link.board.tick(count);
+    epoch.enter('apply');
+    const parts = nonFiniteParts(epoch.runtime, { ...measured, statistics: new BigInt64Array(0) });
+    if (isSkipped(epoch, step, parts)) totals.skip(step);
+    else totals.add(step, { ...measured, count, ...replica.update() });
+    observer.stepped({ shard, step }, totals);
+  }
+  const { length } = epoch.runtime.statistics.moved;
+  return totals.contribution(shard, totals.count > 0 ? replica.endShard(shard) : new BigInt64Array(length));
+}
+
+/** Returns a function that builds the shard's micro-batch of a step, and starts to load the one after it. */
+function shardBatches(epoch: RunningEpoch, round: Round, shard: number): (step: number) => Promise<ShardWork> {
+  const { shards, directive, link, revision } = epoch;
+  const batches = epoch.batchesOf([shard]);
+  const following = shards[shards.indexOf(shard) + 1];
+  const afterRound = () => {
+    if (following !== undefined) return epoch.batchesOf([following]).cached(round.first);
+    return round.last < directive.lastStep ? epoch.batchesOf(shards.slice(0, 1)).cached(round.last + 1) : [];
+  };
+  return async (step) => {
+    epoch.enter('features');
+    // A round can take minutes, in which signals and the coordinator's messages must still arrive.
+    await epoch.turn();
+    link.check(revision);
+    await batches.prepare(step, step < round.last ? batches.cached(step + 1) : afterRound());
+    epoch.enter('compute');
+    return batches.make(step, shard);
+  };
+}
+
+function requireValidStatistics({ epoch, round }: RunningRound, statistics: BigInt64Array): void {
+  const { runtime, directive } = epoch;
+  const [tensor] = invalidStatistics(runtime.statistics.moved, statistics);
+  if (tensor === undefined) return;
+  throw new ThawError(
+    'NonFinite',
+    `stage "${runtime.stage.name}", steps ${round.first} to ${round.last}: the running statistics of ${tensor} ` +
+      'diverged; lower the learningRate or localSteps, or set gradientClip',
+    { data: { stage: directive.stage, step: round.last, tensor } },
+  );
+}

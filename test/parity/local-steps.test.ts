@@ -1,0 +1,117 @@
+// The contract of a Replica, on the host path and on the device path. Both run on the CPU here.
+
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { sumVectors } from '@thaw/common/wire/frames/announcement.ts';
+import { liveDeviceTensors } from '@thaw/trainer/engine/device/device.ts';
+import { stateDigest, valuesOf } from '@thaw/trainer/train/state/train-state.ts';
+import { type Case, microBatch, type Opened, optimizers, stateDistances, using } from '../support/opened-step.ts';
+import { skipWithoutTensorflow } from '../support/tensorflow.ts';
+
+const skip = await skipWithoutTensorflow();
+const steps = 3;
+const shards = [[1, 2, 1, 1], [1, 1, 1, 1], [1, 1, 1, 0]]; // biome-ignore format: a table
+const everything = { shards, batchNorm: 'train', emaDecay: 0.9, l2sp: 0.1, clipNorm: 0.5 } as const;
+
+/** Starts round `number`, and takes the steps of some shards. */
+function localSteps({ step, batchAt, layout }: Opened, number: number, own: readonly number[], learningRate = 0.01) {
+  const first = 1 + number * steps;
+  const learningRates = Array.from({ length: steps }, (_, i) => learningRate * (1 - i / 10));
+  const replica = step.beginRound({ first, last: first + steps - 1, learningRates });
+  try {
+    const statistics = own.map((shard) => {
+      replica.beginShard();
+      for (let at = first; at < first + steps; at++) {
+        replica.backward(at, batchAt(at, shard), () => new Float32Array(layout.length));
+        replica.measure();
+        replica.update();
+      }
+      return replica.endShard(shard);
+    });
+    return { replica, statistics: sumVectors(statistics) };
+  } catch (thrown) {
+    replica.dispose();
+    throw thrown;
+  }
+}
+
+/** Trains rounds as members with these shards would. A single member keeps its sum. */
+function train(opened: Opened, rounds: number, members: readonly (readonly number[])[] = [[0, 1, 2]]) {
+  const { layout, step, state } = opened;
+  for (let number = 0; number < rounds; number++) {
+    const [sums, parts] = [new Int32Array(layout.length), new Int32Array(layout.length)];
+    const measured: BigInt64Array[] = [];
+    for (const [member, own] of members.entries()) {
+      const { replica, statistics } = localSteps(opened, number, own);
+      measured.push(statistics);
+      const { pieceEnds, write } = replica.sum();
+      if (members.length > 1) for (const piece of pieceEnds.keys()) write(piece, new Int32Array(0), parts);
+      sums.set(sums.map((sum, i) => sum + (parts[i] as number)));
+      const reduced = { sums, weight: shards.length, statistics: sumVectors(measured) };
+      if (member === members.length - 1) replica.average(member === 0 ? { ...reduced, isLocal: true } : reduced);
+      replica.dispose();
+    }
+  }
+  step.syncState();
+  return { state, digest: stateDigest(state) };
+}
+
+for (const path of ['host', 'device'] as const) {
+  describe(`the ${path} replica`, { skip }, () => {
+    it('gives one state however the shards are divided among members', async () => {
+      const digests: string[] = [];
+      for (const members of [[[0, 1, 2]], [[2], [1, 0]], [[0], [1], [2]]])
+        digests.push(await using(path, everything, async (opened) => train(opened, 2, members).digest));
+      assert.equal(new Set(digests).size, 1);
+    });
+
+    it('leaves the state and the model as they were if a round is abandoned, and frees its tensors', async () => {
+      const before = liveDeviceTensors();
+      await using(path, everything, async (opened) => {
+        const { model, state, step, batchAt, layout } = opened;
+        const { digest } = train(opened, 1);
+        const live = liveDeviceTensors();
+        const { replica } = localSteps(opened, 1, [0]);
+        replica.beginShard();
+        replica.backward(4, batchAt(4, 1), () => new Float32Array(layout.length));
+        replica.dispose();
+        step.syncState();
+        assert.deepEqual([stateDigest(state), liveDeviceTensors()], [digest, live]);
+        assert.deepEqual(model.readWeights([...state.keys()]), valuesOf(state));
+      });
+      assert.equal(liveDeviceTensors(), before);
+    });
+
+    it('reports NaN in a gradient', () =>
+      using(path, { shards }, async (opened) => {
+        const { replica } = localSteps(opened, 0, []);
+        const features = new Float32Array(microBatch * 300).fill(Number.NaN, 5, 6);
+        replica.beginShard();
+        replica.backward(1, opened.batchAt(1, 0, features), () => new Float32Array(opened.layout.length));
+        const [first = -1] = replica.measure().nonFinite;
+        replica.dispose();
+        assert.match(opened.layout.entries[first]?.name ?? '', /^backbone\/block1_/);
+      }));
+
+    it('fails if a local step makes a tensor infinite', () =>
+      using(path, { shards }, async (opened) => {
+        assert.throws(() => localSteps(opened, 0, [0], 1e300), { code: 'NonFinite' });
+      }));
+  });
+}
+
+describe('the device replica beside the host replica', { skip }, () => {
+  const cases: readonly Case[] = [
+    ...optimizers.map((optimizer) => ({ optimizer })),
+    { ...everything, optimizer: { kind: 'momentum', momentum: 0.9, nesterov: false } },
+  ];
+  for (const options of cases) {
+    it(`has the same state after two rounds, within rounding, with ${JSON.stringify(options)}`, async (context) => {
+      const host = await using('host', { shards, ...options }, async (opened) => train(opened, 2));
+      const device = await using('device', { shards, ...options }, async (opened) => train(opened, 2));
+      const distances = stateDistances(device.state, host.state);
+      context.diagnostic(JSON.stringify(distances));
+      assert.ok(Math.max(...Object.values(distances)) < 1e-3, JSON.stringify(distances));
+    });
+  }
+});
