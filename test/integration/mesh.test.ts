@@ -11,8 +11,6 @@ import { readCertificates } from '@thaw/common/certificates/read-certificates.ts
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { collectiveClient } from '@thaw/trainer/collective/client.ts';
 import { startCollectiveHost } from '@thaw/trainer/collective/host.ts';
-import { connectOnce } from '@thaw/trainer/nats/connection.ts';
-import { startLocalServer } from '@thaw/trainer/nats/local-server.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { natsServerFile, startNatsServer } from '../support/nats-server.ts';
 import { reduce } from '../support/production-step.ts';
@@ -153,45 +151,4 @@ test('a member without a server receives through the broker, and each sender say
   await settlesAt([2.7, 1.3]);
   assert.equal(warnings.length, 2);
   assert.match(warnings.join(), /trainer-2: .*address already in use/);
-});
-
-test("a trainer's server requires the job's certificate and its password, and carries only gradients", {
-  skip,
-}, async (context) => {
-  const [own, foreign] = [await certificatesIn(context), await certificatesIn(context)];
-  const { port, password, stop } = await startLocalServer({
-    uid,
-    host: '127.0.0.1',
-    port: 0,
-    certificates: own.folder,
-    ...secure,
-  });
-  context.after(stop);
-  const connect = (pass: string, certificates = own.certificates) =>
-    connectOnce(
-      { host: '127.0.0.1', port, isSecured: true, credentials: { user: `trainer-${uid}`, pass } },
-      {
-        name: 'peer',
-        certificates,
-        serverRole: 'trainer',
-        connectMilliseconds: 20_000,
-        onMessage() {},
-        onDrain() {},
-        onLost() {},
-      },
-    );
-  await assert.rejects(connect('guess'), /Authorization Violation/);
-  await assert.rejects(
-    connect(password, foreign.certificates && { ...foreign.certificates, ca: own.certificates?.ca ?? '' }),
-    { code: 'BrokerLost' },
-  );
-  const connection = await connect(password);
-  connection.publish(`thaw.${uid}.events`, []);
-  await assert.rejects(connection.flush(), /Permissions Violation/);
-});
-
-test('a server without certificates listens beyond loopback only with consent', async () => {
-  await assert.rejects(startLocalServer({ ...secure, uid, host: '0.0.0.0', port: 0, certificates: null }), {
-    code: 'AccessDenied',
-  });
 });

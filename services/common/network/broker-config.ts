@@ -44,19 +44,42 @@ export interface TrainerServerConfig extends Pick<BrokerConfig, 'host' | 'certif
   readonly uid: string;
   /** 0 takes a free port. */
   readonly port: number;
-  readonly password: string;
+  /** Peers receive `trainer`. Only the trainer that starts the server knows `inbox`. */
+  readonly passwords: { readonly trainer: string; readonly inbox: string };
 }
+
+/** The address on which a trainer's server accepts that trainer, without TLS. */
+export const inboxHost = '127.0.0.1';
 
 /** Seconds for a TLS handshake and for authentication. A peer may connect over a link that is full of gradients. */
 const handshakeSeconds = 10;
 
-/** The configuration of the nats-server beside a trainer, on one line. It carries only the job's gradients. */
-export function trainerServerConfig({ uid, host, port, password, certificates }: TrainerServerConfig): string {
-  const permissions = { publish: gradientSubjects(uid), subscribe: gradientSubjects(uid) };
+/**
+ * The configuration of the nats-server beside a trainer, on one line. It carries only the job's gradients. Peers publish
+ * on `port`, and the trainer subscribes on a WebSocket listener, because nats-server has no second client port. Each
+ * user is valid on one listener only.
+ */
+export function trainerServerConfig({ uid, host, port, passwords, certificates }: TrainerServerConfig): string {
+  const nothing = { deny: ['>'] };
+  const users = [
+    {
+      user: userName(uid, 'trainer'),
+      password: passwords.trainer,
+      allowed_connection_types: ['STANDARD'],
+      permissions: { publish: gradientSubjects(uid), subscribe: nothing },
+    },
+    {
+      user: userName(uid, 'inbox'),
+      password: passwords.inbox,
+      allowed_connection_types: ['WEBSOCKET'],
+      permissions: { publish: nothing, subscribe: gradientSubjects(uid) },
+    },
+  ];
   const config = {
     host,
     port: port || -1,
-    authorization: { users: [{ user: userName(uid, 'trainer'), password, permissions }], timeout: handshakeSeconds },
+    websocket: { host: inboxHost, port: -1, no_tls: true, authorization: { timeout: handshakeSeconds } },
+    authorization: { users, timeout: handshakeSeconds },
     ...(certificates !== null && {
       tls: { ...tls(certificateFiles(certificates, 'trainer')), timeout: handshakeSeconds },
     }),
@@ -79,7 +102,7 @@ function escapedForNats(json: string): string {
   });
 }
 
-export function userName(uid: string, user: BrokerUser): string {
+export function userName(uid: string, user: BrokerUser | 'inbox'): string {
   return `${user}-${uid}`;
 }
 

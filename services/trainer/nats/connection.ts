@@ -1,12 +1,14 @@
-// One TCP or TLS connection that speaks the NATS client protocol, from INFO to its end. It never reconnects.
+// One TCP, TLS or WebSocket connection that speaks the NATS client protocol, from INFO to its end. It never reconnects.
 
 import net from 'node:net';
 import tls from 'node:tls';
 import type { Certificates } from '@thaw/common/certificates/read-certificates.ts';
 import { expectRole, type Role } from '@thaw/common/certificates/role.ts';
+import { addressOf } from '@thaw/common/environment/address.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ServerAddress } from '@thaw/common/wire/client/server-address.ts';
 import { messageReader } from './message-reader.ts';
+import { clientFrame, upgradeRequest, webSocketReader } from './websocket.ts';
 
 export interface ConnectionEvents {
   readonly name: string;
@@ -14,6 +16,8 @@ export interface ConnectionEvents {
   readonly certificates: Certificates | null;
   /** The role that the server's certificate must have; `broker` by default. */
   readonly serverRole?: Role;
+  /** Whether the address is a WebSocket listener. Such a connection is efficient only for receiving. */
+  readonly isWebSocket?: boolean;
   /** Timeout for DNS resolution, connection and handshake, up to the broker's first reply. */
   readonly connectMilliseconds: number;
   onMessage(subscription: number, payload: Uint8Array): void;
@@ -55,7 +59,7 @@ const noReply = (): void => {};
 
 /** Resolves when the broker has accepted CONNECT and replied to the first PING. */
 export function connectOnce(address: ServerAddress, events: ConnectionEvents): Promise<Connection> {
-  const { connectMilliseconds } = events;
+  const { connectMilliseconds, isWebSocket = false } = events;
   return new Promise((resolve, reject) => {
     const pongs: Waiter[] = [];
     let maxPayload = readBytesMax;
@@ -65,6 +69,7 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
     let bytesSincePing = 0;
     let lastError: ThawError | null = null;
 
+    const write = (data: string | Uint8Array): void => void socket.write(isWebSocket ? clientFrame(data) : data);
     const end = (error: ThawError): void => {
       if (ended) return;
       ended = true;
@@ -81,7 +86,7 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
         if (ended) return rejectPong(new ThawError('BrokerLost', 'the connection to NATS is closed'));
         pongs.push({ resolve: resolvePong, reject: rejectPong });
         bytesSincePing = 0;
-        socket.write('PING\r\n');
+        write('PING\r\n');
       });
     const destroy = (): void => {
       ended = true;
@@ -92,7 +97,7 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
       maxPayload,
       localHost: socket.localAddress ?? '',
       pendingBytes: () => socket.writableLength,
-      send: (line) => void socket.write(line),
+      send: (line) => write(line),
       publish(subject, parts) {
         const bytes = parts.reduce((total, part) => total + part.length, 0);
         if (bytes > maxPayload) {
@@ -104,9 +109,9 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
         const line = Buffer.from(`PUB ${subject} ${bytes}\r\n`, 'latin1');
         const message = [line, ...parts, lineEnd];
         // For a few kilobytes, one copy and one write are cheaper than four corked writes.
-        if (bytes <= joinedBytesMax) return void socket.write(Buffer.concat(message));
+        if (bytes <= joinedBytesMax) return write(Buffer.concat(message));
         socket.cork();
-        for (const part of message) socket.write(part);
+        for (const part of message) write(part);
         bytesSincePing += bytes;
         if (bytesSincePing >= pingBytes) flush().catch(noReply);
         socket.uncork();
@@ -124,7 +129,7 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
       maxPayload = Math.min(info.max_payload ?? readBytesMax, readBytesMax);
       if (isUp) return;
       const hello = { verbose: false, pedantic: false, echo: false, lang: 'thaw', version: '1', protocol: 1 };
-      socket.write(`CONNECT ${JSON.stringify({ ...hello, name: events.name, ...address.credentials })}\r\n`);
+      write(`CONNECT ${JSON.stringify({ ...hello, name: events.name, ...address.credentials })}\r\n`);
       flush().then(() => {
         isUp = true;
         clearTimeout(deadline);
@@ -132,7 +137,7 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
       }, noReply);
     };
     const onLine = (line: string): void => {
-      if (line === 'PING') socket.write('PONG\r\n');
+      if (line === 'PING') write('PONG\r\n');
       else if (line === 'PONG') pongs.shift()?.resolve();
       else if (line.startsWith('INFO ')) onInfo(line.slice(5));
       else if (line.startsWith('-ERR')) refused(line);
@@ -143,7 +148,8 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
       lastError = new ThawError('BrokerLost', `the broker returned ${line}`, { data: { fatal } });
       if (fatal) end(lastError);
     };
-    const reader = messageReader(readBytesMax, { line: onLine, message: events.onMessage });
+    const messages = messageReader(readBytesMax, { line: onLine, message: events.onMessage });
+    const reader = isWebSocket ? webSocketReader(messages) : messages;
     const socket = dial(address, events, {
       buffer: () => reader.nextBuffer(),
       callback(bytes) {
@@ -156,6 +162,7 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
         return !ended;
       },
     });
+    if (isWebSocket) socket.write(upgradeRequest(addressOf(address.host, address.port)));
     const deadline = setTimeout(
       () => end(new ThawError('BrokerLost', `no response within ${connectMilliseconds} ms`)),
       connectMilliseconds,

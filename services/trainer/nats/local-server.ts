@@ -1,5 +1,5 @@
-// The nats-server beside a trainer, through which other trainers send it gradients. It stores nothing, has one user
-// with a random password, and never outlives its trainer.
+// The nats-server beside a trainer, through which other trainers send it gradients. It stores nothing, has random
+// passwords, and never outlives its trainer.
 
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -24,15 +24,22 @@ export interface LocalServerOptions {
   readonly env: NodeJS.ProcessEnv;
 }
 
-export interface LocalServer {
+interface Listener {
   readonly port: number;
   readonly password: string;
+}
+
+export interface LocalServer {
+  /** Peers publish here, with mutual TLS if there are certificates. */
+  readonly peers: Listener;
+  /** The trainer subscribes here, on loopback and without TLS. This password must not be given to peers. */
+  readonly inbox: Listener;
   /** Resolves when the process has exited. */
   stop(): Promise<void>;
 }
 
 /**
- * Reads the configuration from stdin, so the password is in no file. Stdin closes when the trainer exits, even if it is
+ * Reads the configuration from stdin, so the passwords are in no file. Stdin closes when the trainer exits, even if it is
  * killed, and the shell then kills the server.
  */
 const wrapperScript = `
@@ -57,7 +64,7 @@ export async function startLocalServer(options: LocalServerOptions): Promise<Loc
   });
   const file = natsServerPath(options.env);
   if (!file) throw new ThawError('SetupMissing', 'nats-server was not found; run `thaw doctor`');
-  const password = randomBytes(24).toString('base64url');
+  const passwords = { trainer: randomPassword(), inbox: randomPassword() };
   // The process is detached, so that Ctrl-C does not stop it while the trainer finishes its step.
   const child = spawn('/bin/sh', ['-c', wrapperScript, 'sh', file], {
     env: { GOMAXPROCS: String(threads), ...options.env },
@@ -76,24 +83,34 @@ export async function startLocalServer(options: LocalServerOptions): Promise<Loc
     child.stdin.end();
     return exited;
   };
-  child.stdin.write(`${trainerServerConfig({ ...options, password })}\n`);
+  child.stdin.write(`${trainerServerConfig({ ...options, passwords })}\n`);
   const deadline = setTimeout(stop, startMilliseconds);
-  const port = await new Promise<number | null>((resolve) => {
+  const ports = await new Promise<Record<'client' | 'websocket', number> | null>((resolve) => {
+    const found = new Map<string, number>();
     const log = createInterface({ input: child.stderr }).on('close', () => resolve(null));
     log.on('line', (line) => {
       lastLine = line;
-      const [, listening] = /Listening for client connections on .*:(\d+)$/.exec(line) ?? [];
-      if (listening) resolve(Number(listening));
+      const [, listener, port] = /Listening for (client|websocket) .*:(\d+)$/.exec(line) ?? [];
+      if (listener) found.set(listener, Number(port));
+      const [client, websocket] = [found.get('client'), found.get('websocket')];
+      if (client && websocket) resolve({ client, websocket });
     });
   });
   clearTimeout(deadline);
-  if (port !== null) return { port, password, stop };
+  if (ports) {
+    const peers = { port: ports.client, password: passwords.trainer };
+    return { peers, inbox: { port: ports.websocket, password: passwords.inbox }, stop };
+  }
   await stop();
   const { sparePorts = 0 } = options;
   if (sparePorts > 0 && lastLine.includes('address already in use')) {
     return startLocalServer({ ...options, port: options.port + 1, sparePorts: sparePorts - 1 });
   }
   throw new ThawError('BrokerLost', `nats-server did not start: ${lastLine}`);
+}
+
+function randomPassword(): string {
+  return randomBytes(24).toString('base64url');
 }
 
 function killGroup(leader: number): void {

@@ -1,13 +1,11 @@
 // The receiving side of the mesh: this trainer's nats-server and the subscriptions on it. The server starts when a peer
 // first asks for it, and is replaced on the next request after it has failed.
 
-import { addressOf, hostOf, localDialAddress } from '@thaw/common/environment/address.ts';
-import type { Connection, ConnectionEvents } from './connection.ts';
+import { inboxHost, userName } from '@thaw/common/network/broker-config.ts';
+import { type Connection, connectOnce } from './connection.ts';
 import { type LocalServer, type LocalServerOptions, startLocalServer } from './local-server.ts';
 import type { NatsClient } from './nats-client.ts';
 import type { Endpoint } from './peer-directory.ts';
-
-export type Dial = (endpoint: Endpoint, events: Pick<ConnectionEvents, 'onMessage' | 'onLost'>) => Promise<Connection>;
 
 export interface MeshInbox extends Pick<NatsClient, 'subscribe' | 'close'> {
   /** Resolves once messages that are sent to the endpoint reach the subscriptions. */
@@ -19,7 +17,9 @@ interface Running {
   readonly connection: Connection;
 }
 
-export function meshInbox(options: LocalServerOptions, dial: Dial): MeshInbox {
+const connectMilliseconds = 15_000;
+
+export function meshInbox(options: LocalServerOptions): MeshInbox {
   const subscriptions = new Map<number, { readonly subject: string; onMessage(payload: Uint8Array): void }>();
   let nextId = 1;
   let running: Running | null = null;
@@ -34,10 +34,15 @@ export function meshInbox(options: LocalServerOptions, dial: Dial): MeshInbox {
   const start = async (): Promise<Running> => {
     const server = await startLocalServer(options);
     try {
-      const host = hostOf(localDialAddress(addressOf(options.host, server.port), server.port));
-      const connection = await dial(
-        { ...server, host },
+      const credentials = { user: userName(options.uid, 'inbox'), pass: server.inbox.password };
+      const connection = await connectOnce(
+        { host: inboxHost, port: server.inbox.port, isSecured: false, credentials },
         {
+          name: 'inbox',
+          certificates: null,
+          isWebSocket: true,
+          connectMilliseconds,
+          onDrain: () => undefined,
           onMessage: (id, payload) => subscriptions.get(id)?.onMessage(payload),
           // Stopping the server tells the peers, which would otherwise keep sending to it.
           onLost: () => void server.stop(),
@@ -56,7 +61,7 @@ export function meshInbox(options: LocalServerOptions, dial: Dial): MeshInbox {
     running ??= await start();
     const { server, connection } = running;
     await connection.flush();
-    return { host: options.host, port: server.port, password: server.password };
+    return { host: options.host, port: server.peers.port, password: server.peers.password };
   };
   return {
     endpoint() {

@@ -12,9 +12,9 @@ import { parseServerAddress } from '@thaw/common/wire/client/server-address.ts';
 import { directorySubject } from '@thaw/common/wire/frames/subjects.ts';
 import type { Member } from '../collective/collective.ts';
 import type { Link, Transport } from '../collective/links.ts';
-import { type Connection, connectOnce } from './connection.ts';
+import { type Connection, type ConnectionEvents, connectOnce } from './connection.ts';
 import type { LocalServerOptions } from './local-server.ts';
-import { type Dial, meshInbox } from './mesh-inbox.ts';
+import { meshInbox } from './mesh-inbox.ts';
 import type { NatsClient } from './nats-client.ts';
 import { type Endpoint, type PeerDirectory, peerDirectory } from './peer-directory.ts';
 
@@ -61,6 +61,8 @@ interface Route {
   link: Link | 'connecting' | null;
 }
 
+type Dial = (endpoint: Endpoint, events: Pick<ConnectionEvents, 'onMessage' | 'onLost'>) => Promise<Connection>;
+
 interface Routing {
   readonly directory: PeerDirectory;
   readonly dial: Dial;
@@ -88,7 +90,7 @@ export function openMesh(broker: NatsClient, options: MeshOptions): Mesh {
   const host = isLoopback(broker.localHost) && brokerWildcard ? brokerWildcard : broker.localHost;
   // A pod has its ports to itself, and its NetworkPolicy admits only one.
   const sparePorts = options.isWithinNode ? 0 : trainersPerMachineMax - 1;
-  const inbox = meshInbox({ ...options, host, sparePorts, certificates: options.certificateFolder }, dial);
+  const inbox = meshInbox({ ...options, host, sparePorts, certificates: options.certificateFolder });
   const directory = peerDirectory(broker, {
     uid,
     incarnation,
