@@ -1,8 +1,9 @@
-// Access control of a trainer's own nats-server: peers publish with mutual TLS, and only the trainer subscribes.
+// A trainer's own nats-server and its access control: peers publish with mutual TLS, and only the trainer subscribes.
 
 import assert from 'node:assert/strict';
 import { EventEmitter, on } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import net from 'node:net';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -118,6 +119,17 @@ test('peers may only publish gradients, and the trainer may only subscribe to th
     connection.send(`${line}\r\n`);
     await assert.rejects(connection.flush(), /Permissions Violation/, line);
   }
+});
+
+test("the server has one thread and a memory limit, unless the trainer's environment differs", async (context) => {
+  // A server that fails to start reports its last log line.
+  const folder = await temporaryFolder(context);
+  const script = '#!/bin/sh\necho v2.99.0\necho "$GOMAXPROCS $GOGC $GOMEMLIMIT" >&2\n';
+  await writeFile(path.join(folder, 'nats-server'), script, { mode: 0o755 });
+  const start = (env: NodeJS.ProcessEnv) =>
+    startLocalServer({ ...secure, host, certificates: folder, env: { PATH: folder, ...env } });
+  await assert.rejects(start({}), { code: 'BrokerLost', message: / 1 off 64MiB$/ });
+  await assert.rejects(start({ GOMAXPROCS: '3' }), { code: 'BrokerLost', message: / 3 off 64MiB$/ });
 });
 
 test('a server without certificates listens beyond loopback only with consent', async () => {

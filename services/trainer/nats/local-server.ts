@@ -51,8 +51,12 @@ kill -9 $!
 wait
 `;
 const startMilliseconds = 10_000;
-/** A trainer reads from one socket, which two threads keep full. More threads cost more CPU time per byte. */
-const threads = 2;
+/**
+ * Settings of the Go runtime. One thread keeps up with a trainer, and more threads cost more CPU time per byte. The
+ * server allocates a buffer for every frame, so it collects garbage only at a fixed limit. The limit is four times the
+ * bytes that flow control lets peers send at once, and half of the memory that a trainer's pod requests for the server.
+ */
+const runtimeSettings = { GOMAXPROCS: '1', GOGC: 'off', GOMEMLIMIT: '64MiB' };
 
 /** Throws AccessDenied, SetupMissing, or BrokerLost with the server's last log line. */
 export async function startLocalServer(options: LocalServerOptions): Promise<LocalServer> {
@@ -67,7 +71,7 @@ export async function startLocalServer(options: LocalServerOptions): Promise<Loc
   const passwords = { trainer: randomPassword(), inbox: randomPassword() };
   // The process is detached, so that Ctrl-C does not stop it while the trainer finishes its step.
   const child = spawn('/bin/sh', ['-c', wrapperScript, 'sh', file], {
-    env: { GOMAXPROCS: String(threads), ...options.env },
+    env: { ...runtimeSettings, ...options.env },
     stdio: ['pipe', 'ignore', 'pipe'],
     detached: true,
   });
