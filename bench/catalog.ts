@@ -259,6 +259,12 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
           : (await import('./allreduce/allreduce-links.ts')).benchAllreduceLinks,
       fileSuffix: ({ megabits }) => (megabits === undefined ? '' : megabits === 0 ? '-topologies' : '-links'),
     },
+    'allreduce-cpu': {
+      summary: 'CPU time of the all-reduce vs. a minimal NATS client',
+      note: 'Needs root.',
+      options: { members: '2,8', megabytes: '256 (divided by the number of hosts)', passes: '3' },
+      load: async () => (await import('./allreduce/allreduce-cpu.ts')).benchAllreduceCpu,
+    },
     scaling: {
       summary: 'Throughput of a whole job on simulated hosts',
       note: 'Needs root.',

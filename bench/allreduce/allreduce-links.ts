@@ -114,7 +114,7 @@ async function measure(one: Case, all: readonly Host[], { program, megabytes, ro
   };
 }
 
-function startServer({ address, through: [program, ...through] }: Host, ...flags: readonly string[]): void {
+export function startServer({ address, through: [program, ...through] }: Host, ...flags: readonly string[]): void {
   spawn(program, [...through, natsServerFile() ?? 'nats-server', '-a', address, ...flags], { stdio: 'ignore' });
 }
 

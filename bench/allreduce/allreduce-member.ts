@@ -2,6 +2,7 @@
 // parent's command it exchanges float gradients and converts the sums back to floats.
 
 import { createHash } from 'node:crypto';
+import { readCertificates } from '@thaw/common/certificates/read-certificates.ts';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { dequantize } from '@thaw/trainer/collective/core/gradient-sum.ts';
 import { startCollectiveThread } from '../../test/support/collective-thread.ts';
@@ -17,6 +18,10 @@ export interface MemberOptions {
   readonly bits: 16 | 32;
   /** Each member's node. Without nodes, members use only the broker. */
   readonly nodes?: readonly string[];
+  /** Folder of certificates for mutual TLS between members. */
+  readonly certificateFolder?: string | null;
+  /** Ends a round with the integer sums, as the optimizer receives them, instead of converting them to floats. */
+  readonly keepsIntegers?: boolean;
 }
 
 export type Order =
@@ -28,15 +33,14 @@ export type Order =
 export interface Answer {
   /** Duration of each round, from float gradients to float sums. */
   readonly milliseconds: readonly number[];
-  /** SHA-256 of the float sums, if requested. */
+  /** SHA-256 of the sums, if requested. */
   readonly digest: string;
 }
 
 const ready: Answer = { milliseconds: [], digest: '' };
 
-const { natsUrl, uid, self, members, isMemoryShared, bits, nodes } = JSON.parse(
-  process.argv[2] as string,
-) as MemberOptions;
+const options = JSON.parse(process.argv[2] as string) as MemberOptions;
+const { natsUrl, uid, self, members, isMemoryShared, bits, nodes, certificateFolder = null } = options;
 const incarnationOf = (member: number): string => (member + 1).toString(16).padStart(16, '0');
 const thread = startCollectiveThread({
   natsUrl,
@@ -45,7 +49,8 @@ const thread = startCollectiveThread({
   incarnation: incarnationOf(self),
   name: `member-${self}`,
   isMemoryShared,
-  mesh: { port: 0, certificateFolder: null, isWithinNode: false, isPlaintextAllowed: true, env: { ...process.env } },
+  certificates: await readCertificates(certificateFolder, 'trainer'),
+  mesh: { port: 0, certificateFolder, isWithinNode: false, isPlaintextAllowed: true, env: { ...process.env } },
 });
 const { collective } = thread;
 /** About as many tensors as in the last blocks of a small model. */
@@ -54,6 +59,7 @@ let layout = tensorLayout([]);
 let gradient: Float32Array = new Float32Array(0);
 /** The float sums go into the second gradient buffer, since Gloo also reduces in place. */
 let floats: Float32Array = new Float32Array(0);
+let sums: Float32Array | Int32Array = floats;
 
 async function open(generation: number, elements: number): Promise<void> {
   const each = Math.floor(elements / tensors);
@@ -95,7 +101,8 @@ async function rounds(firstStep: number, count: number): Promise<Answer> {
       acknowledgedPlan: 0,
       shards: [{ shard: self, gradient, count: 1, weight: 1, loss: 1 }],
     });
-    dequantize(layout, result.exponents, result.sums, floats);
+    sums = options.keepsIntegers ? result.sums : floats;
+    if (!options.keepsIntegers) dequantize(layout, result.exponents, result.sums, floats);
     milliseconds.push(performance.now() - start);
   }
   return { milliseconds, digest: '' };
@@ -109,7 +116,7 @@ process.on('message', async (order: Order) => {
     process.send?.({
       milliseconds: [],
       digest: createHash('sha256')
-        .update(new Uint8Array(floats.buffer, floats.byteOffset, floats.byteLength))
+        .update(new Uint8Array(sums.buffer, sums.byteOffset, sums.byteLength))
         .digest('hex'),
     });
   } else if (order.kind === 'rounds') {

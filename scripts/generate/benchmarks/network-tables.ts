@@ -1,5 +1,6 @@
 // Tables of the benchmarks on simulated hosts.
 
+import type { CpuResult } from '../../../bench/allreduce/allreduce-cpu.ts';
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
 import type { ScalingResult } from '../../../bench/allreduce/scaling.ts';
 
@@ -19,7 +20,21 @@ function caseText({ hosts, trainersPerHost, topology, bits }: LinkResult): strin
     .join(', ');
 }
 
+const sumText = (...seconds: readonly number[]): string =>
+  `${fixed(seconds.reduce((sum, part) => sum + part))} s (${seconds.map(fixed).join(' + ')})`;
+
 export const networkTables = {
+  'allreduce-cpu': {
+    header: ['hosts', 'Thaw (trainer + server)', 'floor (sender + server + receiver)', 'ratio', 'peak server memory'],
+    rows: (results: readonly CpuResult[]) =>
+      results.map(({ hosts, isSecured, megabytes, thaw, floor, ratio, serverPeakMebibytes }) => [
+        `${hosts}, ${Math.round(megabytes)} MB, ${isSecured ? 'TLS' : 'no TLS'}`,
+        sumText(thaw.trainer, thaw.server),
+        sumText(floor.sender, floor.server, floor.receiver),
+        fixed(ratio),
+        `${Math.round(serverPeakMebibytes)} MiB`,
+      ]),
+  },
   'allreduce-links': {
     header: ['hosts', 'Thaw', 'Gloo', 'time relative to Gloo', 'bytes on the busiest link, relative to a ring'],
     rows: (results: readonly LinkResult[]) =>
