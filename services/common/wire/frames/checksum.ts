@@ -1,6 +1,7 @@
 // The checksum of a frame's payload (docs/collective.md). The sender and every receiver compute it for all gradients,
 // so it must be faster than the broker.
 
+import { copyBytes } from '../../system/copy-bytes.ts';
 import { instantiateKernels, type KernelMemory, pageBytes } from '../../system/instantiate.ts';
 import { checksumKernelBase64 } from './gen/checksum-kernel.ts';
 
@@ -37,8 +38,7 @@ export function payloadChecksum(payload: Uint8Array): number {
   for (let from = 0; from < payload.length; from += block.length) {
     const part = payload.subarray(from, from + block.length);
     const end = Math.ceil(part.length / rowBytes) * rowBytes;
-    // Outgoing chunks are in shared memory, which set() copies word by word. fill() uses memcpy, at twice the speed.
-    block.fill(part, 0, part.length);
+    copyBytes(block, part);
     if (end > part.length) block.fill(0, part.length, end);
     kernel.mix(rowBytes + end);
   }

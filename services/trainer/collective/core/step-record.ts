@@ -1,6 +1,7 @@
 // A member's state for one step: all announcements, its own parts, the partial sums, and which parts have arrived.
 // Arrival flags are set before a part is added, so duplicate frames have no effect.
 
+import { copyBytes } from '@thaw/common/system/copy-bytes.ts';
 import type { Announcement } from '@thaw/common/wire/frames/announcement.ts';
 import type { ChunkLocation, Geometry } from './geometry.ts';
 import type { Scale } from './scale.ts';
@@ -129,7 +130,7 @@ export function complete(record: StepRecord, { slice, chunk, start, end }: Chunk
   if (record.isHeld[number] || record.contributions[number] !== sourcesOf(record, slice)?.length) return false;
   const { isOwner, parent: coOwner } = record.roles[slice] as SliceRole;
   if (!isOwner) {
-    record.parts.set(record.sums.subarray(start, end), start);
+    copyBytes(record.parts.subarray(start), record.sums.subarray(start, end));
     record.isPartReady[number] = 1;
     return true;
   }
@@ -142,7 +143,7 @@ export function complete(record: StepRecord, { slice, chunk, start, end }: Chunk
 
 /** Stores a sole contributor's part as the final sum. The slice's owners reach the same sum, but later. */
 export function storeOwnPart(record: StepRecord, { slice, chunk, start, end }: ChunkLocation): void {
-  record.sums.set(record.parts.subarray(start, end), start);
+  copyBytes(record.sums.subarray(start), record.parts.subarray(start, end));
   markSumComplete(record, chunkNumber(record.geometry, slice, chunk));
 }
 

@@ -2,6 +2,7 @@
 // Vectors in that memory are processed in place; others are copied through scratch pages block by block. Results match
 // float64 arithmetic with a single round-half-to-even; the tests check them against BigInt.
 
+import { copyBytes } from '@thaw/common/system/copy-bytes.ts';
 import {
   instantiateKernels,
   kernelMemory,
@@ -46,9 +47,7 @@ export type Integers = Int32Array | Int16Array;
 /** A scratch page for blocks of vectors that are outside the kernels' memory. */
 interface Page {
   readonly address: number;
-  readonly floats: Float32Array;
-  readonly integers: Int32Array;
-  readonly narrow: Int16Array;
+  readonly bytes: Uint8Array;
 }
 
 interface Workspace {
@@ -68,10 +67,7 @@ export interface ScaledRange extends Range {
 
 const elementBytes = 4;
 const pagesPerThread = 3;
-/** Copies to and from shared memory are fast if both sides have the same offset modulo this many bytes; see alignmentOffset. */
-const alignment = 8;
-/** Elements per block: two fewer than a page holds, to leave room for alignment. */
-const blockElements = pageBytes / elementBytes - 2;
+const blockElements = pageBytes / elementBytes;
 
 /** Bytes reserved at the start of a shared memory for the scratch pages of both threads. */
 export const pagesBytes = 2 * pagesPerThread * pageBytes;
@@ -94,13 +90,7 @@ function workspaceIn(memory: SharedKernelMemory, firstPage: number): Workspace {
   const { buffer } = memory;
   const page = (number: number): Page => {
     const address = (firstPage + number) * pageBytes;
-    const length = pageBytes / elementBytes;
-    return {
-      address,
-      floats: new Float32Array(buffer, address, length),
-      integers: new Int32Array(buffer, address, length),
-      narrow: new Int16Array(buffer, address, 2 * length),
-    };
+    return { address, bytes: new Uint8Array(buffer, address, pageBytes) };
   };
   const kernels = instantiateKernels<Kernels>(vectorKernelsBase64, { thread: { memory } });
   return { kernels, buffer, pages: { first: page(0), second: page(1), output: page(2) } };
@@ -191,7 +181,7 @@ export function writeSum(target: Int32Array, a: Int32Array, b: Integers): void {
 /** Writes target = integers, of whichever width. */
 export function writeIntegers(target: Int32Array, integers: Integers): void {
   if (integers instanceof Int32Array) {
-    target.set(integers);
+    copyBytes(target, integers);
     return;
   }
   const workspace = workspaceOf(target);
@@ -233,28 +223,14 @@ function eachBlock({ start, end }: Range, work: (block: Range, bytes: number) =>
 /** Returns the address of a block in kernel memory, copying it to a scratch page first if necessary. */
 function addressOf({ buffer }: Workspace, page: Page, vector: Vector, { start, end }: Range): number {
   if (vector.buffer === buffer) return vector.byteOffset + start * vector.BYTES_PER_ELEMENT;
-  const lead = alignmentOffset(vector, start);
-  viewOf(page, vector).set(vector.subarray(start, end), lead);
-  return page.address + lead * vector.BYTES_PER_ELEMENT;
+  copyBytes(page.bytes, vector.subarray(start, end));
+  return page.address;
 }
 
 /** Writes a block of the target. `make` receives the address to write to. */
 function write({ buffer, pages }: Workspace, target: Vector, { start, end }: Range, make: (to: number) => void): void {
   if (target.buffer === buffer) return void make(target.byteOffset + start * target.BYTES_PER_ELEMENT);
-  const lead = alignmentOffset(target, start);
-  make(pages.output.address + lead * target.BYTES_PER_ELEMENT);
-  target.set(viewOf(pages.output, target).subarray(lead, lead + end - start), start);
-}
-
-function viewOf({ floats, integers, narrow }: Page, vector: Vector): Vector {
-  if (vector instanceof Float32Array) return floats;
-  return vector instanceof Int32Array ? integers : narrow;
-}
-
-/**
- * A block's offset in its scratch page, in elements. Unless both sides are equally aligned, copies to and from shared
- * memory run byte by byte, ten times slower.
- */
-function alignmentOffset({ byteOffset, BYTES_PER_ELEMENT: bytes }: Vector, start: number): number {
-  return ((byteOffset + start * bytes) % alignment) / bytes;
+  make(pages.output.address);
+  const block = target.subarray(start, end);
+  copyBytes(block, pages.output.bytes.subarray(0, block.byteLength));
 }

@@ -3,6 +3,7 @@
 // many tensors. Kernels process the matrix in chunks, and it crosses the bus in smaller pieces.
 
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import { copyBytes } from '@thaw/common/system/copy-bytes.ts';
 
 export const rowElements = 256;
 
@@ -86,12 +87,13 @@ export function entriesOf({ entries }: TensorLayout, vector: Float32Array | Int3
 
 /** Fills `padded`, the rows of a chunk, from the host's vectors. */
 export function pad(layout: PaddedLayout, chunk: Chunk, vectors: HostVectors, padded: ArrayBufferView): void {
-  for (const [rows, values] of overlaps(layout, chunk, vectors, padded)) rows.fill(0, values.length).set(values);
+  for (const [rows, values] of overlaps(layout, chunk, vectors, padded)) copyBytes(rows.fill(0, values.length), values);
 }
 
 /** Copies `padded`, the rows of a chunk, into the host's vectors. */
 export function unpad(layout: PaddedLayout, chunk: Chunk, vectors: HostVectors, padded: ArrayBufferView): void {
-  for (const [rows, values] of overlaps(layout, chunk, vectors, padded)) values.set(rows.subarray(0, values.length));
+  for (const [rows, values] of overlaps(layout, chunk, vectors, padded))
+    copyBytes(values, rows.subarray(0, values.length));
 }
 
 /** For each entry in a chunk, its rows there and the matching part of its host vector. */

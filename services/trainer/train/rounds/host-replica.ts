@@ -2,6 +2,7 @@
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
+import { copyBytes } from '@thaw/common/system/copy-bytes.ts';
 import { nonFiniteBits } from '@thaw/common/wire/frames/announcement.ts';
 import { maximaOf } from '../../collective/core/gradient-sum.ts';
 import type { MicroBatchGradient } from '../../engine/engine.ts';
@@ -68,7 +69,7 @@ export function hostReplica(options: StepOptions, round: ScheduledRound, { local
       statistics: new BigInt64Array(0),
       pieceEnds: [words.length],
       write(_piece, _exponents, parts) {
-        parts.set(words);
+        copyBytes(parts, words);
         return true;
       },
     }),
