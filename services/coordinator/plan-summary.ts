@@ -14,7 +14,7 @@ import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
-import { defaultTopology, networkBytes, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
+import { defaultTopology, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { type ClipCost, clipCosts } from '@thaw/plan/clip-costs.ts';
 import { type GpuBatches, gpuBatches, type TargetGpu } from '@thaw/plan/gpu-batches.ts';
@@ -22,9 +22,10 @@ import { type GpuFeeding, gpuFeeding } from '@thaw/plan/gpu-feeding.ts';
 import { gpuMemoryBytes } from '@thaw/plan/gpu-memory.ts';
 import { nextBlocks } from '@thaw/plan/next-blocks.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
+import { exchangeSize, networkBytesPerStep } from '@thaw/plan/stage-exchange.ts';
 import { totalTestViews } from '@thaw/plan/total-test-views.ts';
 import { cachedSamples, stageBytes, type TrainerNeeds, trainerNeeds, viewsUsed } from '@thaw/plan/trainer-needs.ts';
-import { sentBytes, type TrainingMethod, trainingMethods } from '@thaw/plan/training-methods.ts';
+import { type TrainingMethod, trainingMethods } from '@thaw/plan/training-methods.ts';
 import { maxJobSeconds } from './core/stages/remaining-time.ts';
 
 export interface PlanSummary {
@@ -116,9 +117,11 @@ export interface StageSummary {
   readonly stepsMax: number;
   /** Bytes of one gradient in float32, called S elsewhere. */
   readonly gradientBytes: number;
-  /** Bytes of one gradient on the network, in train.gradientPrecision. */
+  /** Steps per all-reduce. */
+  readonly localSteps: number;
+  /** Bytes of one all-reduce's vector on the network. */
   readonly wireBytes: number;
-  /** Bytes that all H nodes together send in a step: 2 (H - 1) gradients. The name is a released JSON key. */
+  /** Mean bytes that all N nodes send per step: 2 (N - 1) vectors per all-reduce. The name is a released JSON key. */
   readonly brokerBytesPerStep: number;
   /** Layers whose outputs are computed once per sample and view. */
   readonly boundary: readonly string[];
@@ -203,8 +206,7 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage, topology: T
   const { stage, plan, trainable, layers, partition, statistics } = planned;
   const trainableParameters = trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   const gradientBytes = trainableParameters * floatBytes;
-  const wireBytes = trainableParameters * sentBytes(job);
-  const trainers = job.trainers.replicas;
+  const size = exchangeSize(job, planned);
   const ranked = rankedSummary(prepared, stage);
   const views = viewsUsed(prepared, plan);
   return {
@@ -224,8 +226,9 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage, topology: T
     epochsMax: epochsOf(plan),
     stepsMax: plan.steps,
     gradientBytes,
-    wireBytes,
-    brokerBytesPerStep: networkBytes(trainers, wireBytes, topology),
+    localSteps: size.localSteps,
+    wireBytes: size.wireBytes,
+    brokerBytesPerStep: networkBytesPerStep(size, job.trainers.replicas, topology),
     boundary: partition.boundary,
     boundaryBytesPerSample: sampleBytesAt(graph, partition),
     viewsMet: views,

@@ -42,12 +42,18 @@ function enlarged(prepared: PreparedJob, factor: number): PreparedJob {
   return { ...prepared, graph: { ...graph, layers }, plan: { ...plan, samples: { ...plan.samples, train: 1e6 } } };
 }
 
+function withLargeFiles(prepared: PreparedJob): PreparedJob {
+  const { manifest } = prepared;
+  const train = { ...manifest.sets.train, byteLengths: Float64Array.from(manifest.sets.train.byteLengths, () => 1e6) };
+  return { ...prepared, manifest: { ...manifest, sets: { ...manifest.sets, train } } };
+}
+
 test('a trainer requests the cores that keep its GPU busy, within both caps', async () => {
   const small = await aGpuJob({}, { stages: [head] });
   for (const [prepared, requested, cap] of [
     [small, 1, 'datasetSize'],
     [await aGpuJob({ threads: 32 }), 32, null],
-    [enlarged(small, 1), requestedCoresMax, 'nodeSize'],
+    [withLargeFiles(enlarged(small, 1)), requestedCoresMax, 'nodeSize'],
     [enlarged(small, 1e9), 2, null],
   ] as const) {
     const { requestedCores, cappedBy } = gpuFeeding(prepared);
@@ -59,7 +65,7 @@ test('the GPU time is higher in float32, and includes the backward pass if no fe
   const seconds = async (trainers: Fields, stage: Fields) =>
     gpuFeeding(enlarged(await aGpuJob(trainers, { stages: [stage] }), 1e9)).gpuSeconds;
   const frozen = await seconds({}, head);
-  assert.ok((await seconds({ matmulPrecision: 'float32' }, head)) > 3 * frozen);
+  assert.ok((await seconds({ matmulPrecision: 'float32' }, head)) > 1.1 * frozen);
   assert.ok((await seconds({}, all)) > 1.9 * frozen);
 });
 

@@ -1,9 +1,10 @@
 // Advises data.shards and train.microBatch for a GPU job, at the same batch size. Each local shard costs a full set of
 // kernel launches and holds a gradient until the step ends, so the fewest shards whose micro-batch fits are best. Pure.
 
-import { referenceGpu } from './gpu-feeding.ts';
+import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
+import { localStepsOf, localStepsShardsMax } from '@thaw/common/schedule/rounds.ts';
 import { gpuMemoryBytes } from './gpu-memory.ts';
-import type { PreparedJob } from './prepared-job.ts';
+import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 
 /** Allowance for the CUDA context, cuDNN's workspace and fragmentation, which gpuMemoryBytes() does not include. */
 export const gpuReserveBytes = 1e9;
@@ -40,37 +41,67 @@ export interface GpuBatches {
 export function gpuBatches(prepared: PreparedJob, gpu: TargetGpu = referenceGpu): GpuBatches {
   const { job, hasTrainersMax } = prepared;
   const gpus = hasTrainersMax ? job.trainers.max : job.trainers.replicas;
+  const advised = withAdvisedShards(prepared, gpus, gpu);
+  const isDivisible = shardCounts(prepared, gpus).length > 0;
+  return { gpus, gpu: gpu.name, isDivisible, advised: advised && layoutOf(advised) };
+}
+
+/** The job with the fewest shards that divide among the GPUs and fit, at the same batch size; null if there are none. */
+export function withAdvisedShards(prepared: PreparedJob, gpus: number, gpu?: TargetGpu): PreparedJob | null {
+  for (const shards of shardCounts(prepared, gpus)) {
+    const changed = withShards(prepared, shards);
+    if (changed.stages.every((stage) => fitsGpu(changed, stage, gpu))) return changed;
+  }
+  return null;
+}
+
+export function fitsGpu(prepared: PreparedJob, stage: PreparedStage, gpu: TargetGpu = referenceGpu): boolean {
+  return gpuMemoryBytes(prepared, stage) / estimateShareMin + gpuReserveBytes <= gpu.memoryBytes;
+}
+
+/** The job with these local steps, one value per stage. As in a job file, they have no effect with one shard. */
+export function withLocalSteps(prepared: PreparedJob, values: readonly number[]): PreparedJob {
+  const stages = prepared.stages.map((one, index) => {
+    const { localSteps: _, ...stage } = one.stage;
+    const localSteps = prepared.job.data.shards > 1 ? (values[index] ?? 1) : 1;
+    return { ...one, stage: { ...stage, ...(localSteps > 1 && { localSteps }) } };
+  });
+  return { ...prepared, job: { ...prepared.job, stages: stages.map(({ stage }) => stage) }, stages };
+}
+
+/** The multiples of the number of GPUs that divide the batch size of every stage, in ascending order. */
+function shardCounts({ job, plan }: PreparedJob, gpus: number): number[] {
   const batches = [job.train, ...job.stages].map(({ microBatch }) => microBatch * job.data.shards);
   const divides = (shards: number): boolean =>
     batches.every(
       (batch) => batch % shards === 0 && batch >= microBatchMin * shards && batch <= microBatchMax * shards,
     );
-  const length = Math.floor(Math.min(shardsMax, prepared.plan.samples.train) / gpus);
-  const layouts = Array.from({ length }, (_, i) => (i + 1) * gpus)
-    .filter(divides)
-    .map((shards) => layoutWith(prepared, shards));
-  const advised = layouts.find((one) => one.gpuMemoryBytes / estimateShareMin + gpuReserveBytes <= gpu.memoryBytes);
-  return { gpus, gpu: gpu.name, isDivisible: layouts.length > 0, advised: advised ?? null };
+  const most = job.stages.some((stage) => localStepsOf(stage) > 1) ? localStepsShardsMax : shardsMax;
+  const length = Math.floor(Math.min(most, plan.samples.train) / gpus);
+  return Array.from({ length }, (_, i) => (i + 1) * gpus).filter(divides);
 }
 
-function layoutWith(prepared: PreparedJob, shards: number): BatchLayout {
+/** The job with this number of shards, at the nearest possible batch size. */
+export function withShards(prepared: PreparedJob, shards: number): PreparedJob {
   const { job } = prepared;
   const rescaled = <Part extends { readonly microBatch: number }>(part: Part): Part => ({
     ...part,
-    microBatch: (part.microBatch * job.data.shards) / shards,
+    microBatch: Math.max(microBatchMin, Math.round((part.microBatch * job.data.shards) / shards)),
   });
-  const train = rescaled(job.train);
   const changed: PreparedJob = {
     ...prepared,
-    job: { ...job, data: { ...job.data, shards }, train, stages: job.stages.map(rescaled) },
+    job: { ...job, data: { ...job.data, shards }, train: rescaled(job.train) },
     stages: prepared.stages.map((one) => ({ ...one, stage: rescaled(one.stage) })),
   };
+  return withLocalSteps(changed, job.stages.map(localStepsOf));
+}
+
+function layoutOf(prepared: PreparedJob): BatchLayout {
+  const { data, train, stages } = prepared.job;
   return {
-    shards,
+    shards: data.shards,
     microBatch: train.microBatch,
-    stages: changed.job.stages.flatMap(({ name, microBatch }) =>
-      microBatch === train.microBatch ? [] : [{ name, microBatch }],
-    ),
-    gpuMemoryBytes: Math.max(...changed.stages.map((stage) => gpuMemoryBytes(changed, stage))),
+    stages: stages.flatMap(({ name, microBatch }) => (microBatch === train.microBatch ? [] : [{ name, microBatch }])),
+    gpuMemoryBytes: Math.max(...prepared.stages.map((stage) => gpuMemoryBytes(prepared, stage))),
   };
 }

@@ -1,25 +1,14 @@
 // Estimates the CPU cores and memory that a trainer needs to keep its GPU busy in the first stage, which decodes every
-// sample. Decoding costs were measured on an AMD EPYC; GPU times follow from the reference GPU's data sheet. Pure.
+// sample. Decoding costs were measured on an AMD EPYC. Pure.
 
 import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
 import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
 import { downloadedBytesMax, loaderCoresMax, loaderLayout } from '@thaw/common/modalities/loader-layout.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import { prefixComputes } from '@thaw/common/model/stages/feature-levels.ts';
-import { floatsOf } from '@thaw/common/model/stages/partition.ts';
+import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { forwardMacs, stepMacs } from '@thaw/models/mac-count.ts';
-import { mixesInput } from './mixing.ts';
+import { gpuBackwardSeconds, gpuInferenceSeconds, gpuStepCost, inputValues, readsFeatures } from './gpu-times.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-
-export const referenceGpu = { name: 'NVIDIA A100 40GB', memoryBytes: 40 * 2 ** 30 } as const;
-/** The reference GPU's peak matmul rates in FLOPS. */
-const matmulFlops = { float32: 19.5e12, tf32: 156e12, bfloat16: 312e12 } as const;
-/** Time of the memory-bound kernels per matmul FLOP, from the bytes that ResNet-50 and V-JEPA 2 move in inference. */
-const otherSecondsPerFlop = 1 / 75e12;
-/** Host time for launching the kernels of one batch, which bounds the speed of small models. */
-const launchSeconds = 0.004;
 
 /** CPU time per frame of a clip, for H.264 at 340 x 256 (docs/benchmarks.md). Manifests do not list frame sizes. */
 const frameSeconds = 0.055 / 16;
@@ -72,7 +61,8 @@ export function loaderBytes(prepared: PreparedJob): number {
   return Math.ceil((threads + processes) * decoderBytes + samples * rowBytes + downloaded);
 }
 
-function decodeSecondsOf(prepared: PreparedJob): number | null {
+/** CPU time to decode one image or clip; null for texts. */
+export function decodeSecondsOf(prepared: PreparedJob): number | null {
   const { task, model } = prepared.job;
   if (modalityOf(task).canBeInline) return null;
   const { frames } = model.preprocessing as Partial<ClipSettings>;
@@ -81,20 +71,12 @@ function decodeSecondsOf(prepared: PreparedJob): number | null {
   return fixed + perOutputByte * inputValues(prepared) + perFileByte * meanFileBytes(prepared);
 }
 
-/** Decoding overlaps with the frozen prefix and, if its features are not cached, with the training step too. */
-function gpuSecondsOf({ job, graph, stages }: PreparedJob): number {
-  const { stage, partition, trainable } = stages[0] as PreparedStage;
-  const isCached = prefixComputes(partition) && !mixesInput(job);
-  const prefix = graph.layers.filter(({ path }) => partition.prefix.includes(path));
-  const macs =
-    prefix.reduce((sum, layer) => sum + forwardMacs(graph, layer), 0) +
-    (isCached ? 0 : stepMacs(graph, partition, new Set(trainable.map(({ name }) => name))));
-  const secondsPerFlop = 1 / matmulFlops[job.trainers.products ?? 'tf32'] + otherSecondsPerFlop;
-  return Math.max(2 * macs * secondsPerFlop, launchSeconds / (isCached ? blockSizeOf(graph) : stage.microBatch));
-}
-
-function inputValues({ graph }: PreparedJob): number {
-  return floatsOf(graph.layers.find(({ path }) => path === graph.input) as Layer);
+/** Decoding overlaps with the frozen prefix or, if its features are not cached, with the training step. */
+function gpuSecondsOf(prepared: PreparedJob): number {
+  const first = prepared.stages[0] as PreparedStage;
+  if (readsFeatures(prepared, first)) return gpuInferenceSeconds(prepared, first.partition.prefix);
+  const backwardSeconds = gpuBackwardSeconds(prepared, first);
+  return gpuStepCost(prepared, first, { backwardSeconds, residentShare: 0 }).shardSeconds / first.stage.microBatch;
 }
 
 function meanFileBytes({ manifest }: PreparedJob): number {

@@ -7,10 +7,12 @@ import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
+import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
+import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
 import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { largestLive, withLossPositions } from './activation-sizes.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { largestLive, withLossPositions } from './trainer-needs.ts';
 
 const floatBytes = 4;
 
@@ -22,32 +24,60 @@ const chunkBytesMax = floatBytes * 2 ** 22;
 /** Chunk-sized temporaries of the update, and of quantization for each shard. A float64 tensor counts twice. */
 const updateChunks = 12;
 const quantizationChunks = 3;
+/** With local steps, the update briefly holds a second copy of at most this much of each state vector. */
+const updateCopyBytesMax = 256 * 2 ** 20;
 
 /**
  * The resident weights and optimizer state, plus the largest of an inference block, the last shard's backward pass and
- * the update. Assumes trainers.min trainers, when each holds the gradients of the most shards.
+ * the update.
  */
 export function gpuMemoryBytes(prepared: PreparedJob, planned: PreparedStage): number {
   const { stage, partition, trainable } = planned;
   const graph = withLossPositions(prepared);
-  const shards = Math.ceil(prepared.job.data.shards / prepared.job.trainers.min);
   const gradient = floatBytes * trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   const inference = (paths: readonly string[]) => floatBytes * blockSizeOf(graph) * largestLive(graph, paths);
   const suffix = graph.layers.filter(({ path }) => partition.suffix.includes(path));
   const activations = floatBytes * stage.microBatch * savedFloats(graph, suffix, planned);
+  const { held, waiting, update } = stepVectorBytes(prepared, planned, gradient);
   // Gradients replace activations during the backward pass, and are then copied into one vector.
-  const backward = (shards - 1) * gradient + Math.max(activations, 2 * gradient);
-  const temporaries = Math.min(gradient, chunkBytesMax) * Math.max(updateChunks, quantizationChunks * shards);
-  const update = (shards + 1) * gradient + temporaries;
+  const backward = waiting + Math.max(activations, 2 * gradient);
   const resident = weightBytes(prepared, planned) + foldedBytes(graph, planned) + stateVectors(planned) * gradient;
-  return resident + Math.max(inference(partition.prefix), inference(partition.suffix), backward, update);
+  return resident + held + Math.max(inference(partition.prefix), inference(partition.suffix), backward, update);
+}
+
+interface StepVectorBytes {
+  /** Allocated throughout the stage, in addition to the training state. */
+  readonly held: number;
+  /** The gradients of earlier shards, during the last shard's backward pass. */
+  readonly waiting: number;
+  /** The peak of the update. */
+  readonly update: number;
+}
+
+/**
+ * Without local steps, a trainer holds a gradient per shard, and the most with trainers.min trainers. With local steps,
+ * its shards take turns on one working copy of the values and optimizer slots, and add up in one int32 vector.
+ */
+function stepVectorBytes({ job }: PreparedJob, { stage }: PreparedStage, gradient: number): StepVectorBytes {
+  if (localStepsOf(stage) > 1) {
+    const working = 1 + optimizerSlots(stage.optimizer);
+    const update = gradient + working * Math.min(gradient, updateCopyBytesMax);
+    return { held: (working + 1) * gradient, waiting: 0, update };
+  }
+  const shards = Math.ceil(job.data.shards / job.trainers.min);
+  const temporaries = Math.min(gradient, chunkBytesMax) * Math.max(updateChunks, quantizationChunks * shards);
+  return { held: 0, waiting: (shards - 1) * gradient, update: (shards + 1) * gradient + temporaries };
 }
 
 /** Number of gradient-sized vectors besides the weights: optimizer slots, the EMA and the L2-SP anchors. */
-function stateVectors({ stage: { optimizer, emaDecay, l2sp } }: PreparedStage): number {
+export function stateVectors({ stage: { optimizer, emaDecay, l2sp } }: PreparedStage): number {
+  return optimizerSlots(optimizer) + Number(emaDecay !== null) + Number(l2sp > 0);
+}
+
+/** Number of gradient-sized vectors in an optimizer's state. */
+function optimizerSlots(optimizer: Optimizer): number {
   const slots = { sgd: 0, momentum: 1, adam: 2, adamw: 2, rmsprop: 1 }[optimizer.kind];
-  const others = [optimizer.kind === 'rmsprop' && optimizer.momentum > 0, emaDecay !== null, l2sp > 0];
-  return slots + others.filter(Boolean).length;
+  return slots + Number(optimizer.kind === 'rmsprop' && optimizer.momentum > 0);
 }
 
 /** Frozen weights stored in 16 bits stay in 16 bits, and are converted one at a time. */

@@ -94,6 +94,7 @@ function stagePlan(job: ResolvedJob, stage: ResolvedStage, { index, manifest }: 
     ...(epochDigest !== null && { epochFacts: epochDigest }),
     stepsPerEpoch: perEpoch,
     steps: stageStepsMax(stage, perEpoch),
+    ...(stage.localSteps && { localSteps: stage.localSteps }),
     advanceOn,
     metric,
     optimizerState,

@@ -12,9 +12,10 @@ import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { chatChanges, textChanges, writeTinyChat, writeTinyTexts } from '../../test/support/fixtures/tiny-texts.ts';
+import { largestLive, outputsOf } from './activation-sizes.ts';
 import { prepareJob } from './prepare-job.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { cachedSamples, largestLive, outputsOf, stageBytes, trainerNeeds, trainerSlotsIn } from './trainer-needs.ts';
+import { cachedSamples, stageBytes, trainerNeeds, trainerSlotsIn } from './trainer-needs.ts';
 
 test('a machine fits as many trainers as its CPU cores and memory allow, and at least one', () => {
   const needs = { memoryBytes: 3e9 };

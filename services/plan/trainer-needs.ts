@@ -6,11 +6,8 @@ import { assumedBytes } from '@thaw/common/data/sample-file.ts';
 import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
 import { diskCacheBytesDefault } from '@thaw/common/job/resolved-job.ts';
-import { scoresMax } from '@thaw/common/layers/attention.ts';
-import type { Layer, WeightSpec } from '@thaw/common/layers/layer.ts';
+import type { WeightSpec } from '@thaw/common/layers/layer.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { outputLayer } from '@thaw/common/model/model-output.ts';
 import { needsInputAgain, prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
@@ -18,8 +15,10 @@ import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
+import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
 import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { largestLive, outputsOf, withLossPositions } from './activation-sizes.ts';
 import { gpuFeeding, loaderBytes } from './gpu-feeding.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
@@ -103,7 +102,9 @@ export function stageBytes(
   const optimizerSlots = 2;
   const emaCopies = stage.emaDecay === null ? 0 : 1;
   const state = gradientBytes * (1 + optimizerSlots + emaCopies);
-  const exchange = gradientBytes * (exchangeVectors + hostedShards);
+  // With local steps, the shards take turns on one working copy of the state, one gradient and one int32 vector.
+  const shardVectors = localStepsOf(stage) > 1 ? 1 + optimizerSlots + 2 : hostedShards;
+  const exchange = gradientBytes * (exchangeVectors + shardVectors);
   const block = blockSizeOf(graph) * floatBytes;
   const prefix = block * largestLive(graph, partition.prefix);
   const evaluation = block * largestLive(graph, partition.suffix);
@@ -111,25 +112,9 @@ export function stageBytes(
   const levelBytes = cachedSamples(prepared, viewsUsed(prepared, plan)) * sampleBytesAt(graph, partition);
   const featureBytes = Math.min(levelBytes, job.trainers.cache?.memoryBytes ?? featureBytesMax);
   return {
-    memoryBytes:
-      processBytes +
-      weightBytes(prepared, gradientTensors) +
-      state +
-      exchange +
-      Math.max(prefix, evaluation, step) +
-      featureBytes,
+    memoryBytes: processBytes + weightBytes(prepared, gradientTensors) + state + exchange + Math.max(prefix, evaluation, step) + featureBytes,
     featureBytes,
   };
-}
-
-/** The graph with logits only at the positions that have a loss. Vocabulary logits are the largest activation. */
-export function withLossPositions({ graph, askedMax }: Pick<PreparedJob, 'graph' | 'askedMax'>): Graph {
-  if (askedMax === undefined) return graph;
-  const logitLayers = new Set([graph.output, ...(outputLayer(graph)?.inputs ?? [])]);
-  const layers = graph.layers.map((layer) =>
-    logitLayers.has(layer.path) ? { ...layer, outputShape: [askedMax, ...layer.outputShape.slice(1)] } : layer,
-  );
-  return { ...graph, layers };
 }
 
 /** Memory of all weights in all their copies. `trained`: the tensors that the stage trains. */
@@ -193,59 +178,4 @@ interface CachedSamples extends Pick<PreparedJob, 'job'> {
 export function cachedSamples({ job, plan: { samples, windows } }: CachedSamples, views: number): number {
   const { train, validation } = windows ?? samples;
   return ((mixesInput(job) ? 0 : train * views) + validation) / (windows?.ofSample ?? 1);
-}
-
-/**
- * Most floats of one sample that are in memory at once while the layers run in inference; each output is freed after
- * its last reader.
- */
-export function largestLive({ layers }: Graph, paths: readonly string[]): number {
-  const wanted = new Set(paths);
-  const lastReader = new Map<string, number>();
-  for (const [index, { inputs }] of layers.entries()) for (const input of inputs) lastReader.set(input, index);
-  const floats = new Map(layers.map((layer) => [layer.path, floatsOf(layer)]));
-  const live = new Map<string, number>();
-  let largest = 0;
-  for (const [index, layer] of layers.entries()) {
-    if (!wanted.has(layer.path)) continue;
-    const before = [...live.values()].reduce((sum, count) => sum + count, 0);
-    const outputFloats = floats.get(layer.path) ?? 0;
-    largest = Math.max(largest, before + Math.max(outputFloats, temporaryFloats(layer, floats, scoresMax)));
-    live.set(layer.path, outputFloats);
-    for (const input of layer.inputs) if (lastReader.get(input) === index) live.delete(input);
-  }
-  return largest;
-}
-
-/**
- * A layer's temporary floats. Attention holds a score and a probability per head and pair of positions. `scoresPerChunk`:
- * the chunk size for a clip's scores in inference.
- */
-function temporaryFloats(
-  layer: Layer,
-  floats: ReadonlyMap<string, number>,
-  scoresPerChunk = Number.POSITIVE_INFINITY,
-): number {
-  if (layer.kind !== 'Attention') return conv3dTemporaryFloats(layer, floats);
-  const scores = Number(layer.config.heads) * (layer.outputShape[0] as number) ** 2;
-  return 2 * (layer.config.grid === undefined ? scores : Math.min(scores, scoresPerChunk));
-}
-
-/**
- * Temporary floats of a 3D convolution, computed frame by frame: one input copy per temporal kernel offset, one padded
- * copy, and their sum.
- */
-function conv3dTemporaryFloats({ kind, config, inputs }: Layer, floats: ReadonlyMap<string, number>): number {
-  const [window] = Array.isArray(config.kernel_size) ? (config.kernel_size as readonly number[]) : [1];
-  if (kind !== 'Conv3D' || window === undefined || window === 1) return 0;
-  return (window + 2) * inputs.reduce((sum, input) => sum + (floats.get(input) ?? 0), 0);
-}
-
-/** Floats saved for the backward pass: each layer's output and temporaries. */
-export function outputsOf({ layers }: Graph, paths: readonly string[]): number {
-  const wanted = new Set(paths);
-  const floats = new Map(layers.map((layer) => [layer.path, floatsOf(layer)]));
-  return layers
-    .filter(({ path }) => wanted.has(path))
-    .reduce((sum, layer) => sum + floatsOf(layer) + temporaryFloats(layer, floats), 0);
 }

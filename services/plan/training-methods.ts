@@ -3,7 +3,6 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { adaptersFor, defaultAdaptedLayers } from '@thaw/common/model/adapters/adapted-layers.ts';
 import { withAdapters, withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import type { Graph, Partition } from '@thaw/common/model/graph.ts';
@@ -11,9 +10,10 @@ import { partitionFor } from '@thaw/common/model/stages/partition.ts';
 import { rankableBlocks } from '@thaw/common/model/stages/ranked.ts';
 import { allAdapters, selectTrainable } from '@thaw/common/model/stages/select.ts';
 import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
-import { defaultTopology, networkBytes, stepSeconds, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
+import { defaultTopology, stepTime, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+import { exchangeSize, networkBytesPerStep } from './stage-exchange.ts';
 import { estimateForwardSeconds, estimateShardSeconds, hasTypicalSpeed } from './time-estimates.ts';
 import { cachedSamples, stageBytes, viewsUsed } from './trainer-needs.ts';
 
@@ -87,11 +87,6 @@ interface MethodOptions {
   readonly topology: Topology;
 }
 
-/** Bytes per gradient element on the network. */
-export function sentBytes({ train }: Pick<ResolvedJob, 'train'>): number {
-  return train.gradientPrecision === 'int16' ? 2 : 4;
-}
-
 function estimateMethod(
   prepared: PreparedJob,
   { planned, name, select, pace, topology }: MethodOptions,
@@ -101,11 +96,11 @@ function estimateMethod(
   const { tensors } = selectTrainable(graph, select);
   const partition = partitionFor(graph, tensors.map((tensor) => tensor.name)); // biome-ignore format: one call
   const trainableParameters = tensors.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
-  const trainers = job.trainers.replicas;
+  const size = exchangeSize(job, { ...planned, trainable: tensors });
   return {
     name,
     trainableParameters,
-    brokerBytesPerStep: networkBytes(trainers, sentBytes(job) * trainableParameters, topology),
+    brokerBytesPerStep: networkBytesPerStep(size, job.trainers.replicas, topology),
     memoryBytes: stageBytes(prepared, { ...planned, stage, partition }).memoryBytes,
     epochSeconds: pace && epochSeconds(prepared, { planned, partition, tensors, pace, topology }),
   };
@@ -124,11 +119,11 @@ function epochSeconds(
   const { job } = prepared;
   const { replicas } = job.trainers;
   const shardSeconds = estimateShardSeconds(prepared, { stage, partition, trainable: tensors }) / pace;
-  const wireBytes = sentBytes(job) * tensors.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
-  const step = stepSeconds({ shards: job.data.shards, wireBytes, shardSeconds }, replicas, topology);
+  const size = exchangeSize(job, { plan, stage, trainable: tensors });
+  const { stepSeconds } = stepTime({ ...size, shardSeconds }, replicas, topology);
   const pass = estimateForwardSeconds(prepared, partition.prefix) / pace;
   const firstPass = (cachedSamples(prepared, viewsUsed(prepared, plan)) * pass) / replicas;
-  return plan.stepsPerEpoch * step + firstPass / epochsOf(plan);
+  return plan.stepsPerEpoch * stepSeconds + firstPass / epochsOf(plan);
 }
 
 /** The method with the least memory among those within 10% of the fastest; null if no times are known. */

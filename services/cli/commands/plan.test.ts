@@ -5,6 +5,7 @@ import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { trainersToCompare } from '@thaw/common/schedule/scale-estimate.ts';
 import type { PlanSummary, StageSummary } from '@thaw/coordinator/plan-summary.ts';
+import type { GpuScaling } from '@thaw/plan/gpu-scaling.ts';
 import { parse, stringify } from 'yaml';
 import { writeImages } from '../../../test/support/fixtures/tiny-images.ts';
 import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
@@ -134,6 +135,7 @@ it('has a row for what only some jobs have: test views, long videos, clips, rank
     [{ oldTask: { source: 'old', samples: 9, classes: 3, maxDrop: 0.5, onExceed: 'rollback' } }, 'rolled back'],
     [staged({ stepsMax: 35, epochsMax: 5, stepsPerEpoch: 7, globalBatch: 32 }), 'steps        at most 35 (5 epochs of 7), 32 rows each\n'],
     [staged({ gradientBytes: 2000, brokerBytesPerStep: 6000 }), 'gradient     2.0 kB per step; between machines 6.0 kB at 1 trainer\n'],
+    [staged({ gradientBytes: 2000, brokerBytesPerStep: 500, localSteps: 8 }), 'gradient     2.0 kB per 8 steps; between machines 500 B/step at 1 trainer\n'],
     [staged({ trainableLayers: [...'abcdefg'] }), 'layers       … 1 earlier layer\n                b\n'],
     [staged({ storedBefore: true }), 'earlier stage'],
     [ranked(1), 'blocks       the one'],
@@ -197,10 +199,29 @@ it('estimates step times for a link speed, a gradient precision and a number of 
   assert.deepEqual(await gradientsPerLink(undefined), [0, 1, 1.5, 1.75]);
   assert.deepEqual(await gradientsPerLink('int16'), [0, 0.5, 0.75, 0.88]);
   assert.deepEqual(await gradientsPerLink(undefined, '--trainers-per-node', '4'), [0, 0, 0, 1]);
-  for (const gpus of [0, 1]) {
-    const text = await plan({ train: { schedule }, trainers: { gpus } }, '--link-speed', '1Mbit');
-    golden(`step times with ${gpus} GPUs`, text.slice(text.indexOf('step time at')).trimEnd());
-  }
+  const text = await plan({ train: { schedule } }, '--link-speed', '1Mbit');
+  golden('step times on CPUs', text.slice(text.indexOf('step time at')).trimEnd());
+});
+
+it('estimates a GPU job by number of GPUs and placement, for the cores, TLS and local steps that it is given', async () => {
+  const spec = { train: { microBatch: 2, schedule: { stages: stages.slice(0, 1) } }, data: { shards: 2 } };
+  const planned = async (...flags: string[]) => {
+    const text = await plan({ ...spec, trainers: { max: 2 } }, '--gpus=1', '--json', '--link-speed=100Gbit', ...flags);
+    return JSON.parse(text) as PlanSummary & { gpuScaling: GpuScaling; stepTimes: readonly StageStepTimes[] };
+  };
+  const { gpuScaling, stepTimes } = await planned();
+  assert.deepEqual(
+    gpuScaling.estimates.map(({ gpus, placement }) => `${gpus} ${placement}`),
+    ['1 machine', '2 machine', '4 machine', '8 machine', '2 nodes', '4 nodes', '8 nodes'],
+  );
+  assert.equal(stepTimes[0]?.estimates[1]?.stepSeconds, gpuScaling.estimates[4]?.configured.stages[0]?.stepSeconds);
+  const exchange = async (...flags: string[]) =>
+    (await planned(...flags)).gpuScaling.estimates[4]?.configured.stages[0]?.exchangeSeconds ?? 0;
+  const usual = await exchange();
+  assert.ok((await exchange('--cores-per-trainer=1')) > usual);
+  assert.ok((await exchange('--insecure-plaintext')) < usual);
+  assert.equal(await exchange('--set=train.localSteps=4'), usual / 4);
+  assert.doesNotMatch(await plan({}, '--json'), /gpuScaling/);
 });
 
 it('takes a link speed in bits per second, never in bytes or without a unit', () => {

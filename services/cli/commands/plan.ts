@@ -17,6 +17,8 @@ import {
 import { type PlanSummary, planSummary, type StageSummary } from '@thaw/coordinator/plan-summary.ts';
 import type { ClipCost } from '@thaw/plan/clip-costs.ts';
 import { gpuReserveBytes } from '@thaw/plan/gpu-batches.ts';
+import { gpuScaling } from '@thaw/plan/gpu-scaling.ts';
+import { slowdownsOf, stageStepCost } from '@thaw/plan/gpu-stage-time.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { relativeSpeedOf } from '@thaw/plan/time-estimates.ts';
 import { measureJob } from '@thaw/trainer/inference/inference-process.ts';
@@ -30,16 +32,18 @@ import {
   positiveInteger,
 } from '../arguments/options.ts';
 import { batchLines, feedingLines } from '../inference/gpu-advice-lines.ts';
+import { gpuScalingLines } from '../inference/gpu-scaling-lines.ts';
 import { scaleLines, scaleSummary } from '../inference/scale-text.ts';
 import { stepTimeLines, stepTimes } from '../inference/step-times.ts';
 import { strategyLines } from '../inference/strategy-lines.ts';
 import { ensureEngine } from '../processes/ensure-components.ts';
-import { availableGpu } from '../processes/trainer-gpus.ts';
+import { availableGpus } from '../processes/trainer-gpus.ts';
 import { planSweep } from '../sweep/plan-sweep.ts';
 import { isForSweep } from '../sweep/sweep-command.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
+import { gpuHardware } from './gpu-hardware.ts';
 import { prepareFile, requireLocalData } from './prepare-file.ts';
 
 interface PlanOptions extends FieldOptions {
@@ -47,6 +51,8 @@ interface PlanOptions extends FieldOptions {
   /** Bits per second. */
   readonly linkSpeed: number;
   readonly trainersPerNode: number;
+  readonly coresPerTrainer?: number;
+  readonly insecurePlaintext: boolean;
   readonly folds?: number;
   readonly measure: boolean;
   readonly json: boolean;
@@ -63,6 +69,12 @@ export function planCommand(world: World): Command {
         .default(defaultTopology.linkBitsPerSecond, linkSpeedText(defaultTopology.linkBitsPerSecond)),
     )
     .option('--trainers-per-node <n>', 'trainers (GPUs) on each node', positiveInteger, defaultTopology.trainersPerNode)
+    .option(
+      '--cores-per-trainer <n>',
+      `CPU cores for each trainer (default: this machine's cores per GPU, or ${defaultTopology.coresPerTrainer})`,
+      positiveInteger,
+    )
+    .option('--insecure-plaintext', 'assume connections between nodes without TLS', false)
     .option('--folds <n>', 'plan a cross-validation with this many folds', positiveInteger)
     .option('--measure', 'time a few samples and estimate the speedup from more trainers', false)
     .option('--json', 'print JSON', false)
@@ -85,18 +97,44 @@ export function planCommand(world: World): Command {
       });
       if (options.measure) requireLocalData(job, prepared, '--measure runs');
       const times = options.measure ? await measured(world, prepared) : null;
-      const gpu = prepared.job.trainers.gpus > 0 ? availableGpu(world.env) : null;
-      const target = gpu?.memoryBytes ? { name: gpu.name, memoryBytes: gpu.memoryBytes } : undefined;
-      const topology = { linkBitsPerSecond: options.linkSpeed, trainersPerNode: options.trainersPerNode };
-      const plan = planSummary(prepared, times ? relativeSpeedOf(prepared, times) : undefined, target, topology);
-      const steps = stepTimes(plan, (times ?? prepared.plan.usualTimes)?.stages);
-      const scale = times && scaleSummary(plan, times, prepared.plan.trainersMax);
-      const json = { ...plan, stepTimes: steps, ...(scale && { scale }) };
-      const scaling = [...stepTimeLines(steps, topology), ...(scale ? scaleLines(scale) : [])];
-      const text = `${printedPlan(plan, nounOf(prepared.job.task), gpu)}${scaling.join('\n')}\n`;
+      const { json, text } = planOf(prepared, { options, times, env: world.env });
       writeText(world.stdout, options.json ? `${JSON.stringify(json, null, 2)}\n` : text);
     });
   return addFieldOptions(command);
+}
+
+interface PlanInputs {
+  readonly options: PlanOptions;
+  /** The result of --measure. */
+  readonly times: MeasuredTimes | null;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+function planOf(prepared: PreparedJob, { options, times, env }: PlanInputs): { json: object; text: string } {
+  const hasGpus = prepared.job.trainers.gpus > 0;
+  const gpus = hasGpus ? availableGpus(env) : [];
+  const { linkSpeed: linkBitsPerSecond, trainersPerNode, coresPerTrainer, insecurePlaintext } = options;
+  const hardware = {
+    ...gpuHardware(gpus, { linkBitsPerSecond, trainersPerNode, coresPerTrainer, hasTls: !insecurePlaintext }),
+    slowdowns: hasGpus && times ? slowdownsOf(prepared, times.stages) : undefined,
+  };
+  const { gpu, topology } = hardware;
+  const plan = planSummary(prepared, times ? relativeSpeedOf(prepared, times) : undefined, gpu, topology);
+  const steps = stepTimes(plan, (index, trainers) =>
+    hasGpus
+      ? stageStepCost(prepared, index, { ...hardware, gpus: trainers })
+      : (times ?? prepared.plan.usualTimes)?.stages[index],
+  );
+  const scaling = hasGpus ? gpuScaling(prepared, hardware) : null;
+  const scale = times && scaleSummary(plan, times, prepared.plan.trainersMax);
+  const lines = [
+    ...(scaling ? gpuScalingLines(scaling, topology, prepared.hasPreset === true) : stepTimeLines(steps, topology)),
+    ...(scale ? scaleLines(scale) : []),
+  ];
+  return {
+    json: { ...plan, stepTimes: steps, ...(scaling && { gpuScaling: scaling }), ...(scale && { scale }) },
+    text: `${printedPlan(plan, nounOf(prepared.job.task), gpus[0])}${lines.join('\n')}\n`,
+  };
 }
 
 async function measured(world: World, prepared: PreparedJob): Promise<MeasuredTimes> {
@@ -229,14 +267,20 @@ function printedStage(stage: StageSummary, { index, trainers, noun }: StageConte
     row('batchNorm', statisticsText(stage)),
     row('boundary', boundaryText(stage, noun)),
     ...(stage.cacheBytes > 0 ? [row('features', featuresText(stage))] : []),
-    row(
-      'gradient',
-      `${stage.ranked ? 'at most ' : ''}${bytesText(stage.gradientBytes)} per step; between machines ${bytesText(stage.brokerBytesPerStep)} at ${plural(trainers, 'trainer')}`,
-    ),
+    row('gradient', gradientText(stage, trainers)),
     row('memory', `about ${bytesText(stage.trainerBytesAtMin)} per trainer at trainers.min`),
     ...(stage.gpuMemoryBytes === undefined ? [] : [row('GPU memory', `about ${bytesText(stage.gpuMemoryBytes)}`)]),
     ...[...more, ...shownLayers].map((layer, i) => row(i === 0 ? 'layers' : '', layer)),
   ];
+}
+
+function gradientText(
+  { ranked, gradientBytes, localSteps, brokerBytesPerStep }: StageSummary,
+  trainers: number,
+): string {
+  const [often, each] = localSteps === 1 ? ['per step', ''] : [`per ${localSteps} steps`, '/step'];
+  const traffic = `between machines ${bytesText(brokerBytesPerStep)}${each} at ${plural(trainers, 'trainer')}`;
+  return `${ranked ? 'at most ' : ''}${bytesText(gradientBytes)} ${often}; ${traffic}`;
 }
 
 function statisticsText({ batchNorm, statisticsLayers }: StageSummary): string {

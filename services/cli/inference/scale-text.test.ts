@@ -8,6 +8,7 @@ const golden = goldenFile(import.meta.url);
 const stage = {
   name: 'head',
   stepsPerEpoch: 10,
+  localSteps: 1,
   wireBytes: 125e6,
   storedBefore: false,
   cacheBytes: 1,

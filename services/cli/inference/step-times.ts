@@ -1,12 +1,6 @@
 // The part of `thaw plan` that estimates each stage's step time and gradient exchange by number of trainers.
 
-import {
-  exchangeSeconds,
-  type MeasuredStage,
-  stepSeconds,
-  type Topology,
-  trainersToCompare,
-} from '@thaw/common/schedule/scale-estimate.ts';
+import { type StepCost, stepTime, type Topology, trainersToCompare } from '@thaw/common/schedule/scale-estimate.ts';
 import { linkSpeedText, plural, secondsText } from '@thaw/common/text/number-text.ts';
 import type { PlanSummary } from '@thaw/coordinator/plan-summary.ts';
 import { scaleTable } from './scale-text.ts';
@@ -15,26 +9,24 @@ export interface StageStepTimes {
   readonly name: string;
   readonly estimates: readonly {
     readonly trainers: number;
-    /** Includes the exchange. Null if the compute time is unknown. */
+    /** Includes the exchange, which is spread over the steps of a round. Null if the compute time is unknown. */
     readonly stepSeconds: number | null;
     readonly exchangeSeconds: number;
   }[];
 }
 
-/** Estimates steps for up to one trainer per shard. `computeTimes` has an entry per stage, if the speed is known. */
+/** Estimates steps for up to one trainer per shard. `costOf` returns a stage's compute time, if it is known. */
 export function stepTimes(
   { stages, data: { shards }, topology }: PlanSummary,
-  computeTimes: readonly Pick<MeasuredStage, 'shardSeconds'>[] = [],
+  costOf: (stage: number, trainers: number) => StepCost | undefined,
 ): StageStepTimes[] {
-  return stages.map(({ name, wireBytes }, index) => {
-    const shardSeconds = computeTimes[index]?.shardSeconds;
-    const estimates = trainersToCompare(shards).map((trainers) => ({
-      trainers,
-      stepSeconds:
-        shardSeconds === undefined ? null : stepSeconds({ shards, wireBytes, shardSeconds }, trainers, topology),
-      exchangeSeconds: exchangeSeconds(trainers, wireBytes, topology),
-    }));
-    return { name, estimates };
+  return stages.map((stage, index) => {
+    const estimates = trainersToCompare(shards).map((trainers) => {
+      const cost = costOf(index, trainers);
+      const time = stepTime({ ...stage, shards, shardSeconds: 0, ...cost }, trainers, topology);
+      return { trainers, stepSeconds: cost ? time.stepSeconds : null, exchangeSeconds: time.exchangeSeconds };
+    });
+    return { name: stage.name, estimates };
   });
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { h100, scriptGpus } from '../../../test/support/fixtures/scripted-gpus.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { assignGpus, availableGpu, gpuEnvironment } from './trainer-gpus.ts';
+import { assignGpus, availableGpu, availableGpus, gpuEnvironment } from './trainer-gpus.ts';
 
 const nobody = { PATH: '/nowhere' };
 
@@ -47,4 +47,10 @@ it('offers no GPU that the user has ruled out', async (context) => {
     assert.equal(availableGpu({ PATH, ...ruledOut }), null);
     assert.throws(() => assignGpus(1, { PATH, ...ruledOut }), { code: 'EngineUnavailable' });
   }
+});
+
+it('offers a job only distinct GPUs of one model', async (context) => {
+  const PATH = await scriptGpus(await temporaryFolder(context), [h100, h100, { ...h100, name: 'NVIDIA H200' }]);
+  assert.equal(availableGpus({ PATH }).length, 2);
+  assert.equal(availableGpus({ PATH, CUDA_VISIBLE_DEVICES: 'GPU-0,GPU-0' }).length, 1);
 });

@@ -50,6 +50,15 @@ export function gpuEnvironment(ids: readonly string[], index: number): NodeJS.Pr
 
 /** The first GPU that a job with `gpus: 1` would train on; null if there is none, or the user has ruled GPUs out. */
 export function availableGpu(env: NodeJS.ProcessEnv): Gpu | null {
-  if (env.THAW_TENSORFLOW_GPU === '0' || engineUnavailableReason(env) !== null) return null;
-  return usableGpus(env)[0] ?? null;
+  return availableGpus(env)[0] ?? null;
+}
+
+/** The GPUs that one job can use together. Trainers take them in order, and each needs its own of the same model. */
+export function availableGpus(env: NodeJS.ProcessEnv): readonly Gpu[] {
+  if (env.THAW_TENSORFLOW_GPU === '0' || engineUnavailableReason(env) !== null) return [];
+  const gpus = usableGpus(env);
+  const end = gpus.findIndex(
+    ({ name, uuid }, index) => name !== gpus[0]?.name || gpus.slice(0, index).some((other) => other.uuid === uuid),
+  );
+  return end === -1 ? gpus : gpus.slice(0, end);
 }

@@ -164,6 +164,8 @@ export interface StagePlan {
   readonly stepsPerEpoch: number;
   /** Upper bound on the stage's steps; its last epoch may be a short one. */
   readonly steps: number;
+  /** Steps per all-reduce; absent if it is 1. */
+  readonly localSteps?: number;
   readonly advanceOn: AdvanceRule | null;
   /** The validation metric that decides which epoch of the stage is best. */
   readonly metric: string;

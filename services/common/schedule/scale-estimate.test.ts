@@ -1,19 +1,23 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { assertNear } from '../testing/assert-near.ts';
+import { exchangeCosts } from './cost-constants.ts';
 import {
   bestTrainers,
+  defaultTopology,
   estimateStage,
   exchangeSeconds,
   networkBytes,
   passSeconds,
+  stepTime,
+  type Topology,
   trainersToCompare,
 } from './scale-estimate.ts';
 
 const times = { readSeconds: 0.02, computingShare: 1, stage: { frozenSeconds: 0.03, shardSeconds: 0.1 } };
 
 it('divides the first pass by the trainers, and a step only as long as shards can be divided', () => {
-  const stage = { shards: 8, stepsPerEpoch: 10, wireBytes: 0, passes: 1000 };
+  const stage = { shards: 8, stepsPerEpoch: 10, localSteps: 1, wireBytes: 0, passes: 1000 };
   const estimates = [1, 2, 5].map((trainers) => estimateStage(stage, times, trainers));
   assert.deepEqual(
     estimates.map(({ firstPassSeconds }) => firstPassSeconds),
@@ -37,7 +41,7 @@ it('finds from where on the exchange of gradients makes more trainers slower', (
   const best = (wireBytes: number): number =>
     bestTrainers(
       trainersToCompare(8).map((trainers) =>
-        estimateStage({ shards: 8, stepsPerEpoch: 10, wireBytes, passes: 0 }, times, trainers),
+        estimateStage({ shards: 8, stepsPerEpoch: 10, localSteps: 1, wireBytes, passes: 0 }, times, trainers),
       ),
     );
   assert.deepEqual([0, 4e6, 100e6].map(best), [8, 8, 1]);
@@ -55,12 +59,43 @@ it('sends fewer than two gradients over a link, whatever the number of nodes', (
   );
 });
 
-it('reduces within a node first, and uses the link only between nodes', () => {
-  const topology = { linkBitsPerSecond: 12e9, trainersPerNode: 4 };
-  const counts = [2, 4, 5, 16];
+const { latencySeconds, cpuSecondsPerByte, serverShare, sharedMemorySecondsPerByte } = exchangeCosts;
+
+it('waits for the CPUs on a fast link: for the busiest thread, or for all work if cores are scarce', () => {
+  const seconds = (changes: Partial<Topology>): number =>
+    exchangeSeconds(2, 1e9, { ...defaultTopology, linkBitsPerSecond: 100e9, ...changes }) - latencySeconds;
+  const [tls, plaintext] = [1e9 * cpuSecondsPerByte.tls, 1e9 * cpuSecondsPerByte.plaintext];
   assertNear(
-    counts.map((trainers) => exchangeSeconds(trainers, 1.5e9, topology)),
-    [2.002, 4.002, 4.002 + 1.002, 4.002 + 1.502],
+    [{}, { coresPerTrainer: 1 }, { coresPerTrainer: 0.5 }, { coresPerTrainer: 1, hasTls: false }].map(seconds),
+    [serverShare * tls, tls, 2 * tls, plaintext],
+    1e-9,
+  );
+});
+
+it('uses shared memory between the processes of a machine, and NATS between the pods of a node', () => {
+  const seconds = (changes: Partial<Topology>): number =>
+    exchangeSeconds(2, 1e9, { ...defaultTopology, trainersPerNode: 2, ...changes }) - latencySeconds;
+  const shared = 1e9 * sharedMemorySecondsPerByte;
+  assertNear(
+    [{ sharesMemory: true }, { sharesMemory: true, coresPerTrainer: 0.5 }, { coresPerTrainer: 1 }].map(seconds),
+    [shared, 2 * shared, 1e9 * cpuSecondsPerByte.tls],
+    1e-9,
+  );
+});
+
+it("spreads a round's exchange over its steps, and ends a round with the epoch", () => {
+  const step = { shards: 4, stepsPerEpoch: 10, localSteps: 4, wireBytes: 125e6, shardSeconds: 1, fixedSeconds: 0.5 };
+  const { stepSeconds, exchangeSeconds: exchange } = stepTime(step, 2, defaultTopology);
+  assertNear([exchange, stepSeconds], [0.3 * 1.002, 2.5 + 0.3 * 1.002], 1e-9);
+});
+
+it('reduces within a node first, and uses the link only between nodes', () => {
+  const topology = { ...defaultTopology, trainersPerNode: 4, sharesMemory: true };
+  const counts = [2, 4, 5, 16];
+  const within = latencySeconds + 125e6 * sharedMemorySecondsPerByte;
+  assertNear(
+    counts.map((trainers) => exchangeSeconds(trainers, 125e6, topology)),
+    [within, within, within + 1.002, within + 1.502],
     1e-9,
   );
   assert.deepEqual(
@@ -70,7 +105,7 @@ it('reduces within a node first, and uses the link only between nodes', () => {
 });
 
 it('advises no more trainers than there are shards', () => {
-  const stage = { shards: 2, stepsPerEpoch: 10, wireBytes: 1e6, passes: 0 };
+  const stage = { shards: 2, stepsPerEpoch: 10, localSteps: 1, wireBytes: 1e6, passes: 0 };
   const estimates = [1, 2, 4].map((trainers) => estimateStage(stage, times, trainers));
   assert.deepEqual([bestTrainers(estimates), estimates[2]?.epochSeconds], [2, estimates[1]?.epochSeconds]);
 });

@@ -1,5 +1,9 @@
 // Estimates the speedup from more trainers, based on one trainer's timings. Feature extraction scales linearly; a
-// training step scales only until the all-reduce takes longer than the computation.
+// training step scales only until the all-reduce takes longer than the computation. The plan and the
+// coordinator's advice share this model of the all-reduce.
+
+import { exchangeCosts } from './cost-constants.ts';
+import { roundsPerEpoch } from './rounds.ts';
 
 export interface MeasuredTimes {
   /** Seconds that one trainer takes to read and decode a sample. */
@@ -21,7 +25,9 @@ export interface MeasuredStage {
 export interface StageSize {
   readonly shards: number;
   readonly stepsPerEpoch: number;
-  /** Bytes of one gradient on the network, which depend on train.gradientPrecision. */
+  /** Steps per all-reduce. */
+  readonly localSteps: number;
+  /** Bytes of one all-reduce's vector on the network. */
   readonly wireBytes: number;
   /** Forward passes through the frozen prefix before the stage trains; 0 if an earlier stage cached the features. */
   readonly passes: number;
@@ -38,37 +44,59 @@ export interface Topology {
   /** Bandwidth of a node's network link in each direction. */
   readonly linkBitsPerSecond: number;
   readonly trainersPerNode: number;
+  /** CPU cores for a trainer and its nats-server. A fraction if trainers share cores. */
+  readonly coresPerTrainer: number;
+  /** Whether the trainers of a node share memory. Processes on one machine do, and pods do not. */
+  readonly sharesMemory: boolean;
+  readonly hasTls: boolean;
 }
 
-export const defaultTopology: Topology = { linkBitsPerSecond: 1e9, trainersPerNode: 1 };
-/** Network latency per step, independent of message size. */
-const latencySeconds = 0.002;
-/** Total copy bandwidth between the trainers of one node, in bytes per second. */
-const copyBytesPerSecond = 1.5e9;
+/** A cluster with one GPU per node. */
+export const defaultTopology: Topology = {
+  linkBitsPerSecond: 1e9,
+  trainersPerNode: 1,
+  coresPerTrainer: 8,
+  sharesMemory: false,
+  hasTls: true,
+};
 
-/** Seconds for one step's all-reduce: a reduction within each node, then one between the nodes. */
+/** Seconds for one all-reduce: a reduction within each node, then one between the nodes. */
 export function exchangeSeconds(trainers: number, wireBytes: number, topology = defaultTopology): number {
-  const nodes = nodesFor(trainers, topology);
-  const withinNode = withinNodeSeconds(Math.min(trainers, topology.trainersPerNode), wireBytes);
-  return withinNode + betweenNodesSeconds(nodes, wireBytes, topology.linkBitsPerSecond);
+  const { within, between } = exchangeParts(trainers, wireBytes, topology);
+  return within + between;
 }
 
-/** Seconds for the part of an all-reduce among the trainers of one node. */
-export function withinNodeSeconds(trainers: number, wireBytes: number): number {
-  return trainers === 1 ? 0 : latencySeconds + (trainers * wireBytes) / copyBytesPerSecond;
-}
-
-/** Seconds for the part of an all-reduce between H nodes. Each link carries 2 (H - 1) / H gradients each way. */
-export function betweenNodesSeconds(
-  nodes: number,
+/** Seconds for the two levels of an all-reduce. A transfer between nodes waits for the link or for the CPUs. */
+export function exchangeParts(
+  trainers: number,
   wireBytes: number,
-  linkBitsPerSecond = defaultTopology.linkBitsPerSecond,
-): number {
-  const bytesPerLink = (2 * (nodes - 1) * wireBytes) / nodes;
-  return nodes === 1 ? 0 : latencySeconds + (8 * bytesPerLink) / linkBitsPerSecond;
+  topology: Topology,
+): { readonly within: number; readonly between: number } {
+  const { latencySeconds, sharedMemorySecondsPerByte } = exchangeCosts;
+  const [nodes, neighbors] = [nodesFor(trainers, topology), Math.min(trainers, topology.trainersPerNode)];
+  const sentAmong = (peers: number): number => (2 * (peers - 1) * wireBytes) / peers;
+  const within = topology.sharesMemory
+    ? (wireBytes * sharedMemorySecondsPerByte) / Math.min(1, topology.coresPerTrainer)
+    : natsSeconds(sentAmong(neighbors), topology);
+  // A node's trainers share its link, and each relays a part of its traffic.
+  const linkSeconds = (8 * sentAmong(nodes)) / topology.linkBitsPerSecond;
+  const between = Math.max(linkSeconds, natsSeconds(sentAmong(nodes) / neighbors, topology));
+  return { within: neighbors === 1 ? 0 : latencySeconds + within, between: nodes === 1 ? 0 : latencySeconds + between };
 }
 
-/** Bytes that all nodes together send to each other in one step. */
+/** Seconds that a trainer's CPUs need to send and receive this many bytes. Its thread and its server use a core each. */
+function natsSeconds(bytes: number, { coresPerTrainer, hasTls }: Topology): number {
+  const { cpuSecondsPerByte, serverShare } = exchangeCosts;
+  const cpuSeconds = bytes * cpuSecondsPerByte[hasTls ? 'tls' : 'plaintext'];
+  return cpuSeconds * Math.max(serverShare, 1 - serverShare, 1 / coresPerTrainer);
+}
+
+/** The mean number of all-reduces per step. */
+export function exchangesPerStep(stepsPerEpoch: number, localSteps: number): number {
+  return roundsPerEpoch(stepsPerEpoch, localSteps) / stepsPerEpoch;
+}
+
+/** Bytes that all nodes together send to each other in one all-reduce. */
 export function networkBytes(trainers: number, wireBytes: number, topology: Topology): number {
   return 2 * (nodesFor(trainers, topology) - 1) * wireBytes;
 }
@@ -77,16 +105,28 @@ function nodesFor(trainers: number, { trainersPerNode }: Topology): number {
   return Math.ceil(trainers / trainersPerNode);
 }
 
-export interface StepSize extends Pick<StageSize, 'shards' | 'wireBytes'>, Pick<MeasuredStage, 'shardSeconds'> {}
+/** A trainer's compute time in a step. */
+export interface StepCost extends Pick<MeasuredStage, 'shardSeconds'> {
+  /** Seconds per step that do not depend on the number of shards. Default: 0. */
+  readonly fixedSeconds?: number;
+}
 
-/** Seconds for one training step. At most one trainer per shard takes part. */
-export function stepSeconds(
-  { shards, wireBytes, shardSeconds }: StepSize,
-  trainers: number,
-  topology: Topology,
-): number {
-  const activeTrainers = Math.min(trainers, shards);
-  return Math.ceil(shards / activeTrainers) * shardSeconds + exchangeSeconds(activeTrainers, wireBytes, topology);
+export interface StepTime {
+  /** Includes the exchange. */
+  readonly stepSeconds: number;
+  /** The all-reduce of a round, spread over its steps. */
+  readonly exchangeSeconds: number;
+}
+
+/** The mean time of a training step. At most one trainer per shard takes part. */
+export function stepTime(step: Omit<StageSize, 'passes'> & StepCost, trainers: number, topology: Topology): StepTime {
+  const { shards, wireBytes, stepsPerEpoch, localSteps, shardSeconds, fixedSeconds = 0 } = step;
+  const active = Math.min(trainers, shards);
+  const exchange = exchangeSeconds(active, wireBytes, topology) * exchangesPerStep(stepsPerEpoch, localSteps);
+  return {
+    stepSeconds: Math.ceil(shards / active) * shardSeconds + fixedSeconds + exchange,
+    exchangeSeconds: exchange,
+  };
 }
 
 export interface MeasuredPass extends Pick<MeasuredTimes, 'readSeconds' | 'computingShare'> {
@@ -100,16 +140,16 @@ export function passSeconds({ readSeconds, computingShare, stage: { frozenSecond
 
 /** Estimates a stage with this number of trainers. */
 export function estimateStage(
-  { stepsPerEpoch, shards, wireBytes, passes }: StageSize,
+  size: StageSize,
   measured: MeasuredPass,
   trainers: number,
   topology = defaultTopology,
 ): StageEstimate {
-  const step = stepSeconds({ shards, wireBytes, shardSeconds: measured.stage.shardSeconds }, trainers, topology);
+  const { stepSeconds } = stepTime({ ...size, shardSeconds: measured.stage.shardSeconds }, trainers, topology);
   return {
     trainers,
-    firstPassSeconds: (passes * passSeconds(measured)) / trainers,
-    epochSeconds: stepsPerEpoch * step,
+    firstPassSeconds: (size.passes * passSeconds(measured)) / trainers,
+    epochSeconds: size.stepsPerEpoch * stepSeconds,
   };
 }
 

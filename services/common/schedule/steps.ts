@@ -1,6 +1,6 @@
 // Computes the number of steps in epochs and stages, independently of the number of trainers.
 
-import type { ResolvedStage } from './resolved-stage.ts';
+import type { AdvanceRule, ResolvedStage } from './resolved-stage.ts';
 
 /** Steps per epoch. An epoch ends when the largest shard is exhausted. */
 export function stepsPerEpoch(shardSizes: readonly number[], microBatch: number): number {
@@ -10,4 +10,35 @@ export function stepsPerEpoch(shardSizes: readonly number[], microBatch: number)
 /** Upper bound on a stage's steps: a plateau may end it earlier. */
 export function stageStepsMax({ length }: Pick<ResolvedStage, 'length'>, perEpoch: number): number {
   return length.kind === 'steps' ? length.steps : length.epochs * perEpoch;
+}
+
+interface StoppingStage {
+  readonly stepsPerEpoch: number;
+  /** Upper bound on the steps. */
+  readonly steps: number;
+  readonly advanceOn: AdvanceRule | null;
+}
+
+/** What the validated epochs of a stage show about its end. */
+interface Trend {
+  readonly epochsDone?: number | undefined;
+  /** Epochs since the metric last improved. */
+  readonly stale?: number | undefined;
+  /** From 0 for the earliest possible stop to 1 for the latest. */
+  readonly lateness?: number | undefined;
+}
+
+/** Prior lateness of a job's first stage, which starts with a new head. */
+const firstLateness = 0.6;
+/** Prior for later stages, which start from an earlier best epoch and plateau sooner. */
+const laterLateness = 0.25;
+
+/** The steps that a stage is likely to take, interpolated geometrically between its earliest and latest possible stop. */
+export function expectedSteps(stage: StoppingStage, isFirst: boolean, trend: Trend = {}): number {
+  const { advanceOn, stepsPerEpoch, steps } = stage;
+  if (!advanceOn) return steps;
+  const { epochsDone, stale, lateness = isFirst ? firstLateness : laterLateness } = trend;
+  const waiting = stale === undefined ? advanceOn.patience + 1 : Math.max(1, advanceOn.patience - stale);
+  const soonest = waiting + Math.max(0, (advanceOn.minEpochs ?? 1) - (epochsDone || 1));
+  return Math.min(steps, (soonest * stepsPerEpoch) ** (1 - lateness) * steps ** lateness);
 }

@@ -9,6 +9,7 @@ import {
   metricValueText,
   plural,
   rateText,
+  roughTimeText,
   secondsText,
   shortText,
   timeText,
@@ -74,4 +75,9 @@ const cases: readonly (readonly [found: string, expected: string])[] = [
 
 it('writes numbers and amounts as people read them', () => {
   for (const [found, expected] of cases) assert.equal(found, expected);
+});
+
+it('an estimated time is short, in the unit that suits it', () => {
+  const texts = [0.0141, 0.9996, 9.96, 99.4, 99.5, 720, 5970, 360_000].map(roughTimeText);
+  assert.deepEqual(texts, ['14 ms', '1.0 s', '10 s', '99 s', '1.7 min', '12 min', '1.7 h', '100 h']);
 });

@@ -47,6 +47,15 @@ export function secondsText(seconds: number): string {
   return seconds < 59.95 ? `${seconds.toFixed(1)} s` : durationText(seconds);
 }
 
+/** An estimated duration in at most seven characters below 1,000 hours: 14 ms, 3.2 s, 45 s, 12 min, 3.4 h. */
+export function roughTimeText(seconds: number): string {
+  if (!Number.isFinite(seconds)) return none;
+  if (seconds < 0.9995) return `${Math.round(1000 * seconds)} ms`;
+  const [value, unit] =
+    seconds < 99.5 ? [seconds, 's'] : seconds < 5970 ? [seconds / 60, 'min'] : [seconds / 3600, 'h'];
+  return `${value.toFixed(value < 9.95 ? 1 : 0)} ${unit}`;
+}
+
 export function plural(count: number, noun: string, nouns = `${noun}s`): string {
   return `${count} ${count === 1 ? noun : nouns}`;
 }

@@ -1,6 +1,7 @@
 // Recommends a number of trainers, computed from heartbeats four times per second and never stored. The launcher or
 // operator may follow the advice; nothing else depends on it.
 
+import { exchangesPerStep } from '@thaw/common/schedule/scale-estimate.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import { wantedNow } from '../core/membership/choose-members.ts';
 import { usableTrainers } from '../core/membership/first-pass.ts';
@@ -45,7 +46,9 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
     const reached = Math.max(...beats.map(({ step }) => step));
     const left = (stages[train.stage]?.steps ?? 0) - (reached - train.stageFirstStep + 1);
     const nodes = state.generation?.members.map(({ node }) => node) ?? [];
-    const advised = adviseOnSteps(beats, limits, { shards, left, tried, nodes });
+    const { stepsPerEpoch = 1, localSteps = 1 } = stages[train.stage] ?? {};
+    const steps = { shards, left, tried, nodes, exchangesPerStep: exchangesPerStep(stepsPerEpoch, localSteps) };
+    const advised = adviseOnSteps(beats, limits, steps);
     // Scaling down forces feature recomputation unless the feature cache is shared.
     const isFewer = advised !== null && advised.trainers < beats.length;
     return isFewer && state.plan.artifacts.sharedFolder === undefined ? null : advised;

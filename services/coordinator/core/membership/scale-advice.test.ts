@@ -54,7 +54,7 @@ describe('steps', () => {
       gradientBytes: 4e6,
       ...changes,
     }));
-  const steps = { shards: 8, left: 1000, tried: new Map(), nodes: [] };
+  const steps = { shards: 8, left: 1000, exchangesPerStep: 1, tried: new Map(), nodes: [] };
 
   it('are divided among more trainers while computing takes longest', () => {
     const advice = adviseOnSteps(beats(1), room, steps);
@@ -65,7 +65,12 @@ describe('steps', () => {
   it('cost trainers of one machine less to exchange than those of several', () => {
     const large = beats(1, { gradientBytes: 600e6 });
     assert.equal(adviseOnSteps(large, room, steps), null);
-    assert.equal(adviseOnSteps(large, { ...room, isOneMachine: true }, steps)?.trainers, 4);
+    assert.equal(adviseOnSteps(large, { ...room, isOneMachine: true }, steps)?.trainers, 8);
+  });
+
+  it('are divided among more trainers if local steps make the exchange rare', () => {
+    const large = beats(1, { gradientBytes: 600e6 });
+    assert.equal(adviseOnSteps(large, room, { ...steps, exchangesPerStep: 1 / 64 })?.trainers, 8);
   });
 
   it('are left to fewer where the exchange takes longer', () => {
@@ -106,11 +111,12 @@ describe('steps', () => {
     };
     // A link carries 1 gradient with two nodes, 1.5 with four and 1.75 with eight.
     assert.equal(exchangeOfEight(['a', 'b']), '7.0');
-    // The model attributes a seventh of the time to the reduction within a node, which does not grow.
-    assert.equal(exchangeOfEight(['a', 'a', 'b', 'b']), '5.7');
+    // The model attributes a quarter of the time to the pods within a node, which does not grow.
+    assert.equal(exchangeOfEight(['a', 'a', 'b', 'b']), '5.5');
     // No link has been measured, so a gradient takes 6 s at the default speed.
     assert.equal(exchangeOfEight(['a', 'a']), '13.0');
-    assert.equal(exchangeOfEight(['a', 'a'], true), '16.0');
+    // Through shared memory, each trainer copies as much however many there are.
+    assert.equal(exchangeOfEight(['a', 'a'], true), '4.0');
   });
 
   it('cost a single trainer no exchange', () => {

@@ -2,7 +2,7 @@
 // works for longer than it takes to start. It speeds up training steps only until gradient exchange dominates. The
 // recommendation never affects the trained weights.
 
-import { betweenNodesSeconds, withinNodeSeconds } from '@thaw/common/schedule/scale-estimate.ts';
+import { defaultTopology, exchangeParts } from '@thaw/common/schedule/scale-estimate.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 
 export interface ScaleAdvice {
@@ -46,12 +46,14 @@ export function adviseOnPass(beats: readonly PassBeat[], { max, startSeconds }: 
   };
 }
 
-type StepBeat = Pick<Heartbeat__Output, 'ownSeconds' | 'exchangeSeconds' | 'gradientBytes'>;
+export type StepBeat = Pick<Heartbeat__Output, 'ownSeconds' | 'exchangeSeconds' | 'gradientBytes'>;
 
 export interface Steps {
   readonly shards: number;
   /** Upper bound on the remaining steps of the stage. */
   readonly left: number;
+  /** The mean number of all-reduces per step, which is below 1 with local steps. */
+  readonly exchangesPerStep: number;
   /** Measured seconds per step for each trainer count that the stage has run with. */
   readonly tried: ReadonlyMap<number, number>;
   /** The node of each current member; undefined for trainers of older releases. */
@@ -67,13 +69,9 @@ export function adviseOnSteps(beats: readonly StepBeat[], limits: ScalingLimits,
   const { min, startSeconds, isOneMachine } = limits;
   const [computeSeconds, exchange] = stepTimeParts(beats);
   const max = Math.min(limits.max, steps.shards);
-  const secondsPerShard = computeSeconds / Math.ceil(steps.shards / currentTrainers);
-  const exchangeSecondsFor = exchangeModel(beats, steps.nodes, isOneMachine);
-  const remainingSeconds = (trainers: number): number => {
-    const step =
-      steps.tried.get(trainers) ?? Math.ceil(steps.shards / trainers) * secondsPerShard + exchangeSecondsFor(trainers);
-    return steps.left * step + (trainers > currentTrainers ? startSeconds : 0);
-  };
+  const stepSecondsWith = stepModel(beats, steps, isOneMachine);
+  const remainingSeconds = (trainers: number): number =>
+    steps.left * stepSecondsWith(trainers) + (trainers > currentTrainers ? startSeconds : 0);
   const trainerCounts = Array.from({ length: Math.max(0, max - min + 1) }, (_, i) => min + i);
   const least = Math.min(...trainerCounts.map(remainingSeconds));
   const trainers =
@@ -87,23 +85,36 @@ export function adviseOnSteps(beats: readonly StepBeat[], limits: ScalingLimits,
   return { trainers, savedSeconds, limit: exchange > computeSeconds ? 'exchange' : 'computing' };
 }
 
+/** Returns the step time as a function of the number of trainers: measured if that number has run, otherwise modeled. */
+export function stepModel(
+  beats: readonly StepBeat[],
+  steps: Steps,
+  isOneMachine: boolean,
+): (trainers: number) => number {
+  const [computeSeconds] = stepTimeParts(beats);
+  const secondsPerShard = computeSeconds / Math.ceil(steps.shards / beats.length);
+  const exchangeSecondsFor = exchangeModel(beats, steps, isOneMachine);
+  return (trainers) =>
+    steps.tried.get(trainers) ?? Math.ceil(steps.shards / trainers) * secondsPerShard + exchangeSecondsFor(trainers);
+}
+
 /**
- * Returns the exchange time as a function of the number of trainers, calibrated to the measured time. On a cluster, the
- * number of trainers per node is assumed to stay the same.
+ * Returns the exchange time per step as a function of the number of trainers, calibrated to the measured time. On a
+ * cluster, the number of trainers per node is assumed to stay the same.
  */
 function exchangeModel(
   beats: readonly StepBeat[],
-  memberNodes: Steps['nodes'],
+  { nodes: memberNodes, exchangesPerStep }: Steps,
   isOneMachine: boolean,
 ): (trainers: number) => number {
   const bytes = Number(beats[0]?.gradientBytes ?? 0);
   const currentNodes = new Set(beats.map((_, i) => memberNodes[i] ?? (isOneMachine ? '' : i))).size;
   const modeled = (trainers: number) => {
     const nodes = isOneMachine ? Math.min(trainers, currentNodes) : Math.ceil((trainers * currentNodes) / beats.length);
-    return {
-      within: withinNodeSeconds(Math.ceil(trainers / nodes), bytes),
-      between: betweenNodesSeconds(nodes, bytes),
-    };
+    const trainersPerNode = Math.ceil(trainers / nodes);
+    const topology = { ...defaultTopology, trainersPerNode, sharesMemory: isOneMachine };
+    const { within, between } = exchangeParts(nodes * trainersPerNode, bytes, topology);
+    return { within: exchangesPerStep * within, between: exchangesPerStep * between };
   };
   const current = modeled(beats.length);
   const [, measured] = stepTimeParts(beats);

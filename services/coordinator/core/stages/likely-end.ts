@@ -2,6 +2,7 @@
 
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { AdvanceRule } from '@thaw/common/schedule/resolved-stage.ts';
+import { expectedSteps } from '@thaw/common/schedule/steps.ts';
 import type { PlateauState, StageRecord } from '../state/state.ts';
 import { nextPlateau } from './judge.ts';
 
@@ -18,23 +19,12 @@ export interface OpenStage {
 /** Returns the number of remaining steps to assume for a stage. */
 export type StepsOf = (stage: OpenStage) => number;
 
-/**
- * Estimates the remaining steps by interpolating geometrically between the earliest and latest possible stop. The more
- * of the recent epochs improved, the later the estimated stop.
- */
+/** Estimates the remaining steps. The more of the recent epochs improved, the later the estimated stop. */
 export const likelySteps: StepsOf = ({ plan, left, isFirst, record }) => {
-  const { advanceOn, stepsPerEpoch } = plan;
-  if (!advanceOn) return left;
-  const waiting = record?.plateau ? Math.max(1, advanceOn.patience - record.plateau.stale) : advanceOn.patience + 1;
-  const soonest = waiting + Math.max(0, (advanceOn.minEpochs ?? 1) - (record?.epochsDone || 1));
-  const lateness = latenessOf(record?.epochs ?? [], advanceOn) ?? (isFirst ? firstLateness : laterLateness);
-  return Math.min(left, (soonest * stepsPerEpoch) ** (1 - lateness) * left ** lateness);
+  const lateness = (plan.advanceOn && latenessOf(record?.epochs ?? [], plan.advanceOn)) ?? undefined;
+  const trend = { epochsDone: record?.epochsDone, stale: record?.plateau?.stale, lateness };
+  return expectedSteps({ ...plan, steps: left }, isFirst, trend);
 };
-
-/** Prior for a first stage with too few epochs: 0 is the earliest possible stop, 1 the latest. */
-const firstLateness = 0.6;
-/** Prior for later stages, which start from an earlier best epoch and plateau sooner. */
-const laterLateness = 0.25;
 
 /** Number of recent epochs used for the trend. With `fewEpochs` or fewer, the prior is used instead. */
 const newestEpochs = 10;

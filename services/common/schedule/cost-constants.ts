@@ -1,0 +1,65 @@
+// The constants behind the estimates of step, exchange and job times. Host costs were fitted to runs under the null
+// driver's timing mode (test/gpu/README.md), and GPU rates come from a data sheet. None was measured on a real GPU.
+
+/** The all-reduce. "Per byte" means per byte that a trainer sends; it receives as many. */
+export const exchangeCosts = {
+  /** Wall time of one level of an all-reduce, independent of its size. */
+  latencySeconds: 0.002,
+  /** CPU time through NATS: the sender's thread, the receiver's nats-server and the receiver's thread together. */
+  cpuSecondsPerByte: { tls: 4.5e-9, plaintext: 2.5e-9 },
+  /** The nats-server's share of that time. The rest falls on the trainer's one communication thread. */
+  serverShare: 0.55,
+  /** Time through shared memory per byte of the vector, including the copies from and to a GPU, with a core per trainer. */
+  sharedMemorySecondsPerByte: 1.5e-9,
+} as const;
+
+/** The GPU that all estimates assume, at its peak rates. */
+export const referenceGpu = {
+  name: 'NVIDIA A100 40GB',
+  memoryBytes: 40 * 2 ** 30,
+  matmulFlops: { float32: 19.5e12, tf32: 156e12, bfloat16: 312e12 },
+  memoryBytesPerSecond: 1555e9,
+} as const;
+
+/** GPU memory traffic outside matmuls and convolutions, in passes over a float32 tensor. */
+export const memoryPasses = {
+  /** Over each layer's output, in the forward and backward pass together. */
+  layer: 6,
+  /** Additional passes for functions that TensorFlow computes with several kernels. */
+  gelu: 36,
+  silu: 15,
+  layerNormalization: 20,
+  /** The forward pass's share of all of these. */
+  forwardShare: 0.4,
+  /** Over the trainable parameters, for one optimizer update. */
+  update: 7,
+  /** Over the trainable parameters, to quantize one shard's gradient. */
+  quantization: 4,
+} as const;
+
+/** A GPU trainer's host time. Only launching overlaps with the GPU's work. */
+export const hostCosts = {
+  /** Launching one layer's kernels for the forward and backward pass. */
+  launchSecondsPerLayer: 50e-6,
+  secondsPerStep: 0.005,
+  /** Per step and trainable tensor. */
+  secondsPerTensor: 150e-6,
+  /** Per micro-batch. */
+  secondsPerShard: 0.0025,
+  /** Reading, assembling and uploading a micro-batch that is not resident on the GPU. */
+  secondsPerInputByte: 2.2e-9,
+  /** Per block of feature extraction or validation. */
+  secondsPerBlock: 0.01,
+} as const;
+
+/** Wall time of a GPU job outside its steps. */
+export const jobCosts = {
+  /** Starting the processes, compiling the graphs, and exporting the model. */
+  startSeconds: 15,
+  startSecondsPerTrainer: 1,
+  /** Sending the model's float32 weights to one trainer. */
+  startSecondsPerWeightByte: 4e-9,
+  epochEndSeconds: 0.1,
+  /** Downloading, hashing and storing the training state at the end of an epoch. */
+  epochEndSecondsPerStateByte: 4.6e-9,
+} as const;

@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { adviseLocalSteps, commonLocalSteps } from './local-steps-advice.ts';
+
+const costs = { shards: 4, stepsPerEpoch: 1024, steps: 10_240, computeSeconds: 0.1, exchangeSeconds: 0.06 };
+
+for (const [name, changes, localSteps, limitedBy] of [
+  ['the smallest power of two with an exchange of 5% of a round', {}, 16, null],
+  ['none for a fast exchange', { exchangeSeconds: 0.005 }, 1, null],
+  ['more if the last round of an epoch is short', { stepsPerEpoch: 17 }, 32, null],
+  ['at most 64', { exchangeSeconds: 10 }, 64, 'maximum'],
+  ['at most a minute per round', { computeSeconds: 10, exchangeSeconds: 100 }, 4, 'roundTime'],
+  ['16 rounds per stage', { steps: 128 }, 8, 'stageLength'],
+  ['no fewer than 16 rounds per stage', { steps: 127 }, 4, 'stageLength'],
+  ['at least one round per epoch', { stepsPerEpoch: 4 }, 4, 'epochLength'],
+  ['none with more shards than local steps support', { shards: 257 }, 1, 'shards'],
+] as const) {
+  it(`advises local steps: ${name}`, () => {
+    assert.deepEqual(adviseLocalSteps({ ...costs, ...changes }), { localSteps, limitedBy });
+  });
+}
+
+it('one value for all stages is the largest advised one that the shortest stage allows', () => {
+  const common = (steps: number) =>
+    commonLocalSteps([
+      { localSteps: 1, steps },
+      { localSteps: 16, steps: 1000 },
+    ]);
+  assert.deepEqual([10_000, 100, 10].map(common), [16, 4, 1]);
+});

@@ -1,0 +1,154 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { after, before, test } from 'node:test';
+import { defaultTopology } from '@thaw/common/schedule/scale-estimate.ts';
+import { assertNear } from '@thaw/common/testing/assert-near.ts';
+import { writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
+import { gpuBatches, gpuReserveBytes } from './gpu-batches.ts';
+import { gpuMemoryBytes } from './gpu-memory.ts';
+import { gpuEstimate, gpuScaling, type Hardware, type Placement, worthwhile } from './gpu-scaling.ts';
+import { severalGpuSettings } from './gpu-settings.ts';
+import { slowdownsOf } from './gpu-stage-time.ts';
+import type { PreparedStage } from './prepared-job.ts';
+import { exchangeSize } from './stage-exchange.ts';
+import { aLargeGpuJob, type JobSize } from './testing/large-gpu-job.ts';
+import { stageBytes } from './trainer-needs.ts';
+
+let folder = '';
+before(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'thaw-gpu-scaling-'));
+  await writeTinyJob(folder, { images: { perClass: 12 } });
+});
+after(() => rm(folder, { recursive: true, force: true }));
+
+const hardware: Hardware = {
+  topology: { ...defaultTopology, linkBitsPerSecond: 25e9 },
+  machine: { cores: 8, gpus: 1 },
+};
+
+async function estimate(
+  size: JobSize,
+  gpus: number,
+  placement: Placement = 'machine',
+  changes: Partial<Hardware> = {},
+) {
+  const { configured, advised } = gpuEstimate(
+    await aLargeGpuJob(folder, size),
+    { ...hardware, ...changes },
+    { gpus, placement },
+  );
+  const [own, best] = [configured.stages[0], advised.stages[0]];
+  assert.ok(own && best);
+  return { configured, advised, own, best };
+}
+
+test('local steps make a second GPU faster where exchanging every gradient makes it slower', async () => {
+  const [one, two] = [await estimate({}, 1), await estimate({}, 2, 'nodes')];
+  assert.ok(two.own.stepSeconds > one.best.stepSeconds);
+  assert.ok(one.best.stepSeconds / two.best.stepSeconds > 1.6);
+  assertNear([two.best.exchangeSeconds * two.best.localSteps], [two.own.exchangeSeconds], 1e-9);
+  const followed = await estimate({ shards: 2, train: { localSteps: two.best.localSteps } }, 2, 'nodes');
+  assert.equal(followed.configured.seconds, two.advised.seconds);
+});
+
+test('one GPU is estimated with the advised shards, and a job uses no more GPUs than it has shards', async () => {
+  const one = await estimate({ train: { localSteps: 8 } }, 1);
+  assert.equal(one.advised.shards, gpuBatches(await aLargeGpuJob(folder)).advised?.shards);
+  assert.deepEqual([one.own.localSteps, one.best.localSteps], [8, 1]);
+  assert.ok(one.advised.seconds < one.configured.seconds);
+  const [two, eight] = [await estimate({ shards: 2 }, 2, 'nodes'), await estimate({ shards: 2 }, 8, 'nodes')];
+  assert.deepEqual(eight.configured, two.configured);
+  assert.deepEqual([eight.advised.shards, eight.advised.microBatch], [8, 16]);
+});
+
+test('each stage gets its own advice, and a small gradient needs no local steps', async () => {
+  const { advised } = await estimate({ parameters: [1e6, 25e6] }, 2, 'nodes');
+  assert.deepEqual(
+    advised.stages.map(({ localSteps }) => localSteps > 1),
+    [false, true],
+  );
+});
+
+test('a stage that feature extraction dominates gets no local steps, and still gains from GPUs', async () => {
+  const head = { trainable: ['head/**'], parameters: [1e6], width: 100_000 };
+  const [one, short] = [await estimate({ ...head, epochs: 1 }, 1), await estimate({ ...head, epochs: 1 }, 4)];
+  assert.deepEqual([short.best.localSteps, short.best.limitedBy], [1, null]);
+  assertNear([4 * short.best.featureSeconds], [one.best.featureSeconds], 1e-6);
+  assert.ok((await estimate({ ...head, epochs: 2000 }, 4)).best.localSteps > 1);
+});
+
+test("GPUs that share a machine's cores decode no faster than one", async () => {
+  const seconds = async (gpus: number) =>
+    (await estimate({}, gpus, 'machine', { machine: { cores: 2, gpus: 2 } })).best.featureSeconds;
+  assertNear([await seconds(2), 2 * (await seconds(4))], [await seconds(1), await seconds(1)], 1e-6);
+});
+
+test('a dataset that is too small for rounds does not need several GPUs', async () => {
+  const small = await aLargeGpuJob(folder, { stepsPerEpoch: 8, epochs: 2, parameters: [100e6] });
+  const { advisedGpus, estimates } = gpuScaling(small, hardware);
+  assert.deepEqual(
+    [advisedGpus, estimates[1]?.advised.stages[0]?.limitedBy],
+    [{ machine: 1, nodes: 1 }, 'stageLength'],
+  );
+  assert.equal(severalGpuSettings(small, hardware, 8), null);
+  assert.deepEqual(gpuScaling(await aLargeGpuJob(folder), hardware).advisedGpus, { machine: 8, nodes: 8 });
+});
+
+test('more GPUs must save half a minute over one, and a tenth over fewer', () => {
+  const chosen = (...times: number[]) => worthwhile(times.map((seconds) => ({ seconds }))).seconds;
+  assert.deepEqual([chosen(60, 40, 31), chosen(1000, 910, 600, 550), chosen(1000, 1100)], [60, 600, 1000]);
+});
+
+test('local steps that do not fit in the GPU are not advised', async () => {
+  const size = { parameters: [1e9], shards: 2, width: 1 };
+  const plain = await aLargeGpuJob(folder, size);
+  const memoryBytes = gpuReserveBytes + 1.34 * gpuMemoryBytes(plain, plain.stages[0] as PreparedStage);
+  const { best } = await estimate(size, 2, 'machine', { gpu: { name: 'small', memoryBytes } });
+  assert.deepEqual([best.localSteps, best.limitedBy], [1, 'memory']);
+});
+
+test('measured times replace the estimated ones', async () => {
+  const slowdowns = slowdownsOf(await aLargeGpuJob(folder), [{ frozenSeconds: 0, shardSeconds: 10 }]);
+  assertNear([(await estimate({}, 1, 'machine', { slowdowns })).own.stepSeconds / 80], [1], 0.001);
+});
+
+test('a new job gets settings that keep its batch size, rounded to a multiple of the GPUs', async () => {
+  const prepared = await aLargeGpuJob(folder);
+  const layouts = [2, 3, 4].map((gpus) => severalGpuSettings(prepared, hardware, gpus) ?? assert.fail());
+  assert.deepEqual(
+    layouts.map(({ replicas, shards, microBatch }) => [replicas, shards, microBatch]),
+    [
+      [2, 2, 64],
+      [3, 3, 43],
+      [4, 4, 32],
+    ],
+  );
+  assert.ok(layouts.every(({ localSteps, seconds, singleSeconds }) => localSteps > 1 && seconds < singleSeconds));
+});
+
+test('a round sends four bytes per parameter, also with int16', async () => {
+  const bytes = async (localSteps: number) => {
+    const { job, stages } = await aLargeGpuJob(folder, { train: { gradientPrecision: 'int16', localSteps } });
+    return exchangeSize(job, stages[0] as PreparedStage).wireBytes;
+  };
+  assert.deepEqual([await bytes(1), await bytes(2)], [50e6, 100e6]);
+});
+
+test('memory with local steps does not grow with the shards', async () => {
+  const memory = async (shards: number, localSteps: number, parameters: number) => {
+    const size = { shards, width: 1, parameters: [parameters], train: { localSteps, microBatch: 2 } };
+    const prepared = await aLargeGpuJob(folder, size);
+    const stage = prepared.stages[0] as PreparedStage;
+    return { host: stageBytes(prepared, stage).memoryBytes, gpu: gpuMemoryBytes(prepared, stage) };
+  };
+  assert.deepEqual(await memory(2, 8, 1e8), await memory(16, 8, 1e8));
+  const [few, many] = [await memory(2, 1, 1e8), await memory(16, 1, 1e8)];
+  assert.ok(many.host > few.host && many.gpu > few.gpu);
+  // Per vector: Adam's two slots, the working copy of three, the gradient and the int32 sum. Small vectors are also
+  // copied by the update, and large ones by the backward pass.
+  const vectors = async (parameters: number) =>
+    ((await memory(2, 8, parameters + 1e6)).gpu - (await memory(2, 8, parameters)).gpu) / 4e6;
+  assert.deepEqual([await vectors(1e7), await vectors(1e8), await vectors(1e9)], [7 + 3, 7, 7 + 1]);
+});

@@ -1,0 +1,41 @@
+// Chooses the settings with which a new job finishes soonest on one machine's GPUs. Pure.
+
+import { commonLocalSteps } from '@thaw/common/schedule/local-steps-advice.ts';
+import { trainersToCompare } from '@thaw/common/schedule/scale-estimate.ts';
+import { fitsGpu, withAdvisedShards, withLocalSteps, withShards } from './gpu-batches.ts';
+import { advisedJobTime, gpuGroup, gpuJobTime, type Hardware, worthwhile } from './gpu-scaling.ts';
+import type { PreparedJob } from './prepared-job.ts';
+
+export interface GpuSettings {
+  readonly replicas: number;
+  readonly shards: number;
+  readonly microBatch: number;
+  /** One value for all stages, because a new job's stages come from a preset. */
+  readonly localSteps: number;
+  /** Estimated time of the whole job with these settings, and with the best settings for one GPU. */
+  readonly seconds: number;
+  readonly singleSeconds: number;
+}
+
+/** The settings for up to `gpusMax` GPUs, at about the job's batch size; null if one GPU is about as fast. */
+export function severalGpuSettings(prepared: PreparedJob, hardware: Hardware, gpusMax: number): GpuSettings | null {
+  const choices = trainersToCompare(gpusMax).map((gpus) => settingsFor(prepared, hardware, gpus));
+  const best = worthwhile(choices);
+  return best.replicas === 1 ? null : { ...best, singleSeconds: choices[0]?.seconds ?? 0 };
+}
+
+function settingsFor(prepared: PreparedJob, hardware: Hardware, gpus: number): Omit<GpuSettings, 'singleSeconds'> {
+  const group = gpuGroup(hardware, { gpus, placement: 'machine' });
+  const fits = (job: PreparedJob): boolean => job.stages.every((stage) => fitsGpu(job, stage, hardware.gpu));
+  // A new job need not keep its batch size exactly, which three or six GPUs rarely divide.
+  const sharded =
+    withAdvisedShards(prepared, gpus, hardware.gpu) ?? [withShards(prepared, gpus)].find(fits) ?? prepared;
+  const common = commonLocalSteps(advisedJobTime(sharded, group).stages);
+  const local = withLocalSteps(
+    sharded,
+    sharded.stages.map(() => common),
+  );
+  const [job, localSteps] = fits(local) ? [local, common] : [sharded, 1];
+  const { shards, microBatch, seconds } = gpuJobTime(job, group);
+  return { replicas: Math.min(gpus, shards), shards, microBatch, localSteps, seconds };
+}

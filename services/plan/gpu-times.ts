@@ -1,0 +1,102 @@
+// Estimates a trainer's compute times on the reference GPU, from the layers' FLOPs and memory traffic and from the
+// host's overhead. Pure.
+
+import type { Layer } from '@thaw/common/layers/layer.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
+import { prefixComputes } from '@thaw/common/model/stages/feature-levels.ts';
+import { floatsOf } from '@thaw/common/model/stages/partition.ts';
+import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
+import { hostCosts, memoryPasses, referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
+import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
+import type { StepCost } from '@thaw/common/schedule/scale-estimate.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { forwardMacs, stepMacs } from '@thaw/models/mac-count.ts';
+import { outputsOf, withLossPositions } from './activation-sizes.ts';
+import { mixesInput } from './mixing.ts';
+import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+
+const floatBytes = 4;
+
+/** Seconds per sample for inference through these layers, in blocks. */
+export function gpuInferenceSeconds(prepared: PreparedJob, paths: readonly string[]): number {
+  const blockSize = blockSizeOf(prepared.graph);
+  return (forwardSeconds(prepared, paths, blockSize) + hostCosts.secondsPerBlock) / blockSize;
+}
+
+/** Seconds for one micro-batch's forward and backward pass through the trainable layers. */
+export function gpuBackwardSeconds(prepared: PreparedJob, { stage, partition, trainable }: PreparedStage): number {
+  const macs = stepMacs(withLossPositions(prepared), partition, new Set(trainable.map(({ name }) => name)));
+  const work = { paths: partition.suffix, samples: stage.microBatch, macs, share: 1 };
+  return kernelSeconds(prepared, work) + hostCosts.secondsPerShard;
+}
+
+export interface ShardCosts {
+  /** Estimated by gpuBackwardSeconds(), or measured. */
+  readonly backwardSeconds: number;
+  /** The share of the cached features that stays on the GPU. */
+  readonly residentShare: number;
+}
+
+/** The compute time of a step. With local steps every shard is updated; otherwise every shard is quantized. */
+export function gpuStepCost(prepared: PreparedJob, planned: PreparedStage, shard: ShardCosts): Required<StepCost> {
+  const { stage, partition, trainable } = planned;
+  const parameters = trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
+  const passSeconds = (floatBytes * parameters) / referenceGpu.memoryBytesPerSecond;
+  const [shardPasses, stepPasses] =
+    localStepsOf(stage) > 1 ? [memoryPasses.update, 0] : [memoryPasses.quantization, memoryPasses.update];
+  const uploadedBytes = readsFeatures(prepared, planned)
+    ? (1 - shard.residentShare) * sampleBytesAt(prepared.graph, partition)
+    : inputValues(prepared);
+  const prefixSeconds = mixesInput(prepared.job) ? forwardSeconds(prepared, partition.prefix, stage.microBatch) : 0;
+  const inputSeconds = stage.microBatch * uploadedBytes * hostCosts.secondsPerInputByte;
+  return {
+    shardSeconds: inputSeconds + prefixSeconds + shard.backwardSeconds + shardPasses * passSeconds,
+    fixedSeconds: hostCosts.secondsPerStep + trainable.length * hostCosts.secondsPerTensor + stepPasses * passSeconds,
+  };
+}
+
+/** Whether the stage's steps start from cached features instead of preprocessed samples. */
+export function readsFeatures({ job }: PreparedJob, { partition }: PreparedStage): boolean {
+  return prefixComputes(partition) && !mixesInput(job);
+}
+
+/** The number of values in a preprocessed sample. Images and clips have one byte per value. */
+export function inputValues({ graph }: PreparedJob): number {
+  return floatsOf(graph.layers.find(({ path }) => path === graph.input) as Layer);
+}
+
+function forwardSeconds(prepared: PreparedJob, paths: readonly string[], samples: number): number {
+  const graph = withLossPositions(prepared);
+  const wanted = new Set(paths);
+  const macs = graph.layers.reduce((sum, layer) => sum + (wanted.has(layer.path) ? forwardMacs(graph, layer) : 0), 0);
+  return kernelSeconds(prepared, { paths, samples, macs, share: memoryPasses.forwardShare });
+}
+
+interface KernelWork {
+  readonly paths: readonly string[];
+  readonly samples: number;
+  /** Per sample. */
+  readonly macs: number;
+  /** The memory traffic and launches, as a share of a forward and backward pass. */
+  readonly share: number;
+}
+
+/** The GPU's time for a batch, or the time to launch its kernels if that is longer. */
+function kernelSeconds(prepared: PreparedJob, { paths, samples, macs, share }: KernelWork): number {
+  const graph = withLossPositions(prepared);
+  const wanted = new Set(paths);
+  const floats = graph.layers.reduce(
+    (sum, layer) => sum + (wanted.has(layer.path) ? additionalPasses(layer) * floatsOf(layer) : 0),
+    memoryPasses.layer * outputsOf(graph, paths),
+  );
+  const matmulSeconds = (2 * macs) / referenceGpu.matmulFlops[prepared.job.trainers.products ?? 'tf32'];
+  const memorySeconds = (share * floatBytes * floats) / referenceGpu.memoryBytesPerSecond;
+  return Math.max(samples * (matmulSeconds + memorySeconds), share * paths.length * hostCosts.launchSecondsPerLayer);
+}
+
+function additionalPasses({ kind, config }: Layer): number {
+  if (/^(Layer|RMS)Normalization$/.test(kind)) return memoryPasses.layerNormalization;
+  const activation = String(config.activation);
+  if (/gelu/i.test(activation)) return memoryPasses.gelu;
+  return /silu|swish/i.test(activation) ? memoryPasses.silu : 0;
+}

@@ -1,0 +1,27 @@
+// Determines how much a stage's all-reduces send, and how often. Pure.
+
+import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
+import { exchangesPerStep, networkBytes, type StageSize, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import type { PreparedStage } from './prepared-job.ts';
+
+export type ExchangeSize = Omit<StageSize, 'passes'>;
+
+interface ExchangingStage extends Pick<PreparedStage, 'stage' | 'plan'> {
+  readonly trainable: readonly { readonly shape: readonly number[] }[];
+}
+
+/** A round of local steps sends 4 bytes per trainable parameter, whatever train.gradientPrecision is. */
+export function exchangeSize({ data, train }: ResolvedJob, { stage, plan, trainable }: ExchangingStage): ExchangeSize {
+  const localSteps = localStepsOf(stage);
+  const elementBytes = train.gradientPrecision === 'int16' && localSteps === 1 ? 2 : 4;
+  const wireBytes = elementBytes * trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
+  return { shards: data.shards, stepsPerEpoch: plan.stepsPerEpoch, localSteps, wireBytes };
+}
+
+/** Mean bytes per step that all nodes together send to each other. */
+export function networkBytesPerStep(size: ExchangeSize, trainers: number, topology: Topology): number {
+  const { wireBytes, stepsPerEpoch, localSteps } = size;
+  return Math.round(networkBytes(trainers, wireBytes, topology) * exchangesPerStep(stepsPerEpoch, localSteps));
+}
