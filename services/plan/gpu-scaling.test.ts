@@ -152,3 +152,11 @@ test('memory with local steps does not grow with the shards', async () => {
     ((await memory(2, 8, parameters + 1e6)).gpu - (await memory(2, 8, parameters)).gpu) / 4e6;
   assert.deepEqual([await vectors(1e7), await vectors(1e8), await vectors(1e9)], [7 + 3, 7, 7 + 1]);
 });
+
+test("a GPU trainer's host memory does not grow with large activations", async () => {
+  const bytes = async (width: number) => {
+    const prepared = await aLargeGpuJob(folder, { width });
+    return stageBytes(prepared, prepared.stages[0] as PreparedStage).memoryBytes;
+  };
+  assert.equal(await bytes(1e6), await bytes(1e7));
+});

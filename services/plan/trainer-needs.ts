@@ -41,6 +41,8 @@ const fedCopies = 3;
 const engineVectors = 4;
 /** Number of gradient-sized vectors that the all-reduce keeps, including the parts and sums of two steps. */
 const exchangeVectors = 5;
+/** A GPU holds the activations. In their place, the host gets at most this much for input batches and CUDA's libraries. */
+const gpuHostBytesMax = 2e9;
 /** Default limit of the in-memory feature cache of a trainer on a cluster. */
 const featureBytesMax = 2 * 2 ** 30;
 /** Disk space for what the engine unpacks, for logs, and for a video that is being decoded. */
@@ -109,10 +111,11 @@ export function stageBytes(
   const prefix = block * largestLive(graph, partition.prefix);
   const evaluation = block * largestLive(graph, partition.suffix);
   const step = 2 * stage.microBatch * floatBytes * outputsOf(graph, partition.suffix) + engineVectors * gradientBytes;
+  const working = Math.min(Math.max(prefix, evaluation, step), job.trainers.gpus > 0 ? gpuHostBytesMax : Infinity);
   const levelBytes = cachedSamples(prepared, viewsUsed(prepared, plan)) * sampleBytesAt(graph, partition);
   const featureBytes = Math.min(levelBytes, job.trainers.cache?.memoryBytes ?? featureBytesMax);
   return {
-    memoryBytes: processBytes + weightBytes(prepared, gradientTensors) + state + exchange + Math.max(prefix, evaluation, step) + featureBytes,
+    memoryBytes: processBytes + weightBytes(prepared, gradientTensors) + state + exchange + working + featureBytes,
     featureBytes,
   };
 }
