@@ -10,14 +10,17 @@ import { downloadReporter } from '../view/download-progress.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
-/** Prepares the job. `job` is the path as typed, which error locations use. Throws ThawError for an invalid job. */
+/**
+ * Prepares the job. `job` is the path as typed, which error locations use; with `jobText`, the file need not exist yet.
+ * Throws ThawError for an invalid job.
+ */
 export async function prepareFile(
   world: World,
   job: string,
-  options: Pick<PrepareOptions, 'overrides' | 'keepsDigests' | 'set'> = {},
+  options: Partial<Pick<PrepareOptions, 'overrides' | 'keepsDigests' | 'set' | 'jobText'>> = {},
 ): Promise<PreparedJob> {
   const file = path.resolve(world.cwd, job);
-  const jobText = await readJobText(file);
+  const jobText = options.jobText ?? (await readJobText(file));
   return announceIfSlow(world, 'reading the model and the data', () =>
     prepareJob({
       jobText,

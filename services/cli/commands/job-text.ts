@@ -1,0 +1,78 @@
+// Formats the job file that `thaw init` writes for a dataset, with common settings as commented-out lines.
+
+import { manualPage } from '@thaw/common/environment/manual-page.ts';
+import { roughTimeText } from '@thaw/common/text/number-text.ts';
+import type { GuessedJob } from '@thaw/datasets/guessing/guess-job.ts';
+import type { GpuSettings } from '@thaw/plan/gpu-settings.ts';
+import { Document, type Scalar } from 'yaml';
+
+/** Returns notes about the dataset that the user should read before training, one sentence each. */
+export function datasetNotes({ choice, doubt, alternatives = {} }: GuessedJob): string[] {
+  const others = Object.entries(alternatives).map(([task, reason]) => `${reason}, so --task ${task} also fits`);
+  return [choice, doubt, ...others].filter((note) => note !== undefined);
+}
+
+/** Suggested schedules for tasks where unfreezing the last blocks is not the usual next step. */
+const schedules: Partial<Record<GuessedJob['task'], string>> = {
+  languageModeling: 'schedule: {preset: full}   # train all layers',
+  chat: 'schedule: {preset: full, epochs: 5}   # train for at most 5 epochs',
+  actionDetection: 'schedule: {preset: linear-probe, epochs: 60}   # train the head on a frozen backbone',
+};
+
+interface Written {
+  readonly dataPath: string;
+  /** GPUs per trainer. */
+  readonly gpus: number | undefined;
+  readonly several?: GpuSettings | null | undefined;
+}
+
+export function jobText(guessed: GuessedJob, { dataPath, gpus, several }: Written): string {
+  const { task, found, input, columns, group, hasAdapters } = guessed;
+  const shards = several?.shards ?? guessed.shards;
+  const settings = { ...(input && { input }), ...(hasAdapters && { adapters: { rank: 8 } }) };
+  const model = input || hasAdapters ? { source: guessed.model, ...settings } : guessed.model;
+  const notes = [found, ...datasetNotes(guessed)];
+  const source = /^[\w./-]+$/.test(dataPath) ? dataPath : `file:${dataPath}`;
+  const data = {
+    source,
+    ...(columns && { columns }),
+    ...(group !== undefined && { split: { group } }),
+    ...(shards !== undefined && { shards }),
+  };
+  const isShort = Object.keys(data).length === 1;
+  const schedule =
+    schedules[task] ?? 'schedule: {preset: last-blocks}   # train the head, then unfreeze the last blocks';
+  const job = new Document({
+    task,
+    model,
+    data: isShort ? source : data,
+    ...(gpus !== undefined && { trainers: { gpus, ...(several && { replicas: several.replicas }) } }),
+    ...(several && { train: trainSettings(several) }),
+  });
+  for (const [field, reason] of Object.entries(several ? gpuReasons(several) : {})) {
+    const value = job.getIn(field.split('.'), true) as Scalar | undefined;
+    if (value) value.comment = ` ${reason}`;
+  }
+  // The suggested settings continue the `train` section, which comes last if the job has one.
+  return `# ${notes.map((note) => note.replace(/\s+/g, ' ')).join(';\n# ')}.
+${String(job).trimEnd()}
+
+# Uncomment the settings you want; \`thaw plan\` shows their effect. More settings: ${manualPage('recipes.md')}
+${several ? '  # ' : '# train:\n#   '}${schedule}
+${several ? '  # ' : '#   '}seed: 1
+`;
+}
+
+function trainSettings({ microBatch, localSteps }: GpuSettings): object {
+  return { microBatch, ...(localSteps > 1 && { localSteps }) };
+}
+
+/** The comments on the fields that several GPUs need. */
+function gpuReasons({ shards, microBatch, seconds, singleSeconds }: GpuSettings): Record<string, string> {
+  return {
+    'data.shards': 'at most one GPU trains on each shard',
+    'trainers.replicas': `an estimated ${roughTimeText(seconds)} instead of ${roughTimeText(singleSeconds)} on one GPU`,
+    'train.microBatch': `per shard, for a batch size of ${shards * microBatch}`,
+    'train.localSteps': 'steps between exchanges, which would otherwise slow the GPUs',
+  };
+}
