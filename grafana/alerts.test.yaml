@@ -47,6 +47,26 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="ThawNoProgress", alertstate="firing", finetunejob="a", severity="critical"}', value: 1}
 
+  - name: the exchange takes most of a step, until the job is scaled down
+    interval: 1m
+    input_series:
+      - series: 'thaw_coordinator_slow_exchange_ratio{finetunejob="a", stage="all", remedy="start again with train.localSteps=16, or scale to 1 trainer"}'
+        values: '0.72x20 stale'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: ThawExchangeSlow, exp_alerts: []}
+      - eval_time: 6m
+        alertname: ThawExchangeSlow
+        exp_alerts:
+          - exp_labels:
+              severity: warning
+              finetunejob: a
+              stage: all
+              remedy: start again with train.localSteps=16, or scale to 1 trainer
+            exp_annotations:
+              summary: 'a: exchanging gradients takes 72% of a step; start again with train.localSteps=16, or scale to 1 trainer'
+              runbook_url: docs/runbook.md#the-exchange-takes-most-of-a-step
+      - {eval_time: 22m, alertname: ThawExchangeSlow, exp_alerts: []}
+
   - name: one trainer is twice as slow, and the others wait for it
     interval: 1m
     input_series:

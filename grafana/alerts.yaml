@@ -42,6 +42,15 @@ groups:
           summary: '{{ $labels.finetunejob }}: {{ $labels.trainer }} is a straggler and takes {{ $value | humanize }} times as long as the others'
           runbook_url: docs/runbook.md#one-trainer-is-slow
 
+      # The coordinator exports the metric only while it knows a remedy. Waiting for a straggler does not count.
+      - alert: ThawExchangeSlow
+        expr: thaw_coordinator_slow_exchange_ratio > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.finetunejob }}: exchanging gradients takes {{ $value | humanizePercentage }} of a step; {{ $labels.remedy }}'
+          runbook_url: docs/runbook.md#the-exchange-takes-most-of-a-step
+
       - alert: ThawNotANumber
         expr: |
           sum by (namespace, finetunejob) (increase(thaw_trainer_nonfinite_steps_total[10m])) > 0

@@ -13,6 +13,7 @@ import type { ResumeJobRequest as _thaw_v1_ResumeJobRequest, ResumeJobRequest__O
 import type { RunServing as _thaw_v1_RunServing, RunServing__Output as _thaw_v1_RunServing__Output } from './thaw/v1/RunServing.ts';
 import type { ScaleAdvice as _thaw_v1_ScaleAdvice, ScaleAdvice__Output as _thaw_v1_ScaleAdvice__Output } from './thaw/v1/ScaleAdvice.ts';
 import type { ScaleJobRequest as _thaw_v1_ScaleJobRequest, ScaleJobRequest__Output as _thaw_v1_ScaleJobRequest__Output } from './thaw/v1/ScaleJobRequest.ts';
+import type { SlowExchange as _thaw_v1_SlowExchange, SlowExchange__Output as _thaw_v1_SlowExchange__Output } from './thaw/v1/SlowExchange.ts';
 import type { SuspendJobRequest as _thaw_v1_SuspendJobRequest, SuspendJobRequest__Output as _thaw_v1_SuspendJobRequest__Output } from './thaw/v1/SuspendJobRequest.ts';
 import type { TrainerNeeds as _thaw_v1_TrainerNeeds, TrainerNeeds__Output as _thaw_v1_TrainerNeeds__Output } from './thaw/v1/TrainerNeeds.ts';
 import type { TrialStanding as _thaw_v1_TrialStanding, TrialStanding__Output as _thaw_v1_TrialStanding__Output } from './thaw/v1/TrialStanding.ts';
@@ -37,6 +38,7 @@ export interface ProtoGrpcType {
       RunServing: MessageTypeDefinition<_thaw_v1_RunServing, _thaw_v1_RunServing__Output>
       ScaleAdvice: MessageTypeDefinition<_thaw_v1_ScaleAdvice, _thaw_v1_ScaleAdvice__Output>
       ScaleJobRequest: MessageTypeDefinition<_thaw_v1_ScaleJobRequest, _thaw_v1_ScaleJobRequest__Output>
+      SlowExchange: MessageTypeDefinition<_thaw_v1_SlowExchange, _thaw_v1_SlowExchange__Output>
       SuspendJobRequest: MessageTypeDefinition<_thaw_v1_SuspendJobRequest, _thaw_v1_SuspendJobRequest__Output>
       TrainerNeeds: MessageTypeDefinition<_thaw_v1_TrainerNeeds, _thaw_v1_TrainerNeeds__Output>
       TrialStanding: MessageTypeDefinition<_thaw_v1_TrialStanding, _thaw_v1_TrialStanding__Output>

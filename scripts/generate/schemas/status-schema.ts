@@ -13,7 +13,9 @@ import { count, type FieldsOf, list, number, object, text, texts, time } from '.
 import type { StructuralSchema } from './structural-schema.ts';
 
 const condition: FieldsOf<Condition> = {
-  type: text('Complete, Failed, Running, Suspended, Resizing or Degraded. Complete and Failed are terminal.'),
+  type: text(
+    'Complete, Failed, Running, Suspended, Resizing, Degraded or SlowExchange. Complete and Failed are terminal.',
+  ),
   status: text('True, False or Unknown.'),
   reason: text('Machine-readable reason for the condition.'),
   message: text('Human-readable explanation of the condition.'),

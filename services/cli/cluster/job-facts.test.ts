@@ -116,3 +116,8 @@ test('a job that is to be suspended, or waits for trainers that come or go, is i
     assert.equal(trainerProblemText(aFineTuneJob({ conditions: [condition('Resizing', 'True', reason)] })), '', reason);
   }
 });
+
+test('a slow exchange becomes a warning', () => {
+  const conditions = [condition('SlowExchange', 'True', 'ExchangeDominates', 'the remedy')];
+  assert.equal(jobFacts(aFineTuneJob({ conditions })).warning, 'the remedy');
+});

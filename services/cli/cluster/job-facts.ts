@@ -20,12 +20,14 @@ type JobFacts = StatusFacts & {
 export function jobFacts(job: FineTuneJob): JobFacts {
   const { spec, status } = job;
   const isOver = terminalCondition(job) !== null;
+  const slow = conditionOf(job, 'SlowExchange');
   return {
     out: outputLocation(job),
     ...commonFacts(job),
     trainersReady: status?.trainers.ready ?? 0,
     trainersWanted: isOver || spec.suspend || status?.repeat?.isUnderWay === false ? 0 : spec.trainers.replicas,
     ...(!isOver && status?.progress && { progress: progressOf(status.progress) }),
+    ...(slow?.status === 'True' && { warning: slow.message }),
     ...resultOf(job),
   };
 }

@@ -118,3 +118,14 @@ test('the state is plain while a run is in progress, and then good or a warning'
     ['plain', 'good', 'warning'],
   );
 });
+
+test('a warning is wrapped to 80 columns, and shown only while the run is active', () => {
+  const warning = 'slow '.repeat(20).trim();
+  const shown = (running: boolean) =>
+    linesOf({ ...training, running, warning }, {}).filter((text) => /slow/.test(text));
+  assert.deepEqual(shown(true), [
+    `warning     ${'slow '.repeat(13).trim()}`,
+    `            ${'slow '.repeat(7).trim()}`,
+  ]);
+  assert.deepEqual(shown(false), []);
+});

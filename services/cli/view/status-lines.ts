@@ -6,6 +6,8 @@ import { durationText, plural, rateText, secondsText, shareText } from '@thaw/co
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { StoppedRun } from '../inference/stopped-run.ts';
+import { defaultColumns } from '../inference/text-columns.ts';
+import { plainText, wrapText } from './display-width.ts';
 import { type Line, line, span } from './styled-line.ts';
 
 type JobFields = Pick<JobStatus__Output, 'message' | 'generation' | 'trainersReady' | 'trainersWanted' | 'guests'>;
@@ -20,6 +22,8 @@ export interface StatusFacts extends Partial<JobFields>, Partial<SweepFields>, O
   readonly running: boolean;
   readonly state: string;
   readonly progress?: ProgressFacts | null;
+  /** A problem that slows the run, with its remedy. */
+  readonly warning?: string;
   readonly trials?: readonly Omit<TrialStatus, 'places'>[];
   readonly test?: Readonly<Record<string, number>>;
 }
@@ -54,6 +58,7 @@ export function statusLines(facts: StatusFacts, display: StatusDisplay): Line[] 
     ...(running && hasStarted ? progressLines(progress) : []),
     ...(running && trainersReady !== undefined ? [labeledLine('trainers', trainersText(facts))] : []),
     ...(running && advice !== null ? [labeledLine('', advice)] : []),
+    ...(running && facts.warning !== undefined ? warningLines(facts.warning) : []),
     ...(facts.tried === undefined ? [] : sweepLines(facts, facts.tried)),
     ...(tested === undefined ? [] : [labeledLine('test', `${tested}, over all trials`)]),
     ...(test?.loss === undefined || tested !== undefined
@@ -137,6 +142,11 @@ function remainingText({ remainingSeconds = 0 }: Pick<ProgressFacts, 'remainingS
 }
 
 const labelCells = 12;
+
+function warningLines(warning: string): Line[] {
+  const lines = wrapText(plainText(warning), defaultColumns - labelCells);
+  return lines.map((text, i) => labeledLine(i === 0 ? 'warning' : '', text));
+}
 
 export function labeledLine(label: string, text: string): Line {
   return [span(label.padEnd(labelCells), 'dim'), ...line(text)];

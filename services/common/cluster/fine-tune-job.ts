@@ -23,7 +23,15 @@ export interface FineTuneJob {
 }
 
 /** Types of a job's conditions. Complete and Failed are terminal. */
-export const conditionTypes = ['Complete', 'Failed', 'Running', 'Suspended', 'Resizing', 'Degraded'] as const;
+export const conditionTypes = [
+  'Complete',
+  'Failed',
+  'Running',
+  'Suspended',
+  'Resizing',
+  'Degraded',
+  'SlowExchange',
+] as const;
 export type ConditionType = (typeof conditionTypes)[number];
 
 export interface Condition {

@@ -1,6 +1,7 @@
-// Formats the estimated effect of changing the number of trainers.
+// Formats the coordinator's advice on speed: the effect of changing the number of trainers, and a slow exchange.
 
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
 import { plural } from '../text/number-text.ts';
 
 /** Smaller savings are not reported. */
@@ -18,6 +19,18 @@ export function adviceText({
   return savedSeconds < savedSecondsMin
     ? null
     : `+${plural(more, 'trainer')} would save ${roughText(savedSeconds)}; bottleneck: ${limit}`;
+}
+
+export function slowExchangeText(slow: SlowExchange__Output): string {
+  const share = `${Math.round(100 * slow.share)} %`;
+  return `exchanging gradients takes ${share} of a step in stage "${slow.stage}"; ${slowExchangeRemedy(slow)}`;
+}
+
+export function slowExchangeRemedy({ localSteps, trainers }: SlowExchange__Output): string {
+  return [
+    ...(localSteps > 0 ? [`start again with train.localSteps=${localSteps}`] : []),
+    ...(trainers > 0 ? [`scale to ${plural(trainers, 'trainer')}`] : []),
+  ].join(', or ');
 }
 
 /** A rough duration: 40 s, 19 min, 2 h 5 min. */

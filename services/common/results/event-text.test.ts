@@ -238,3 +238,10 @@ test('a resumed run restores its stages and epochs, and warns about a corrupt ch
   assert.deepEqual(tones, ['good', 'warning']);
   assert.match(eventText(anEvent(resumed), emptyObservedRun).text, /^resumed in stage 2 of 2 "all", epoch 4,/);
 });
+
+test('a slow exchange is a warning with the remedies that help', () => {
+  const text = (localSteps: number, trainers: number): string =>
+    eventText(anEvent({ kind: 'slowExchange', stage: 1, name: 'all', share: 0.724, localSteps, trainers }), seen())
+      .text;
+  golden('slow exchange', [text(16, 1), text(16, 0), text(0, 2)]);
+});

@@ -5,6 +5,7 @@ import { readingLines } from '../data/data-reading.ts';
 import { assertNever } from '../errors/thaw-error.ts';
 import type { ClassifierMetrics, Metrics, Retention, RolledBack } from '../evaluation/measurements.ts';
 import { bytesText, metricValueText, plural, secondsText, shareText, shortText } from '../text/number-text.ts';
+import { slowExchangeText } from './advice-text.ts';
 import type { JobEvent } from './job-event.ts';
 import { lossSummary, metricsSummary } from './metric-text.ts';
 import { epochInStage, type ObservedRun, stageOf } from './observed-run.ts';
@@ -31,14 +32,8 @@ export function isMinor({ kind }: JobEvent): boolean {
 /** Formats an event. `run` must already include this event. */
 export function eventText(event: JobEvent, run: ObservedRun): EventText {
   switch (event.kind) {
-    case 'jobStarted': {
-      const { name, trainers, shards, stages, classes, reading, warnings = [] } = event;
-      const data = classes ? `, ${classSizesText(classes)}` : '';
-      const text = `job ${name}: ${plural(stages.length, 'stage')}, ${plural(trainers, 'trainer')}, ${plural(shards, 'shard')}${data}`;
-      const summary = [text, ...(reading ? readingLines(reading) : []).map((line) => line.join(': '))].join('. ');
-      if (warnings.length > 0) return prose(`${summary}. warning: ${warnings.join('. ')}`, 'warning');
-      return reading ? prose(summary, 'plain') : oneLine(text);
-    }
+    case 'jobStarted':
+      return startedText(event);
     case 'jobResumed':
       return prose(resumedText(event, run), event.damaged ? 'warning' : 'good');
     case 'trainerJoined':
@@ -85,6 +80,8 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
       return prose(rankingText(event), 'plain');
     case 'badSamples':
       return prose(badSamplesText(event, run.badSamples), 'warning');
+    case 'slowExchange':
+      return prose(`warning: ${slowExchangeText({ ...event, stage: event.name })}`, 'warning');
     case 'calibrated':
       return oneLine(`temperature ${event.temperature}, fitted on ${plural(event.samples, 'validation sample')}`);
     case 'tested':
@@ -98,6 +95,15 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
     default:
       return unknownEvent(event);
   }
+}
+
+function startedText(event: Extract<JobEvent, { readonly kind: 'jobStarted' }>): EventText {
+  const { name, trainers, shards, stages, classes, reading, warnings = [] } = event;
+  const data = classes ? `, ${classSizesText(classes)}` : '';
+  const text = `job ${name}: ${plural(stages.length, 'stage')}, ${plural(trainers, 'trainer')}, ${plural(shards, 'shard')}${data}`;
+  const summary = [text, ...(reading ? readingLines(reading) : []).map((line) => line.join(': '))].join('. ');
+  if (warnings.length > 0) return prose(`${summary}. warning: ${warnings.join('. ')}`, 'warning');
+  return reading ? prose(summary, 'plain') : oneLine(text);
 }
 
 function previousTaskText({ accuracy, count }: ClassifierMetrics): string {

@@ -239,6 +239,17 @@ export type LogEntry =
       /** Number of additional bad samples that are not listed. */
       readonly more?: number;
     }
+  /** The exchange takes most of a step. Logged once per job. */
+  | {
+      readonly kind: 'slowExchange';
+      readonly stage: number;
+      readonly name: string;
+      /** The exchange's share of a step. */
+      readonly share: number;
+      /** The remedies: a value for train.localSteps, and a smaller number of trainers. 0 if one does not help. */
+      readonly localSteps: number;
+      readonly trainers: number;
+    }
   | { readonly kind: 'calibrated'; readonly temperature: number; readonly samples: number }
   | { readonly kind: 'tested'; readonly test: Metrics; readonly epoch: number }
   | { readonly kind: 'jobSucceeded'; readonly weightsDigest: string; readonly steps: number }

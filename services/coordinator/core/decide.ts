@@ -8,6 +8,7 @@ import { isAllStored, onStop } from './checkpoints/stopping.ts';
 import { onTookOver } from './checkpoints/take-over.ts';
 import { cancel, failWith } from './membership/failing.ts';
 import { onExited, onFailure, onGoodbye, onHello, onLeaving, onLost, onReady, onScale } from './membership/members.ts';
+import { onSlowExchange } from './membership/slow-exchange.ts';
 import { reconcileMembers } from './pauses/regroup.ts';
 import { onResumed } from './pauses/resume.ts';
 import { onSuspend, onTrainingStopped, onUnsuspend } from './pauses/suspending.ts';
@@ -55,6 +56,8 @@ function dispatch(state: JobState, event: CoreEvent, now: number): Decision {
       return followedBy(onCheckpointStored(state, now, event), (given) => onRestorePointAdvanced(state, given, now));
     case 'reached':
       return noEffects(event.step > state.reachedStep ? { ...state, reachedStep: event.step } : state);
+    case 'slowExchange':
+      return onSlowExchange(state, now, event.found);
     case 'failure':
       return onFailure(state, now, event.from, event.failure);
     case 'leaving':

@@ -6,6 +6,7 @@ import {
   labeledCallbackCounter,
   labeledCallbackGauge,
 } from '@thaw/common/metrics/callback-metrics.ts';
+import { slowExchangeRemedy } from '@thaw/common/results/advice-text.ts';
 import type { Registry } from 'prom-client';
 import { wantedNow } from '../core/membership/choose-members.ts';
 import type { Coordinator } from '../runtime/coordinator.ts';
@@ -26,6 +27,15 @@ export function memberMetrics(registry: Registry, coordinator: Coordinator): voi
     read: () => {
       const { members, shardOwners } = state().generation ?? { members: [], shardOwners: [] };
       return members.map(({ name }, i) => [{ trainer: name }, shardOwners.filter((owner) => owner === i).length]);
+    },
+  });
+  labeledCallbackGauge(registry, {
+    name: 'thaw_coordinator_slow_exchange_ratio',
+    help: "The exchange's share of a step, with the remedy. Absent unless the exchange takes most of a step.",
+    labelNames: ['stage', 'remedy'],
+    read: () => {
+      const { slowExchange: slow } = coordinator.status();
+      return slow ? [[{ stage: slow.stage, remedy: slowExchangeRemedy(slow) }, slow.share]] : [];
     },
   });
   callbackCounters(registry)('thaw_coordinator_trainers_lost_total', 'Trainers that were lost without notice.', () =>

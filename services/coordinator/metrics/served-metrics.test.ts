@@ -159,3 +159,13 @@ test('traffic is counted as it happens', async () => {
     'calls_refused_total{reason="token"}': 1,
   });
 });
+
+test('a slow exchange is served with its remedy, and is otherwise absent', async () => {
+  const series = async (slowExchange: object | null) => {
+    const found = await metricsOf(new JobDriver(aPlan()), { status: () => ({ slowExchange }) });
+    return Object.entries(found).filter(([name]) => name.startsWith('slow_exchange_ratio'));
+  };
+  const [[name, share] = []] = await series({ stage: 'all', share: 0.75, localSteps: 16, trainers: 0 });
+  assert.match(`${name} ${share}`, /stage="all",remedy=".*localSteps=16"} 0\.75$/);
+  assert.deepEqual(await series(null), []);
+});

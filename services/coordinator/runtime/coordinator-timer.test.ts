@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
-import { aCheckpointReport, aPlan, incarnationOf, JobDriver } from '../testing/builders.ts';
+import { aCheckpointReport, aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
 import { aWorld, settled } from './testing/a-world.ts';
 
 /** A coordinator that has just taken over two trainers, on a clock that has run for a while. */
@@ -68,6 +68,26 @@ it('the state is written every second, with the newest step of any heartbeat', a
   assert.deepEqual([written(), coordinator.state.reachedStep], [[], 0]);
   await pass(250);
   assert.deepEqual([written(), coordinator.heartbeat(incarnationOf(1))?.step], [[3], 2]);
+});
+
+it('a slow exchange is logged once, and stays in the status', async (context) => {
+  const plan = aPlan({ stages: [aStage({ stepsPerEpoch: 10_000, steps: 10_000 })] });
+  const { coordinator, saved, pass, says } = await takenOver(context, plan);
+  const train = async (exchangeSeconds: number): Promise<void> => {
+    for (let second = 0; second < 12; second++) {
+      const step = coordinator.state.reachedStep + 1;
+      const heartbeat = { phase: 'compute', generation: 1, step, ownSeconds: 1, exchangeSeconds, metrics: {} };
+      for (const trainer of [0, 1]) says(trainer, { heartbeat });
+      await pass(1000);
+    }
+  };
+  const shares = [];
+  for (const exchangeSeconds of [3, 0.1, 4]) {
+    await train(exchangeSeconds);
+    shares.push(coordinator.status().slowExchange?.share);
+  }
+  const logged = saved.flatMap(({ outbox }) => outbox).filter(({ entry }) => entry.kind === 'slowExchange');
+  assert.deepEqual([shares, new Set(logged.map(({ id }) => id)).size], [[0.75, undefined, 0.8], 1]);
 });
 
 it('sessions are closed when the last trainer has left, or after a second and a half', async () => {

@@ -205,6 +205,7 @@ export class Coordinator {
     return {
       ...jobStatus(displayedState(this.#state), this.#beats(), this.#ports.clock.wall()),
       advice: this.#advisor.advice,
+      slowExchange: this.#advisor.slowExchange,
     };
   }
 
@@ -440,10 +441,16 @@ export class Coordinator {
         resentAt = now;
         this.#directives.resend(this.#state);
       }
-      this.#advisor.observe(this.#state, this.#beats());
+      this.#advise();
       if (now - this.#storedAt >= renewMilliseconds) this.#renew();
       if (now - this.#checkpointAt >= this.#state.plan.snapshotSeconds * 1000) this.#checkpointDue(now);
     }, tickMilliseconds);
+  }
+
+  #advise(): void {
+    this.#advisor.observe(this.#state, this.#beats(), this.#ports.clock.wall());
+    const found = this.#advisor.slowExchange;
+    if (found && !this.#state.hasSlowExchangeLogged) this.post({ kind: 'slowExchange', found });
   }
 
   /** Triggers a state write every second, including the latest step in any heartbeat. */

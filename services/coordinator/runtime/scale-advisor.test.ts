@@ -20,7 +20,7 @@ function beats(changes: Partial<Heartbeat__Output> = {}): Heartbeat__Output[] {
 
 function adviceOn({ state }: Pick<JobDriver, 'state'>, heard: readonly Heartbeat__Output[], places?: number) {
   const advisor = scaleAdvisor(places);
-  advisor.observe(state, heard);
+  advisor.observe(state, heard, 0);
   return advisor.advice;
 }
 
@@ -48,22 +48,22 @@ it('a pass is advised on after three seconds, and that advice ends with it', () 
   const passing = (phaseSeconds: number) =>
     beats({ phase: 'features', done: 30, total: 1030, waitedSeconds: 0, phaseSeconds });
   const advisor = scaleAdvisor();
-  advisor.observe(play.state, passing(2.9));
+  advisor.observe(play.state, passing(2.9), 0);
   assert.equal(advisor.advice, null);
-  advisor.observe(play.state, passing(3));
+  advisor.observe(play.state, passing(3), 0);
   // Each has 100 s left, of which eight would need a quarter once they have started.
   assert.deepEqual(advisor.advice, { trainers: 8, savedSeconds: 0.75 * (100 - 4), limit: 'frozen layers' });
-  advisor.observe(play.reportAll().state, []);
+  advisor.observe(play.reportAll().state, [], 0);
   assert.equal(advisor.advice, null);
 });
 
 it('advice holds through an evaluation, and not through a suspension', () => {
   const play = aJob();
   const advisor = scaleAdvisor();
-  advisor.observe(play.state, beats());
-  advisor.observe(play.reportAll().state, beats({ phase: 'evaluate' }));
+  advisor.observe(play.state, beats(), 0);
+  advisor.observe(play.reportAll().state, beats({ phase: 'evaluate' }), 0);
   assert.equal(advisor.advice?.trainers, 8);
-  advisor.observe({ ...play.state, suspended: 'asked for' }, beats());
+  advisor.observe({ ...play.state, suspended: 'asked for' }, beats(), 0);
   assert.equal(advisor.advice, null);
 });
 
@@ -92,9 +92,9 @@ it('a pass is in progress as long as one trainer is in it', () => {
 
 it('a number of trainers that was faster before is advised again', () => {
   const advisor = scaleAdvisor(4);
-  advisor.observe(aJob(sharing).reportAll().state, beats());
+  advisor.observe(aJob(sharing).reportAll().state, beats(), 0);
   const four = new JobDriver({ ...aJob(sharing).state.plan, replicas: 4 }).gather(4).reportAll();
-  advisor.observe(four.state, [...beats({ ownSeconds: 8 }), ...beats({ ownSeconds: 8 })]);
+  advisor.observe(four.state, [...beats({ ownSeconds: 8 }), ...beats({ ownSeconds: 8 })], 0);
   assert.deepEqual(advisor.advice, { trainers: 2, savedSeconds: 900 * (8 - 4), limit: 'computing' });
 });
 
@@ -104,10 +104,37 @@ it('advice ends with its stage, and counts the steps that are left from the firs
   });
   const advisor = scaleAdvisor();
   const after = (heard: readonly Heartbeat__Output[]) => {
-    advisor.observe(play.state, heard);
+    advisor.observe(play.state, heard, 0);
     return advisor.advice?.savedSeconds;
   };
   assert.equal(after(beats()), 400 * (4 - 1) - 4);
   while (play.kind() !== 'train' || play.state.cursor.epoch < 2) play.reportAll();
   assert.deepEqual([after([]), after(beats({ step: 1100 }))], [undefined, 900 * (4 - 1) - 4]);
+});
+
+it('a slow exchange is reported after ten seconds, and holds until it recovers or the trainers change', () => {
+  const { state } = aJob();
+  const advisor = scaleAdvisor();
+  const shareAt = (seconds: number, exchangeSeconds: number, step = 100 + seconds) => {
+    advisor.observe(state, beats({ ownSeconds: 1, exchangeSeconds, step }), 1000 * seconds);
+    return advisor.slowExchange?.share;
+  };
+  assert.deepEqual([shareAt(0, 3), shareAt(5, 0.9), shareAt(6, 3), shareAt(15, 3)], new Array(4).fill(undefined));
+  assert.equal(shareAt(16, 3, 106), undefined, 'no step was taken');
+  assert.deepEqual([shareAt(16, 3), shareAt(17, 9), shareAt(18, 0.9), shareAt(19, 0.5)], [0.75, 0.75, 0.75, undefined]);
+  assert.deepEqual([shareAt(20, 3), shareAt(30, 3)], [undefined, 0.75]);
+  const alone = new JobDriver({ ...state.plan, replicas: 1 }).gather(1);
+  advisor.observe(alone.state, beats({ ownSeconds: 1, exchangeSeconds: 3 }).slice(1), 31_000);
+  assert.equal(advisor.slowExchange, null);
+});
+
+it("the advice on local steps starts from the stage's own", () => {
+  const advised = (localSteps: number) => {
+    const { state } = aJob({ stages: [aStage({ stepsPerEpoch: 512, steps: 5120, localSteps })] });
+    const advisor = scaleAdvisor();
+    for (const step of [1, 2])
+      advisor.observe(state, beats({ ownSeconds: 0.5, exchangeSeconds: 0.75, step }), 1e4 * step);
+    return advisor.slowExchange?.localSteps;
+  };
+  assert.deepEqual([advised(1), advised(2)], [32, 64]);
 });

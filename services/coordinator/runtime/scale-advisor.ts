@@ -1,8 +1,12 @@
-// Recommends a number of trainers, computed from heartbeats four times per second and never stored. The launcher or
-// operator may follow the advice; nothing else depends on it.
+// Recommends a number of trainers and detects a slow exchange, from heartbeats four times per second. The advice is never
+// stored. The launcher or operator may follow it; nothing else depends on it.
 
+import type { StagePlan } from '@thaw/common/job/job-plan.ts';
+import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
 import { exchangesPerStep } from '@thaw/common/schedule/scale-estimate.ts';
+import { expectedSteps } from '@thaw/common/schedule/steps.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
+import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
 import { wantedNow } from '../core/membership/choose-members.ts';
 import { usableTrainers } from '../core/membership/first-pass.ts';
 import {
@@ -12,19 +16,27 @@ import {
   type ScalingLimits,
   stepTimeParts,
 } from '../core/membership/scale-advice.ts';
-import type { JobState, TrainWork } from '../core/state/state.ts';
+import { exchangeShare, findSlowExchange, type RunningStage } from '../core/membership/slow-exchange.ts';
+import { likelySteps } from '../core/stages/likely-end.ts';
+import { isDone, type JobState, type TrainWork } from '../core/state/state.ts';
 
 export interface ScaleAdvisor {
-  /** Records the newest heartbeats. `beats`: one for each trainer that trains. */
-  observe(state: JobState, beats: readonly Heartbeat__Output[]): void;
+  /** Records the newest heartbeats. `beats`: one for each trainer that trains. `now`: wall time in milliseconds. */
+  observe(state: JobState, beats: readonly Heartbeat__Output[], now: number): void;
   /** The current advice; null while the number is right, or nothing is known. */
   readonly advice: ScaleAdvice | null;
+  /** Null unless the exchange has been slow for a while. It does not change until it ends. */
+  readonly slowExchange: SlowExchange__Output | null;
 }
 
 /** Seconds after which a throughput measurement is reliable. */
 const settledSeconds = 3;
 const startSecondsMin = 2;
 const startSecondsMax = 600;
+/** An exchange must be slow for this long, because checkpoints and joining trainers delay single steps. */
+const slowSecondsMin = 10;
+/** A slow exchange ends below this share of a step, so that a share near the threshold does not flap. */
+const recoveredShare = 0.4;
 
 /** `slots` is the number of trainer slots on this machine. Absent if trainers run elsewhere. */
 export function scaleAdvisor(slots?: number): ScaleAdvisor {
@@ -32,8 +44,10 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
   /** The work and stage that the advice and the times of steps belong to. */
   let subject = '';
   let tried = new Map<number, number>();
+  let slow: SlowPeriod | null = null;
 
-  const adviseNow = (state: JobState, train: TrainWork, beats: readonly Heartbeat__Output[]): ScaleAdvice | null => {
+  const adviseNow = (observed: Observed): ScaleAdvice | null => {
+    const { state, beats, now } = observed;
     const limits = scalingLimits(state, slots);
     const isExtractingFeatures = beats.some(({ phase, total }) => phase === 'features' && total > 0);
     if (isExtractingFeatures)
@@ -42,39 +56,93 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
     if (beats.some(({ generation, ownSeconds }) => generation !== number || ownSeconds === 0)) return advice;
     const [computeSeconds, exchange] = stepTimeParts(beats);
     tried.set(beats.length, computeSeconds + exchange);
-    const { shards, stages } = state.plan;
-    const reached = Math.max(...beats.map(({ step }) => step));
-    const left = (stages[train.stage]?.steps ?? 0) - (reached - train.stageFirstStep + 1);
-    const nodes = state.generation?.members.map(({ node }) => node) ?? [];
-    const { stepsPerEpoch = 1, localSteps = 1 } = stages[train.stage] ?? {};
-    const steps = { shards, left, tried, nodes, exchangesPerStep: exchangesPerStep(stepsPerEpoch, localSteps) };
-    const advised = adviseOnSteps(beats, limits, steps);
+    const stage = runningStage(observed, tried);
+    slow = nextSlowPeriod(slow, { beats, now }, findSlowExchange(beats, limits, stage));
+    const advised = adviseOnSteps(beats, limits, stage);
     // Scaling down forces feature recomputation unless the feature cache is shared.
     const isFewer = advised !== null && advised.trainers < beats.length;
     return isFewer && state.plan.artifacts.sharedFolder === undefined ? null : advised;
   };
 
   return {
-    observe(state, beats) {
+    observe(state, beats, now) {
       const work = state.directive?.work;
       if (!work || state.suspended !== null) {
-        advice = null;
+        [advice, slow] = [null, null];
         return;
       }
+      if (isDone(state)) slow = null;
       if (work.kind !== 'train' && work.kind !== 'pass') return;
       const currentSubject = `${work.kind} ${work.train.stage}`;
       if (currentSubject !== subject) {
-        [subject, advice, tried] = [currentSubject, null, new Map()];
+        [subject, advice, tried, slow] = [currentSubject, null, new Map(), null];
       }
       const members = state.generation?.members.length ?? 0;
       // While trainers join or leave, the throughput does not reflect the desired number of trainers.
       const isSettled = members === beats.length && members >= wantedNow(state);
-      if (isSettled) advice = adviseNow(state, work.train, beats);
+      if (isSettled) advice = adviseNow({ state, train: work.train, beats, now });
     },
     get advice() {
       return advice;
     },
+    get slowExchange() {
+      return slow?.confirmed ?? null;
+    },
   };
+}
+
+interface Observed {
+  readonly state: JobState;
+  readonly train: TrainWork;
+  readonly beats: readonly Heartbeat__Output[];
+  readonly now: number;
+}
+
+/** An uninterrupted time in which one number of trainers has had a slow exchange. */
+interface SlowPeriod {
+  readonly trainers: number;
+  /** The wall time and the latest step at its start. */
+  readonly since: number;
+  readonly step: number;
+  readonly confirmed: SlowExchange__Output | null;
+}
+
+function nextSlowPeriod(
+  before: SlowPeriod | null,
+  { beats, now }: Pick<Observed, 'beats' | 'now'>,
+  found: SlowExchange__Output | null,
+): SlowPeriod | null {
+  const period = before?.trainers === beats.length ? before : null;
+  if (period?.confirmed) return exchangeShare(beats) < recoveredShare ? null : period;
+  if (!found) return null;
+  const step = reachedStep(beats);
+  if (!period) return { trainers: beats.length, since: now, step, confirmed: null };
+  // Heartbeats repeat their times until the next step, so a stalled job confirms nothing.
+  const hasLasted = now - period.since >= 1000 * slowSecondsMin && step > period.step;
+  return hasLasted ? { ...period, confirmed: found } : period;
+}
+
+function runningStage({ state, train, beats, now }: Observed, tried: RunningStage['tried']): RunningStage {
+  const plan = state.plan.stages[train.stage] as StagePlan;
+  const { name, stepsPerEpoch } = plan;
+  const [isFirst, record] = [train.stage === 0, state.stages.at(-1)];
+  const left = plan.steps - (reachedStep(beats) - train.stageFirstStep + 1);
+  return {
+    name,
+    shards: state.plan.shards,
+    stepsPerEpoch,
+    exchangesPerStep: exchangesPerStep(stepsPerEpoch, localStepsOf(plan)),
+    left,
+    expectedSteps: expectedSteps(plan, isFirst),
+    expectedLeft: likelySteps({ plan, left, isFirst, record }),
+    elapsedSeconds: Math.max(0, now - (record?.startedAt ?? now)) / 1000,
+    tried,
+    nodes: state.generation?.members.map(({ node }) => node) ?? [],
+  };
+}
+
+function reachedStep(beats: readonly Heartbeat__Output[]): number {
+  return Math.max(...beats.map(({ step }) => step));
 }
 
 function scalingLimits(state: JobState, localSlots: number | undefined): ScalingLimits {

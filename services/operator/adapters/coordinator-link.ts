@@ -86,7 +86,7 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
 
 function coordinatorStatusOf(status: JobStatus__Output): CoordinatorStatus {
   const { state, reason, message, trainersReady, trainersWanted, trainersAsked, trainersMax } = status;
-  const { advice, weightsDigest, progress, trainerNeeds, standing, serving } = status;
+  const { advice, slowExchange, weightsDigest, progress, trainerNeeds, standing, serving } = status;
   return {
     state,
     reason,
@@ -97,6 +97,7 @@ function coordinatorStatusOf(status: JobStatus__Output): CoordinatorStatus {
     trainersAsked: trainersAsked || trainersWanted,
     trainersMax: trainersMax || Number.POSITIVE_INFINITY,
     advice,
+    slowExchange,
     weightsDigest,
     trainerNeeds,
     standing,

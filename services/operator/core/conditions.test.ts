@@ -115,3 +115,13 @@ describeCondition('Degraded', [
   ],
   ['that is over', { ...restarted(2), says: { state: 'Succeeded' } }, 'False AllWell'],
 ]);
+
+const slowExchange = { stage: 'all', share: 0.724, localSteps: 16, trainers: 1 };
+
+describeCondition('SlowExchange', [['whose exchange is slow', { says: { slowExchange } }, 'True ExchangeDominates']]);
+
+it('only a training job with a slow exchange has the condition SlowExchange', () => {
+  for (const facts of [{}, { ...suspended, says: { slowExchange } }, { says: { slowExchange, state: 'Succeeded' } }]) {
+    assert.ok(reconcile(someFacts(facts)).status.conditions.every(({ type }) => type !== 'SlowExchange'));
+  }
+});

@@ -9,6 +9,7 @@ import {
 } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
+import { slowExchangeText } from '@thaw/common/results/advice-text.ts';
 import { activeTrainers, type Facts, isKnownToRun, isRecent, type Problem, podsOf, recentlyLostPod } from './facts.ts';
 import type { Outcome } from './outcome.ts';
 import { checkpointSecondsMax } from './overdue.ts';
@@ -28,6 +29,7 @@ export function conditionsOf(facts: Facts, outcome: Outcome | null): readonly Co
     Suspended: suspended(facts, outcome),
     Resizing: resizing(facts, outcome),
     Degraded: degraded(facts, outcome),
+    ...slowExchange(facts, outcome),
     ...(outcome && { [outcome.type]: { status: 'True', reason: outcome.reason, message: outcome.message } }),
   };
   return withTransitionTimes(facts.job, stated, facts.now);
@@ -160,6 +162,12 @@ function degraded(facts: Facts, outcome: Outcome | null): ConditionState {
   const { name, restarts, problem } = failing;
   const times = restarts === 1 ? 'once' : `${restarts} times`;
   return { status: 'True', reason: problem.reason, message: `${name} restarted ${times}: ${problem.message}` };
+}
+
+/** The condition exists only while it is true, like Complete and Failed. */
+function slowExchange(facts: Facts, outcome: Outcome | null): { readonly SlowExchange?: ConditionState } {
+  const slow = outcome || isStopped(facts) ? null : facts.coordinator.reported?.slowExchange;
+  return slow ? { SlowExchange: { status: 'True', reason: 'ExchangeDominates', message: slowExchangeText(slow) } } : {};
 }
 
 /** Reports why a pod was recently replaced. */

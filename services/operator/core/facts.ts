@@ -4,6 +4,7 @@ import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-jo
 import type { PodRole } from '@thaw/common/cluster/names.ts';
 import type { RunServing__Output } from '@thaw/proto/gen/thaw/v1/RunServing.ts';
 import type { ScaleAdvice__Output } from '@thaw/proto/gen/thaw/v1/ScaleAdvice.ts';
+import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
 import type { TrainerNeeds__Output } from '@thaw/proto/gen/thaw/v1/TrainerNeeds.ts';
 import type { TrialStanding__Output } from '@thaw/proto/gen/thaw/v1/TrialStanding.ts';
 
@@ -90,6 +91,8 @@ export interface CoordinatorStatus {
   readonly trainersMax: number;
   /** The recommended number of trainers, or null if the current number is best. */
   readonly advice: ScaleAdvice__Output | null;
+  /** Null unless the exchange takes most of a step. */
+  readonly slowExchange: SlowExchange__Output | null;
   readonly progress: CoordinatorProgress | null;
   readonly weightsDigest: string;
   /** Resources that each trainer needs, or null if the coordinator does not report them. */

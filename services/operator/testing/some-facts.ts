@@ -84,6 +84,7 @@ const defaultStatus: CoordinatorStatus = {
   trainersAsked: 2,
   trainersMax: 8,
   advice: null,
+  slowExchange: null,
   weightsDigest: '',
   trainerNeeds: null,
   standing: null,

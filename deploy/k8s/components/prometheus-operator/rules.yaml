@@ -46,6 +46,15 @@ spec:
             summary: "{{ $labels.finetunejob }}: {{ $labels.trainer }} is a straggler and
               takes {{ $value | humanize }} times as long as the others"
             runbook_url: docs/runbook.md#one-trainer-is-slow
+        - alert: ThawExchangeSlow
+          expr: thaw_coordinator_slow_exchange_ratio > 0
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.finetunejob }}: exchanging gradients takes {{ $value |
+              humanizePercentage }} of a step; {{ $labels.remedy }}"
+            runbook_url: docs/runbook.md#the-exchange-takes-most-of-a-step
         - alert: ThawNotANumber
           expr: >
             sum by (namespace, finetunejob)

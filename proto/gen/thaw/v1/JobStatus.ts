@@ -5,6 +5,7 @@ import type { ScaleAdvice as _thaw_v1_ScaleAdvice, ScaleAdvice__Output as _thaw_
 import type { TrainerNeeds as _thaw_v1_TrainerNeeds, TrainerNeeds__Output as _thaw_v1_TrainerNeeds__Output } from '../../thaw/v1/TrainerNeeds.ts';
 import type { TrialStanding as _thaw_v1_TrialStanding, TrialStanding__Output as _thaw_v1_TrialStanding__Output } from '../../thaw/v1/TrialStanding.ts';
 import type { RunServing as _thaw_v1_RunServing, RunServing__Output as _thaw_v1_RunServing__Output } from '../../thaw/v1/RunServing.ts';
+import type { SlowExchange as _thaw_v1_SlowExchange, SlowExchange__Output as _thaw_v1_SlowExchange__Output } from '../../thaw/v1/SlowExchange.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface JobStatus {
@@ -26,6 +27,7 @@ export interface JobStatus {
   'trainerNeeds'?: (_thaw_v1_TrainerNeeds | null);
   'standing'?: (_thaw_v1_TrialStanding | null);
   'serving'?: (_thaw_v1_RunServing | null);
+  'slowExchange'?: (_thaw_v1_SlowExchange | null);
 }
 
 export interface JobStatus__Output {
@@ -47,4 +49,5 @@ export interface JobStatus__Output {
   'trainerNeeds': (_thaw_v1_TrainerNeeds__Output | null);
   'standing': (_thaw_v1_TrialStanding__Output | null);
   'serving': (_thaw_v1_RunServing__Output | null);
+  'slowExchange': (_thaw_v1_SlowExchange__Output | null);
 }

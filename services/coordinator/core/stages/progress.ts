@@ -17,7 +17,7 @@ export function jobStatus(
   state: JobState,
   heartbeats: readonly Heartbeat__Output[],
   now: number,
-): Omit<JobStatus__Output, 'advice'> {
+): Omit<JobStatus__Output, 'advice' | 'slowExchange'> {
   const { uid, plan, phase, reason, failure, generation, members } = state;
   const serving = phase === 'Succeeded' ? servingOf(state) : null;
   return {

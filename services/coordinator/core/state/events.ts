@@ -9,6 +9,7 @@ import type { Failure__Output } from '@thaw/proto/gen/thaw/v1/Failure.ts';
 import type { Hello__Output } from '@thaw/proto/gen/thaw/v1/Hello.ts';
 import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
+import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
 import type { SnapshotTaken__Output } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
 import type { Checkpoint, JobState, RestorePoint, SeenBadSamples, StageResult } from './state.ts';
 
@@ -55,6 +56,8 @@ export type CoreEvent =
   | { readonly kind: 'snapshotTaken'; readonly from: string; readonly taken: SnapshotTaken__Output }
   /** The file of `keepSnapshot` is stored under this digest. */
   | { readonly kind: 'snapshotKept'; readonly digest: Digest; readonly snapshot: Checkpoint }
+  /** The heartbeats show that the exchange takes most of a step. */
+  | { readonly kind: 'slowExchange'; readonly found: SlowExchange__Output }
   /** Some trainer has applied this step. */
   | { readonly kind: 'reached'; readonly step: number }
   | { readonly kind: 'failure'; readonly from: string; readonly failure: Failure__Output }

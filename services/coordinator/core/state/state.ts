@@ -105,6 +105,8 @@ export interface JobState {
   readonly result: { readonly weightsDigest: string } | null;
   /** Feature cache statistics from the trainers. Absent before the first report. */
   readonly featureGain?: FeatureCacheReport;
+  /** Set once the event log has warned of a slow exchange. */
+  readonly hasSlowExchangeLogged?: true;
   readonly eventSequence: number;
   /** Events that the event stream has not acknowledged yet. */
   readonly outbox: readonly OutboxEvent[];

@@ -1,6 +1,6 @@
 // Describes a run's bottlenecks, one sentence each. Reports only measured facts, never generic advice.
 
-import { adviceText } from '@thaw/common/results/advice-text.ts';
+import { adviceText, slowExchangeText } from '@thaw/common/results/advice-text.ts';
 import { countText, groupedText } from '@thaw/common/text/number-text.ts';
 import type { LiveData } from '../live-data.ts';
 
@@ -11,6 +11,7 @@ export function delays(data: LiveData): string[] {
   return [
     ...missingTrainers(data),
     ...scalingAdvice(data),
+    ...slowExchange(data),
     ...straggler(data),
     ...cacheMisses(data),
     ...slowReading(data),
@@ -26,6 +27,10 @@ function missingTrainers({ status: { state, trainersReady, trainersWanted } }: L
 function scalingAdvice({ status }: LiveData): string[] {
   const advice = adviceText(status);
   return advice === null ? [] : [`${advice}.`];
+}
+
+function slowExchange({ status: { slowExchange: slow } }: LiveData): string[] {
+  return slow ? [`${slowExchangeText(slow).replace(/^./, (first) => first.toUpperCase())}.`] : [];
 }
 
 function straggler({ status, awaited }: LiveData): string[] {

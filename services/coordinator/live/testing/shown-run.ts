@@ -30,7 +30,7 @@ export function showRun(eventsFile: string, plan: Partial<JobPlan> = {}): ShownR
     get ended() {
       return isTerminal(play.state);
     },
-    status: () => ({ ...jobStatus(play.state, [...beats.values()], play.now), advice: null }),
+    status: () => ({ ...jobStatus(play.state, [...beats.values()], play.now), advice: null, slowExchange: null }),
     heartbeat: (incarnation) => beats.get(incarnation) ?? null,
   };
   const clock = { monotonic: () => play.now };

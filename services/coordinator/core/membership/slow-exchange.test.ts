@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { findSlowExchange, type RunningStage } from './slow-exchange.ts';
+
+const stage: RunningStage = {
+  name: 'all',
+  shards: 2,
+  stepsPerEpoch: 1024,
+  exchangesPerStep: 1,
+  left: 5000,
+  expectedLeft: 5000,
+  expectedSteps: 5120,
+  elapsedSeconds: 60,
+  tried: new Map(),
+  nodes: [],
+};
+
+const beat = (ownSeconds: number, exchangeSeconds: number) => ({ ownSeconds, exchangeSeconds, gradientBytes: 1e8 });
+const slow = [beat(0.25, 0.375), beat(0.25, 0.375)];
+
+const remedies = (beats: typeof slow, changes: Partial<RunningStage> = {}, min = 1) => {
+  const found = findSlowExchange(beats, { min, isOneMachine: false }, { ...stage, ...changes });
+  return found && [found.localSteps, found.trainers];
+};
+
+it('reports the share of the exchange, with local steps and fewer trainers as remedies', () => {
+  const found = findSlowExchange([beat(0.25, 0.75), beat(0.25, 0.75)], { min: 1, isOneMachine: false }, stage);
+  assert.deepEqual(found, { stage: 'all', share: 0.75, localSteps: 64, trainers: 1 });
+});
+
+it('offers fewer trainers only if they are clearly faster and allowed', () => {
+  assert.deepEqual(remedies(slow), [32, 0]);
+  assert.deepEqual(remedies([beat(0.25, 0.75), beat(0.25, 0.75)], {}, 2), [64, 0]);
+});
+
+it('does not count waiting for a slower trainer, or an exchange of half a step', () => {
+  assert.equal(remedies([beat(0.1, 0.95), beat(1, 0.05)]), null);
+  assert.equal(remedies([beat(0.25, 0.25), beat(0.25, 0.25)]), null);
+});
+
+it('advises more local steps than the stage has, or none', () => {
+  assert.deepEqual(remedies(slow, { exchangesPerStep: 1 / 2 }), [64, 0]);
+  assert.deepEqual(remedies([beat(0.25, 0.75), beat(0.25, 0.75)], { exchangesPerStep: 1 / 64 }), [0, 1]);
+  assert.equal(remedies(slow, { exchangesPerStep: 1 / 64 }), null);
+});
+
+it('is silent if the stage ends soon, or feature extraction took most of its time', () => {
+  assert.equal(remedies(slow, { expectedLeft: 60, elapsedSeconds: 0 }), null);
+  assert.equal(remedies(slow, { elapsedSeconds: 36_000 }), null);
+});
