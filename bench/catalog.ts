@@ -29,6 +29,19 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       load: async () => (await import('./quality/quality.ts')).benchQuality,
       accumulates: true,
     },
+    'local-steps': {
+      summary: 'Test metrics with local steps vs. without',
+      note: 'Takes three hours of CPU time. Results accumulate.',
+      options: {
+        datasets: 'cifar,emoji,intents',
+        members: '4,8 (shards)',
+        passes: '3 (seeds)',
+        steps: 'N (local steps; default: as advised)',
+        folder: 'PATH (keeps the feature cache)',
+      },
+      load: async () => (await import('./quality/local-steps.ts')).benchLocalSteps,
+      accumulates: true,
+    },
     'text-accuracy': {
       summary: 'Text tasks with few labels vs. transformers',
       note: 'Takes 70 minutes of CPU time.',
@@ -144,6 +157,18 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
         baseline: 'COMMIT',
       },
       load: async () => (await import('./engine/gpu.ts')).benchGpu,
+    },
+    'multi-gpu': {
+      summary: 'Several simulated GPUs vs. one',
+      note: 'Requires root. Takes an hour. Results accumulate.',
+      options: {
+        cases: 'resnet50,vjepa2,video-head,distilbert,lora,video-head-8',
+        steps: '64 (per epoch)',
+        epochs: '3 (timed)',
+        folder: 'PATH (keeps the jobs)',
+      },
+      load: async () => (await import('./gpus/multi-gpu.ts')).benchMultiGpu,
+      accumulates: true,
     },
   },
   'Chat models': {

@@ -19,16 +19,19 @@ export const recipes = {
   entities: { script: 'token_classifier.py', metrics: ['entityF1'] },
 } as const;
 
-export interface Dataset {
+export interface DatasetSource {
   /** Also the function in layouts.py that arranges the files. */
   readonly name: string;
-  readonly title: string;
   readonly repository: string;
   readonly commit: string;
   /** The files to extract, as Git pathspecs. */
   readonly paths: readonly string[];
   /** The argument of `thaw run`. */
   readonly data: string;
+}
+
+export interface Dataset extends DatasetSource {
+  readonly title: string;
   readonly recipe: (typeof recipes)[keyof typeof recipes];
   /** Number of cross-validation folds, for a dataset without splits. */
   readonly folds?: number;
@@ -152,7 +155,7 @@ export const datasets: readonly Dataset[] = [
 ];
 
 /** Fetches and arranges a dataset unless it is cached. Returns the folder that contains its `data`. */
-export async function fetchDataset(dataset: Dataset, python: Python): Promise<string> {
+export async function fetchDataset(dataset: DatasetSource, python: Python): Promise<string> {
   const { repository, commit, paths, name: layout } = dataset;
   const root = path.join(cacheDirectory(process.env), 'quality');
   const folder = path.join(root, layout);

@@ -116,12 +116,15 @@ export async function writeVideos(folder: string, clips: number): Promise<void> 
     const video = made.get(kind) ?? (await encodedVideo(folder, { label, shift: made.size }));
     made.set(kind, video);
     const file = path.join(folder, 'videos', `${i}.mp4`);
-    // An MP4 box that players ignore makes each file unique.
-    const box = Buffer.from(`\0\0\0\x10free${String(i).padStart(8, '0')}`, 'latin1');
-    await writeFile(file, Buffer.concat([video, box]));
+    await writeFile(file, uniqueMp4(video, i));
     rows.push([file, label, i < clips ? 'train' : i < clips + held ? 'validation' : 'test']);
   }
   await writeFile(path.join(folder, 'clips.csv'), `${rows.map((row) => row.join()).join('\n')}\n`);
+}
+
+/** Makes a file unique with an MP4 box that players ignore. */
+export function uniqueMp4(video: Buffer, number: number): Buffer {
+  return Buffer.concat([video, Buffer.from(`\0\0\0\x10free${String(number).padStart(8, '0')}`, 'latin1')]);
 }
 
 async function encodedVideo(folder: string, { label, shift }: { label: string; shift: number }): Promise<Buffer> {

@@ -16,7 +16,7 @@ const pretrained = (name: string, fields: Fields = {}) => ({
 });
 const sharded = { shards: 8, split: { train: 0.96, validation: 0.03, test: 0.01 } };
 const words = 'bird river stone green walks quickly under seven old houses before winter'.split(' ');
-const text = (seed: number, length: number): string =>
+export const syntheticText = (seed: number, length: number): string =>
   `${seed} ${Array.from({ length }, (_, i) => words[(seed * 7 + i * i) % words.length]).join(' ')}`;
 
 function jsonLines(count: number, row: (index: number) => object): Workload['data'] {
@@ -38,7 +38,7 @@ const resnet = {
 const distilbert = {
   task: 'textClassification',
   model: pretrained('distilbert/distilbert-base-uncased', { input: { tokens: 128 }, dropout: { source: {} } }),
-  data: jsonLines(840, (index) => ({ text: text(index, 130), label: `class-${index % 2}` })),
+  data: jsonLines(840, (index) => ({ text: syntheticText(index, 130), label: `class-${index % 2}` })),
 } satisfies Workload;
 const vjepa = { ...taskWorkload('videoClassification'), model: pretrained('facebook/vjepa2-vitl-fpc64-256') };
 const smollm = (fields: Fields): Workload => ({
@@ -46,8 +46,8 @@ const smollm = (fields: Fields): Workload => ({
   model: pretrained('HuggingFaceTB/SmolLM2-135M-Instruct', { input: { tokens: 128 }, ...fields }),
   data: jsonLines(106, (index) => ({
     messages: [
-      { role: 'user', content: text(index, 50) },
-      { role: 'assistant', content: text(index + 1, 30) },
+      { role: 'user', content: syntheticText(index, 50) },
+      { role: 'assistant', content: syntheticText(index + 1, 30) },
     ],
   })),
 });

@@ -6,7 +6,7 @@ import { generationSubjects } from '@thaw/common/wire/frames/subjects.ts';
 import { createExchange, type Effect } from './core/exchange.ts';
 import { type ChunkLocation, type GeometryOptions, geometryDefaults, geometryOf, sendOrder } from './core/geometry.ts';
 import { copyWords, type GradientSum, quantizeRange, roundingKey } from './core/gradient-sum.ts';
-import { type PieceSchedule, pieceSchedule } from './core/pieces.ts';
+import { PieceProgress, pieceSchedule } from './core/pieces.ts';
 import { attachKernelMemory } from './core/vector-kernels.ts';
 import { frameSender } from './frame-sender.ts';
 import type { Transport } from './links.ts';
@@ -70,12 +70,7 @@ export function openExchange(transport: Transport, options: OpenExchangeOptions)
     identity64(member.incarnation, `incarnation of ${member.name}`),
   );
   const scope = { runToken, generation: generation.number, stage };
-  const geometryOptions = {
-    ...(options.geometry ?? geometryDefaults),
-    elementBytes: bits / 8,
-    nodes: generation.members.map(({ node }) => node),
-  };
-  const geometry = geometryOf(layout.length, generation.members.length, geometryOptions, sender);
+  const geometry = geometryFor(options);
   const neighbors: Neighbors = neighborsOf({
     machineMemory: options.machineMemory,
     memory,
@@ -102,8 +97,8 @@ export function openExchange(transport: Transport, options: OpenExchangeOptions)
   let gradientShards: readonly number[] = [];
   /** The sum being quantized, once the step has a scale. `chunks` counts the finished chunks in send order. */
   let quantizing: (GradientSum & { readonly step: number; chunks: number }) | null = null;
-  /** Set if the compute thread writes the parts: how many pieces it has written, and how many it was told to read. */
-  let pieces: (PieceSchedule & { written: number; reduced: number }) | null = null;
+  /** Set if the compute thread writes the parts. */
+  let pieces: PieceProgress | null = null;
   let waiting = '';
 
   const applyEffects = (effects: readonly Effect[]): void => {
@@ -115,33 +110,25 @@ export function openExchange(transport: Transport, options: OpenExchangeOptions)
         const { step, exponents } = effect;
         const keys = bits === 16 ? gradientShards.map((shard) => roundingKey(step, shard)) : null;
         quantizing = { step, chunks: 0, layout, exponents, gradients, keys, target: stepBuffers(memory, step).parts };
-        if (pieces) post({ kind: 'scaled', opening: opening.opening, step, exponents, order: pieces.order });
+        if (pieces) post({ kind: 'scaled', opening: opening.opening, step, exponents, order: pieces.schedule.order });
       } else finished(effect);
     }
   };
   /** Quantizes the chunks that are due, and sends each while it is still in the CPU cache. */
   const quantizeDueChunks = (): void => {
-    while (quantizing && exchange.isNextDue()) {
-      if (pieces && pieces.written < (pieces.needed[quantizing.chunks] as number)) return;
+    while (quantizing && exchange.isNextDue() && (pieces?.isWritten(quantizing.chunks) ?? true)) {
       const { start, end } = order[quantizing.chunks++] as ChunkLocation;
       if (sender !== null) copyWords(quantizing, start, end);
       else if (!pieces) quantizeRange(quantizing, start, end);
       applyEffects(exchange.quantized(quantizing.step, quantizing.chunks));
     }
   };
-  const reportReducedPieces = (): void => {
-    while (pieces && quantizing) {
-      const piece = pieces.order[pieces.reduced];
-      if (piece === undefined || !pieces.chunksOf[piece]?.every(exchange.hasSum)) return;
-      pieces.reduced += 1;
-      post({ kind: 'reduced', opening: opening.opening, step: quantizing.step, piece });
-    }
-  };
   const applyAndFlush = (effects: readonly Effect[]): void => {
     applyEffects(effects);
     quantizeDueChunks();
     frames.flush();
-    reportReducedPieces();
+    for (const piece of pieces?.takeReduced(exchange.hasSum) ?? [])
+      post({ kind: 'reduced', opening: opening.opening, step: quantizing?.step ?? 0, piece });
   };
   const finished = ({ outcome }: Extract<Effect, { kind: 'done' }>): void => {
     pieces = null;
@@ -190,7 +177,7 @@ export function openExchange(transport: Transport, options: OpenExchangeOptions)
     quantizing = null;
     gradients = message.gradients.map((vector) => gradientVector(memory, vector));
     gradientShards = message.shards;
-    pieces = pieceEnds ? { ...pieceSchedule(order, pieceEnds), written: 0, reduced: 0 } : null;
+    pieces = pieceEnds ? new PieceProgress(pieceSchedule(order, pieceEnds)) : null;
     Object.assign(started, { begun: timer.now(), scaled: 0, sentBytes: frames.sentBytes, receivedBytes });
     bufferStates.free(buffers.sums, step);
     bufferStates.fill(buffers.sums, step);
@@ -214,6 +201,14 @@ export function openExchange(transport: Transport, options: OpenExchangeOptions)
       refusals.tick(Number.POSITIVE_INFINITY);
     },
   };
+}
+
+function geometryFor({
+  opening: { layout, generation, bits, sender },
+  geometry = geometryDefaults,
+}: OpenExchangeOptions) {
+  const nodes = generation.members.map(({ node }) => node);
+  return geometryOf(layout.length, nodes.length, { ...geometry, elementBytes: bits / 8, nodes }, sender);
 }
 
 const reportMilliseconds = 1000;

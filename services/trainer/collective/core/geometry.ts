@@ -114,8 +114,7 @@ function ownersOf(
 }
 
 /**
- * Rounds down to an even element, so that slices and chunks are 8-byte aligned like received payloads. V8 copies byte
- * by byte between differently aligned vectors when one of them is in shared memory.
+ * Rounds down to an even element, so that slices and chunks are 8-byte aligned like received payloads.
  */
 function roundDown(element: number): number {
   return Math.floor(element / 2) * 2;

@@ -12,6 +12,29 @@ export interface PieceSchedule {
   readonly chunksOf: readonly (readonly ChunkLocation[])[];
 }
 
+/** Follows the pieces of one step. */
+export class PieceProgress {
+  readonly schedule: PieceSchedule;
+  /** How many pieces of the order the compute thread has written. */
+  written = 0;
+  #reduced = 0;
+
+  constructor(schedule: PieceSchedule) {
+    this.schedule = schedule;
+  }
+
+  /** Whether the chunk at this position of the send order can leave. */
+  isWritten(position: number): boolean {
+    return this.written >= (this.schedule.needed[position] as number);
+  }
+
+  /** Returns the next pieces of the order whose chunks all have their sums. Each is returned once. */
+  *takeReduced(hasSum: (chunk: ChunkLocation) => boolean): Generator<number> {
+    const { order, chunksOf } = this.schedule;
+    while (chunksOf[order[this.#reduced] ?? -1]?.every(hasSum)) yield order[this.#reduced++] as number;
+  }
+}
+
 /** `pieceEnds` increases, and ends with the vector's length. */
 export function pieceSchedule(sendOrder: readonly ChunkLocation[], pieceEnds: readonly number[]): PieceSchedule {
   const order: number[] = [];

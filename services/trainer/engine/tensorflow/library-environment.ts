@@ -39,6 +39,8 @@ function gpuVariables({ THAW_CACHE, CUDA_CACHE_PATH }: NodeJS.ProcessEnv, tf32: 
     ...(!tf32 && { NVIDIA_TF32_OVERRIDE: '0' }),
     // cuBLAS is deterministic only with a fixed workspace.
     CUBLAS_WORKSPACE_CONFIG: ':4096:8',
+    // XLA would record several fused kernels as a CUDA graph, which has to be updated whenever their tensors move.
+    XLA_FLAGS: '--xla_gpu_enable_command_buffer=',
     // Without this, the first process reserves nearly all GPU memory.
     TF_FORCE_GPU_ALLOW_GROWTH: 'true',
     // The driver caches kernels that it compiles, which can take minutes: in the home folder a container would lose

@@ -4,12 +4,12 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Round } from '@thaw/common/schedule/rounds.ts';
 import type { ShardContribution } from '../../collective/collective.ts';
+import type { ShardWork } from '../../engine/engine.ts';
 import { invalidStatistics } from '../state/batch-statistics.ts';
 import type { RoundOutcome } from '../step/epoch-work.ts';
 import { isSkipped, nonFiniteParts } from '../step/non-finite.ts';
 import { type RoundObserver, roundObserver } from '../step/observe-step.ts';
 import type { RunningEpoch } from '../step/running-epoch.ts';
-import type { ShardWork } from '../step/training-step.ts';
 import type { Replica } from './replica.ts';
 import { readTotals, ShardTotals } from './round-totals.ts';
 

@@ -4,8 +4,8 @@
 import type { StepMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import type { Round } from '@thaw/common/schedule/rounds.ts';
 import type { StepResult, SummedGradients } from '../../collective/collective.ts';
+import type { ShardWork } from '../../engine/engine.ts';
 import type { Applied, UpdateRule } from '../state/update-rule.ts';
-import type { ShardWork } from '../step/training-step.ts';
 
 export interface ScheduledRound extends Round {
   /** The learning rate of each step. */

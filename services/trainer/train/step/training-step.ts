@@ -3,7 +3,7 @@
 // of both.
 
 import type { StepContribution, StepResult } from '../../collective/collective.ts';
-import type { EngineModel, MicroBatch, StageProgram } from '../../engine/engine.ts';
+import type { EngineModel, ShardWork, StageProgram } from '../../engine/engine.ts';
 import type { Replica, ScheduledRound } from '../rounds/replica.ts';
 import type { StatisticsRule } from '../state/batch-statistics.ts';
 import type { TrainState } from '../state/train-state.ts';
@@ -22,13 +22,6 @@ export interface TrainingStep<Shard extends ComputedShard = ComputedShard> {
   syncState(): void;
   /** Frees the step's own copy of the state, without saving it. The next step starts from the TrainState. */
   release(): void;
-}
-
-export interface ShardWork {
-  readonly shard: number;
-  readonly batch: MicroBatch;
-  /** Number of readable samples in the batch; without any, the shard contributes zeros. */
-  readonly count: number;
 }
 
 export interface ComputedShard {

@@ -15,7 +15,7 @@ import { programSource } from '../../../cache/program-source.ts';
 import type { Collective, Generation, ShardContribution, StepResult } from '../../../collective/collective.ts';
 import type { CommsLink } from '../../../comms/comms-link.ts';
 import { newBoardBuffer, progressBoard } from '../../../comms/progress-board.ts';
-import type { MicroBatch, StageProgram } from '../../../engine/engine.ts';
+import type { MicroBatch, ShardWork, StageProgram } from '../../../engine/engine.ts';
 import type { JobContext } from '../../stage/job-context.ts';
 import type { StageRuntime } from '../../stage/stage-runtime.ts';
 import type { StepDone } from '../checkpoints.ts';
@@ -24,7 +24,6 @@ import { epochData } from '../epoch-data.ts';
 import type { EpochWork } from '../epoch-work.ts';
 import { emptyShard } from '../host-step.ts';
 import { createStepGradients, type StepGradients } from '../step-gradients.ts';
-import type { ShardWork } from '../training-step.ts';
 
 export const microBatch = 4;
 export const shards = [

@@ -1,0 +1,115 @@
+// How much faster a job trains on several GPUs than on one, in real runs on simulated A100s (test/gpu/README.md). The
+// global batch is the same in every run. One GPU takes the faster of one and two shards. Several GPUs take the local steps
+// that `thaw plan` advises, in one machine and on hosts with TLS. A slowdown divides every rate of the GPUs and the
+// links, so that the CPU cores of this machine suffice for many GPUs.
+
+import { mkdir, writeFile } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
+import path from 'node:path';
+import type { GpuScaling } from '@thaw/plan/gpu-scaling.ts';
+import { nullGpu } from '../../test/gpu/null-gpu.ts';
+import type { ThawOptions } from '../../test/support/thaw-process.ts';
+import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
+import { readResults, writeResults } from '../harness/result-file.ts';
+import { runCommand } from '../harness/thaw-run.ts';
+import { type GpuJob, gpuJobs } from './jobs.ts';
+import { type EpochTimes, type Placement, timedEpochs } from './timed-epochs.ts';
+
+interface Case {
+  readonly job: GpuJob;
+  readonly gpus: number;
+  readonly slowdown: number;
+}
+
+interface Measured extends EpochTimes {
+  readonly localSteps: number;
+  /** The step time that `thaw plan` estimates, which knows of no slowdown. */
+  readonly plannedSeconds: number;
+}
+
+export interface MultiGpuResult {
+  readonly name: string;
+  readonly title: string;
+  readonly gpus: number;
+  readonly slowdown: number;
+  readonly one: Measured;
+  /** Absent with a slowdown. */
+  readonly machine?: Measured;
+  readonly hosts: Measured;
+}
+
+const cases: Readonly<Record<string, Case>> = {
+  ...Object.fromEntries(Object.entries(gpuJobs).map(([name, job]) => [name, { job, gpus: 2, slowdown: 1 }])),
+  'video-head-8': { job: gpuJobs['video-head'], gpus: 8, slowdown: 200 },
+};
+
+/** An A100's peak rates: TFLOPS with TF32, and GB/s. */
+const rates = {
+  NULL_GPU_TFLOPS: 156,
+  NULL_GPU_MEMORY_GBPS: 1555,
+  NULL_GPU_PINNED_GBPS: 25,
+  NULL_GPU_PAGEABLE_GBPS: 10,
+};
+const linkMegabits = 25_000;
+/** The stage is long enough for any advice. A run ends when it has been measured. */
+const stageEpochs = 100;
+const split = { train: 0.96, validation: 0.03, test: 0.01 };
+
+export async function benchMultiGpu(options: BenchmarkOptions, print: Print): Promise<MultiGpuResult[]> {
+  for (const [name, one] of namedCases(cases, options.cases)) {
+    const measured = await inFolder((folder) => measure(one, path.join(folder, name), options, print), options.folder);
+    const result = { name, title: one.job.title, gpus: one.gpus, slowdown: one.slowdown, ...measured };
+    const others = (await readResults<MultiGpuResult>('multi-gpu')).filter((other) => other.name !== name);
+    await writeResults('multi-gpu', { benchmark: 'multi-gpu', options: {}, results: [...others, result] });
+  }
+  return readResults('multi-gpu');
+}
+
+async function measure({ job, gpus, slowdown }: Case, cwd: string, options: BenchmarkOptions, print: Print) {
+  const { steps = 64, epochs = 3 } = options;
+  await mkdir(cwd, { recursive: true });
+  const slowed = Object.entries(rates).map(([name, rate]) => [name, String(rate / slowdown)]);
+  const timing = { NULL_GPU_TIMING: '1', NULL_GPU_MULTIPROCESSORS: '65535', NULL_GPU_WORD: '1' };
+  // Without the recorder, which would slow every call.
+  const { env } = await nullGpu(cwd, { ...timing, ...Object.fromEntries(slowed), NODE_OPTIONS: '' });
+  const source = await job.write(cwd, Math.floor(((steps - 0.25) * job.batch) / split.train));
+  await runCommand(['certs', 'certs'], { cwd, env });
+  const writeJob = (shards: number, localSteps: number) => {
+    const stages = [{ name: 'only', epochs: stageEpochs, ...job.stage }];
+    const train = { microBatch: job.batch / shards, localSteps, schedule: { stages } };
+    const rest = { trainers: { gpus: 1, replicas: 1, max: shards }, snapshot: { everySeconds: 86_400 } };
+    const text = JSON.stringify({ task: job.task, model: job.model, data: { source, shards, split }, train, ...rest });
+    return writeFile(path.join(cwd, 'job.yaml'), text);
+  };
+  const timed = async (placement: Placement, shards: number): Promise<Measured> => {
+    await writeJob(shards, 1);
+    const where = { cwd, env: { ...env, NULL_GPU_COUNT: String(placement.gpus) } };
+    const localSteps = placement.gpus > 1 ? (await planned(placement, slowdown, where)).advised.localSteps : 1;
+    await writeJob(shards, localSteps);
+    const plannedSeconds = (await planned(placement, slowdown, where)).configured.stepSeconds;
+    const times = await timedEpochs(placement, epochs, where);
+    const measured = { localSteps, plannedSeconds, ...times };
+    print(`${job.title}, ${JSON.stringify({ ...placement, shards })}: ${JSON.stringify(measured)}`);
+    return measured;
+  };
+  const [whole, halves] = [await timed({ gpus: 1 }, 1), await timed({ gpus: 1 }, 2)];
+  const one = whole.stepSeconds < halves.stepSeconds ? whole : halves;
+  const machine = slowdown === 1 && (await timed({ gpus }, gpus));
+  const hosts = await timed({ gpus, megabits: Math.round(linkMegabits / slowdown) }, gpus);
+  return { one, ...(machine && { machine }), hosts };
+}
+
+/** The stage in `thaw plan`. Without a slowdown, the trainers share this machine's cores. */
+async function planned({ gpus, megabits }: Placement, slowdown: number, where: ThawOptions) {
+  const cores = slowdown === 1 ? ['--cores-per-trainer', String(availableParallelism() / gpus)] : [];
+  const { stdout } = await runCommand(
+    ['plan', 'job.yaml', '--json', '--link-speed', `${linkMegabits}Mbit`, ...cores],
+    where,
+  );
+  const { estimates } = (JSON.parse(stdout) as { gpuScaling: GpuScaling }).gpuScaling;
+  const placement = megabits === undefined ? 'machine' : 'nodes';
+  const found = estimates.find((estimate) => estimate.gpus === gpus && estimate.placement === placement);
+  const [configured, advised] = [found?.configured?.stages[0], found?.advised.stages[0]];
+  if (!configured || !advised) throw new Error(`the plan has no estimate for ${gpus} GPUs`);
+  return { configured, advised };
+}

@@ -1,0 +1,92 @@
+// Runs a job on simulated GPUs, in one machine or on one host each, and times whole epochs from its events.
+
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import path from 'node:path';
+import { eventsOf, killAll, startThaw, type ThawProcess, until } from '../../test/support/thaw-process.ts';
+import { type Host, withHosts } from '../allreduce/hosts.ts';
+import { spreadOf } from '../harness/statistics.ts';
+
+export interface Placement {
+  readonly gpus: number;
+  /** The speed of the links, if every GPU has a host of its own. */
+  readonly megabits?: number | undefined;
+}
+
+export interface EpochTimes {
+  /** Seconds per step, with the exchange, and the exchange's part of that. */
+  readonly stepSeconds: number;
+  readonly exchangeSeconds: number;
+  /** The wall time of an epoch, with its evaluation and checkpoint. */
+  readonly epochSeconds: number;
+}
+
+interface Where {
+  readonly cwd: string;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+/** Returns the medians over `epochs` epochs of `job.yaml`. A trainer group's first epoch fills caches and is left out. */
+export async function timedEpochs({ gpus, megabits }: Placement, epochs: number, where: Where): Promise<EpochTimes> {
+  const { cwd } = where;
+  await rm(path.join(cwd, 'out'), { recursive: true, force: true });
+  const run = ['run', 'job.yaml', '--out', 'out', '--json'];
+  const env = { ...where.env, NULL_GPU_COUNT: String(megabits === undefined ? gpus : 1) };
+  if (megabits === undefined)
+    return measure(await startThaw([...run, '--trainers', `${gpus}`], { cwd, env }), [], { gpus, epochs });
+  return withHosts(gpus, megabits, async ([first, ...others]) => {
+    const on = (host: Host, args: readonly string[]) => startThaw(args, { cwd, env, through: asMachine(host) });
+    const address = `${first?.address}:7000`;
+    const main = await on(first as Host, [...run, '--trainers', '1', '--certs', 'certs', '--listen', address]);
+    const token = path.join('out', '.thaw', 'token');
+    await until(main, () => existsSync(path.join(cwd, token)) && main.stdout().includes('trainerJoined'));
+    const guests = await Promise.all(
+      others.map((host) => on(host, ['join', address, '--certs', 'certs', '--token', token])),
+    );
+    return measure(main, guests, { gpus, epochs });
+  });
+}
+
+/** A host name and process IDs of its own keep a trainer from sharing memory with the others. */
+function asMachine({ through, namespace }: Host): string[] {
+  const own = ['unshare', '--uts', '--pid', '--fork', '--kill-child', '--mount-proc'];
+  return [...through, ...own, 'sh', '-c', 'hostname "$0"; exec "$@"', namespace];
+}
+
+async function measure(main: ThawProcess, guests: readonly ThawProcess[], wanted: { gpus: number; epochs: number }) {
+  try {
+    let found: EpochTimes[] = [];
+    while (found.length < wanted.epochs) {
+      const { length } = main.stdout();
+      await until(main, () => main.stdout().length > length);
+      found = wholeEpochs(main, wanted.gpus);
+    }
+    const median = (field: keyof EpochTimes): number => spreadOf(found.map((epoch) => epoch[field])).median;
+    return {
+      stepSeconds: median('stepSeconds'),
+      exchangeSeconds: median('exchangeSeconds'),
+      epochSeconds: median('epochSeconds'),
+    };
+  } finally {
+    await Promise.all([main, ...guests].map(killAll));
+  }
+}
+
+function wholeEpochs(main: ThawProcess, gpus: number): EpochTimes[] {
+  const epochs: EpochTimes[] = [];
+  let group = { trainers: 0, epochs: 0 };
+  let last = { step: 0, at: 0 };
+  for (const event of eventsOf(main.stdout())) {
+    if (event.kind === 'generationStarted') group = { trainers: (event.trainers as string[]).length, epochs: 0 };
+    if (event.kind !== 'epochTrained') continue;
+    const now = { step: Number(event.step), at: Date.parse(String(event.at)) };
+    const parts = event.secondsByPart as Record<string, number>;
+    const perStep = (seconds = 0): number => seconds / (now.step - last.step);
+    if (group.trainers === gpus && group.epochs++ > 0) {
+      const stepSeconds = perStep(Object.values(parts).reduce((sum, part) => sum + part, 0));
+      epochs.push({ stepSeconds, exchangeSeconds: perStep(parts.exchange), epochSeconds: (now.at - last.at) / 1000 });
+    }
+    last = now;
+  }
+  return epochs;
+}
