@@ -162,9 +162,9 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       summary: 'Several simulated GPUs vs. one',
       note: 'Requires root. Takes an hour. Results accumulate.',
       options: {
-        cases: 'resnet50,vjepa2,video-head,distilbert,lora,video-head-8',
+        cases: 'resnet50,vjepa2,video-head,distilbert,lora,resnet50-8',
         steps: '64 (per epoch)',
-        epochs: '3 (timed)',
+        epochs: '5 (timed; 2 with a slowdown)',
         folder: 'PATH (keeps the jobs)',
       },
       load: async () => (await import('./gpus/multi-gpu.ts')).benchMultiGpu,

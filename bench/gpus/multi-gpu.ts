@@ -40,7 +40,7 @@ export interface MultiGpuResult {
 
 const cases: Readonly<Record<string, Case>> = {
   ...Object.fromEntries(Object.entries(gpuJobs).map(([name, job]) => [name, { job, gpus: 2, slowdown: 1 }])),
-  'video-head-8': { job: gpuJobs['video-head'], gpus: 8, slowdown: 200 },
+  'resnet50-8': { job: gpuJobs.resnet50, gpus: 8, slowdown: 20 },
 };
 
 /** An A100's peak rates: TFLOPS with TF32, and GB/s. */
@@ -53,6 +53,8 @@ const rates = {
 const linkMegabits = 25_000;
 /** The stage is long enough for any advice. A run ends when it has been measured. */
 const stageEpochs = 100;
+/** One slowed GPU gets short epochs, which do not change its step time. */
+const slowedSingleSteps = 4;
 const split = { train: 0.96, validation: 0.03, test: 0.01 };
 
 export async function benchMultiGpu(options: BenchmarkOptions, print: Print): Promise<MultiGpuResult[]> {
@@ -66,26 +68,32 @@ export async function benchMultiGpu(options: BenchmarkOptions, print: Print): Pr
 }
 
 async function measure({ job, gpus, slowdown }: Case, cwd: string, options: BenchmarkOptions, print: Print) {
-  const { steps = 64, epochs = 3 } = options;
+  const { steps = 64, epochs = slowdown === 1 ? 5 : 2 } = options;
   await mkdir(cwd, { recursive: true });
   const slowed = Object.entries(rates).map(([name, rate]) => [name, String(rate / slowdown)]);
   const timing = { NULL_GPU_TIMING: '1', NULL_GPU_MULTIPROCESSORS: '65535', NULL_GPU_WORD: '1' };
   // Without the recorder, which would slow every call.
   const { env } = await nullGpu(cwd, { ...timing, ...Object.fromEntries(slowed), NODE_OPTIONS: '' });
-  const source = await job.write(cwd, Math.floor(((steps - 0.25) * job.batch) / split.train));
+  const dataset = async (name: string, epochSteps: number): Promise<string> => {
+    await mkdir(path.join(cwd, name), { recursive: true });
+    return job.write(path.join(cwd, name), Math.floor(((epochSteps - 0.25) * job.batch) / split.train));
+  };
+  const source = await dataset('long', steps);
+  const singleSource = slowdown === 1 ? source : await dataset('short', slowedSingleSteps);
   await runCommand(['certs', 'certs'], { cwd, env });
-  const writeJob = (shards: number, localSteps: number) => {
+  const writeJob = ({ gpus: count }: Placement, shards: number, localSteps: number) => {
     const stages = [{ name: 'only', epochs: stageEpochs, ...job.stage }];
     const train = { microBatch: job.batch / shards, localSteps, schedule: { stages } };
     const rest = { trainers: { gpus: 1, replicas: 1, max: shards }, snapshot: { everySeconds: 86_400 } };
-    const text = JSON.stringify({ task: job.task, model: job.model, data: { source, shards, split }, train, ...rest });
+    const data = { source: count === 1 ? singleSource : source, shards, split };
+    const text = JSON.stringify({ task: job.task, model: job.model, data, train, ...rest });
     return writeFile(path.join(cwd, 'job.yaml'), text);
   };
   const timed = async (placement: Placement, shards: number): Promise<Measured> => {
-    await writeJob(shards, 1);
+    await writeJob(placement, shards, 1);
     const where = { cwd, env: { ...env, NULL_GPU_COUNT: String(placement.gpus) } };
     const localSteps = placement.gpus > 1 ? (await planned(placement, slowdown, where)).advised.localSteps : 1;
-    await writeJob(shards, localSteps);
+    await writeJob(placement, shards, localSteps);
     const plannedSeconds = (await planned(placement, slowdown, where)).configured.stepSeconds;
     const times = await timedEpochs(placement, epochs, where);
     const measured = { localSteps, plannedSeconds, ...times };

@@ -12,7 +12,7 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { fitsAnnouncement } from '@thaw/common/wire/frames/announcement.ts';
 
 export interface MeasuredStage {
-  readonly stage: Pick<ResolvedStage, 'name' | 'batchNorm' | 'microBatch'>;
+  readonly stage: Pick<ResolvedStage, 'name' | 'batchNorm' | 'microBatch' | 'localSteps'>;
   readonly statistics: StageStatistics;
   /** Number of trainable tensors. They share one size-limited all-reduce message with the statistics. */
   readonly tensors: number;
@@ -30,7 +30,9 @@ export function checkStatistics(measured: MeasuredStage): string[] {
   const { stage, statistics, tensors } = measured;
   const statisticCount = Math.max(statistics.moved.length, statistics.adapted.length);
   if (statisticCount === 0) return [];
-  if (!fitsAnnouncement({ tensors, statistics: stepMetrics.length + statisticCount })) {
+  // A round also announces two sums, and a counter for each step.
+  const ofRound = stage.localSteps ? 2 + stage.localSteps : 0;
+  if (!fitsAnnouncement({ tensors, statistics: stepMetrics.length + ofRound + statisticCount })) {
     throw refused(
       `found ${stage.batchNorm} for ${statisticCount / 2} channels, too many to exchange in one message; expected fewer`,
     );

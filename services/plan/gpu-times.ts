@@ -48,7 +48,8 @@ export function gpuStepCost(prepared: PreparedJob, planned: PreparedStage, shard
     ? (1 - shard.residentShare) * sampleBytesAt(prepared.graph, partition)
     : inputValues(prepared);
   const prefixSeconds = mixesInput(prepared.job) ? forwardSeconds(prepared, partition.prefix, stage.microBatch) : 0;
-  const inputSeconds = stage.microBatch * uploadedBytes * hostCosts.secondsPerInputByte;
+  const exposedShare = localStepsOf(stage) > 1 ? hostCosts.uploadShare : 1;
+  const inputSeconds = stage.microBatch * uploadedBytes * hostCosts.secondsPerInputByte * exposedShare;
   return {
     shardSeconds: inputSeconds + prefixSeconds + shard.backwardSeconds + shardPasses * passSeconds,
     fixedSeconds: hostCosts.secondsPerStep + trainable.length * hostCosts.secondsPerTensor + stepPasses * passSeconds,

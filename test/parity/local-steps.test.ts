@@ -13,11 +13,11 @@ const steps = 3;
 const shards = [[1, 2, 1, 1], [1, 1, 1, 1], [1, 1, 1, 0]]; // biome-ignore format: a table
 const everything = { shards, batchNorm: 'train', emaDecay: 0.9, l2sp: 0.1, clipNorm: 0.5 } as const;
 
-/** Starts round `number`, and takes the steps of some shards. */
+/** Starts round `number`, and takes the steps of some shards. A device updates ahead in every second round. */
 function localSteps({ step, batchAt, layout }: Opened, number: number, own: readonly number[], learningRate = 0.01) {
   const first = 1 + number * steps;
   const learningRates = Array.from({ length: steps }, (_, i) => learningRate * (1 - i / 10));
-  const replica = step.beginRound({ first, last: first + steps - 1, learningRates });
+  const replica = step.beginRound({ first, last: first + steps - 1, learningRates, maySkip: number % 2 === 1 });
   try {
     const statistics = own.map((shard) => {
       replica.beginShard();
@@ -103,7 +103,7 @@ for (const path of ['host', 'device'] as const) {
 describe('the device replica beside the host replica', { skip }, () => {
   const cases: readonly Case[] = [
     ...optimizers.map((optimizer) => ({ optimizer })),
-    { ...everything, optimizer: { kind: 'momentum', momentum: 0.9, nesterov: false } },
+    { ...everything, isSplit: true, optimizer: { kind: 'momentum', momentum: 0.9, nesterov: false } },
   ];
   for (const options of cases) {
     it(`has the same state after two rounds, within rounding, with ${JSON.stringify(options)}`, async (context) => {

@@ -64,9 +64,7 @@ for (const path of ['host', 'device'] as const) {
 describe('the device step beside the host step', { skip }, () => {
   const cases: readonly Case[] = [
     ...optimizers.map((optimizer) => ({ optimizer })),
-    { l2: 0.01, l2sp: 0.1, emaDecay: 0.9 },
-    { bits: 16 },
-    { optimizer: { kind: 'sgd' }, clipNorm: 0.05 },
+    { l2: 0.01, l2sp: 0.1, emaDecay: 0.9, clipNorm: 0.05, isSplit: true },
     { optimizer: { kind: 'sgd' }, batchNorm: 'train' },
     // An unreadable sample in every micro-batch selects the unfused batch normalization.
     { optimizer: { kind: 'sgd' }, batchNorm: 'train', shards: [[1, 0, 1, 1], [0, 1, 1, 0]] }, // biome-ignore format: a table
@@ -84,9 +82,10 @@ describe('the device step beside the host step', { skip }, () => {
 
   for (const bits of [32, 16] as const) {
     it(`sends the host's ${bits}-bit integers piece by piece, and applies received ones like its own`, async () => {
-      const sums = await using('host', { bits }, async ({ exchange }) => (await exchange()).sums.slice());
-      const alone = await using('device', { bits }, ({ train }) => train(1));
-      await using('device', { bits }, async ({ exchange, step, state }) => {
+      const options = { bits, isSplit: bits === 16 };
+      const sums = await using('host', options, async ({ exchange }) => (await exchange()).sums.slice());
+      const alone = await using('device', options, ({ train }) => train(1));
+      await using('device', options, async ({ exchange, step, state }) => {
         const { isLocal: _isLocal, local, computed: _computed, ...result } = await exchange();
         const { pieceEnds, write, read } = local.summed ?? assert.fail();
         const written = new Int32Array(sums.length);

@@ -31,6 +31,8 @@ const bgr = { ...smallPreprocessing, channelOrder: 'bgr', mean: [0.4, 0.5, 0.6],
 
 export interface Case extends Partial<UpdateRule> {
   readonly bits?: 16 | 32;
+  /** Whether a device has the state in several chunks. Each size of a chunk compiles its own kernels. */
+  readonly isSplit?: boolean;
   readonly batchNorm?: 'train' | 'frozen';
   /** The sample weights of each shard. */
   readonly shards?: readonly (readonly number[])[];
@@ -40,6 +42,7 @@ async function open(
   path: 'host' | 'device',
   {
     bits = 32,
+    isSplit = false,
     batchNorm = 'frozen',
     shards = [
       [1, 2, 1, 1],
@@ -84,7 +87,13 @@ async function open(
   assert.equal(device !== null, path === 'device');
   // The second chunk starts inside the two rows of block3_conv/kernel.
   const step: TrainingStep = device
-    ? deviceStep({ ...options, device, bits, microBatch, partitioning: { chunkRows: 11, pieceRows: 4 } })
+    ? deviceStep({
+        ...options,
+        device,
+        bits,
+        microBatch,
+        partitioning: { chunkRows: isSplit ? 11 : 1024, pieceRows: 4 },
+      })
     : hostStep(options);
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(shards.length, 'alone');

@@ -28,6 +28,7 @@ import type { DecodingResult } from '../../../bench/video/decoding.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
 import { comparisonTables } from './comparison-tables.ts';
 import { gpuTables } from './gpu-tables.ts';
+import { localStepsTable, multiGpuTable } from './local-steps-tables.ts';
 import { networkTables } from './network-tables.ts';
 import { qualityTables } from './quality-tables.ts';
 
@@ -280,6 +281,8 @@ const tables = {
 
 const severalTables: Readonly<Record<string, (results: readonly never[]) => string>> = {
   gpu: gpuTables,
+  'multi-gpu': multiGpuTable,
+  'local-steps': localStepsTable,
   quality: qualityTables,
 };
 

@@ -5,12 +5,15 @@
 export const exchangeCosts = {
   /** Wall time of one level of an all-reduce, independent of its size. */
   latencySeconds: 0.002,
-  /** CPU time through NATS: the sender's thread, the receiver's nats-server and the receiver's thread together. */
-  cpuSecondsPerByte: { tls: 4.5e-9, plaintext: 2.5e-9 },
-  /** The nats-server's share of that time. The rest falls on the trainer's one communication thread. */
-  serverShare: 0.55,
+  /**
+   * CPU time through NATS: the sender's thread, the receiver's nats-server and the receiver's thread together, and the
+   * copies from and to a GPU.
+   */
+  cpuSecondsPerByte: { tls: 4.5e-9, plaintext: 3.5e-9 },
+  /** The share of that time that falls on the busiest thread, the trainer's communication thread. */
+  threadShare: 0.4,
   /** Time through shared memory per byte of the vector, including the copies from and to a GPU, with a core per trainer. */
-  sharedMemorySecondsPerByte: 1.5e-9,
+  sharedMemorySecondsPerByte: 2e-9,
 } as const;
 
 /** The GPU that all estimates assume, at its peak rates. */
@@ -37,17 +40,19 @@ export const memoryPasses = {
   quantization: 4,
 } as const;
 
-/** A GPU trainer's host time. Only launching overlaps with the GPU's work. */
+/** A GPU trainer's host time. Launching overlaps with the GPU's work. */
 export const hostCosts = {
   /** Launching one layer's kernels for the forward and backward pass. */
   launchSecondsPerLayer: 50e-6,
-  secondsPerStep: 0.005,
+  secondsPerStep: 0.002,
   /** Per step and trainable tensor. */
-  secondsPerTensor: 150e-6,
+  secondsPerTensor: 75e-6,
   /** Per micro-batch. */
-  secondsPerShard: 0.0025,
+  secondsPerShard: 0.0017,
   /** Reading, assembling and uploading a micro-batch that is not resident on the GPU. */
-  secondsPerInputByte: 2.2e-9,
+  secondsPerInputByte: 1.8e-9,
+  /** The upload's share of that time. Local steps do the rest while the GPU computes the previous step. */
+  uploadShare: 0.3,
   /** Per block of feature extraction or validation. */
   secondsPerBlock: 0.01,
 } as const;

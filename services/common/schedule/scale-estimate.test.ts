@@ -59,7 +59,7 @@ it('sends fewer than two gradients over a link, whatever the number of nodes', (
   );
 });
 
-const { latencySeconds, cpuSecondsPerByte, serverShare, sharedMemorySecondsPerByte } = exchangeCosts;
+const { latencySeconds, cpuSecondsPerByte, threadShare, sharedMemorySecondsPerByte } = exchangeCosts;
 
 it('waits for the CPUs on a fast link: for the busiest thread, or for all work if cores are scarce', () => {
   const seconds = (changes: Partial<Topology>): number =>
@@ -67,7 +67,7 @@ it('waits for the CPUs on a fast link: for the busiest thread, or for all work i
   const [tls, plaintext] = [1e9 * cpuSecondsPerByte.tls, 1e9 * cpuSecondsPerByte.plaintext];
   assertNear(
     [{}, { coresPerTrainer: 1 }, { coresPerTrainer: 0.5 }, { coresPerTrainer: 1, hasTls: false }].map(seconds),
-    [serverShare * tls, tls, 2 * tls, plaintext],
+    [threadShare * tls, tls, 2 * tls, plaintext],
     1e-9,
   );
 });

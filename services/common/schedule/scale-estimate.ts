@@ -84,11 +84,11 @@ export function exchangeParts(
   return { within: neighbors === 1 ? 0 : latencySeconds + within, between: nodes === 1 ? 0 : latencySeconds + between };
 }
 
-/** Seconds that a trainer's CPUs need to send and receive this many bytes. Its thread and its server use a core each. */
+/** Seconds that a trainer's CPUs need to send and receive this many bytes. No thread uses more than one core. */
 function natsSeconds(bytes: number, { coresPerTrainer, hasTls }: Topology): number {
-  const { cpuSecondsPerByte, serverShare } = exchangeCosts;
+  const { cpuSecondsPerByte, threadShare } = exchangeCosts;
   const cpuSeconds = bytes * cpuSecondsPerByte[hasTls ? 'tls' : 'plaintext'];
-  return cpuSeconds * Math.max(serverShare, 1 - serverShare, 1 / coresPerTrainer);
+  return cpuSeconds * Math.max(threadShare, 1 / coresPerTrainer);
 }
 
 /** The mean number of all-reduces per step. */

@@ -46,7 +46,7 @@ it("the coordinator's status becomes the facts, with trainersAsked defaulted for
   assert.deepEqual(await heard({ ...words, progress: { ...progress, metrics, phaseDone: 1, phaseTotal: 4 } }), {
     isReachable: true,
     reported: {
-      ...{ ...words, advice: null, trainerNeeds: null, standing: null, serving: null },
+      ...{ ...words, advice: null, slowExchange: null, trainerNeeds: null, standing: null, serving: null },
       progress: { ...progress, metrics, phaseRatio: 0.25 },
     },
   });

@@ -111,8 +111,8 @@ describe('steps', () => {
     };
     // A link carries 1 gradient with two nodes, 1.5 with four and 1.75 with eight.
     assert.equal(exchangeOfEight(['a', 'b']), '7.0');
-    // The model attributes a quarter of the time to the pods within a node, which does not grow.
-    assert.equal(exchangeOfEight(['a', 'a', 'b', 'b']), '5.5');
+    // The model attributes a part of the time to the pods within a node, which does not grow.
+    assert.equal(exchangeOfEight(['a', 'a', 'b', 'b']), '5.6');
     // No link has been measured, so a gradient takes 6 s at the default speed.
     assert.equal(exchangeOfEight(['a', 'a']), '13.0');
     // Through shared memory, each trainer copies as much however many there are.

@@ -21,6 +21,16 @@ test('the keys of a stage and its epochs cover everything that affects them, inc
   assert.equal(epochsKey(state, 1, input), digestOfJson({ ...decisive, kind: 'thaw-epochs', stage: 'of its epochs' }));
 });
 
+test('a stage that a GPU trained with the float64 update is not reused', () => {
+  const engine = state.engine ?? assert.fail();
+  const [engineClass, probe] = [{ ...engine.engineClass, device: 'GPU' }, engine.probeDigest];
+  const { facts: job, dataDigest: data, artifacts } = state.plan;
+  const { graph, oldGraph, weights } = artifacts;
+  const decisive = { input, numericsVersion, engineClass, probe, job, data, graph, oldGraph, weights };
+  const onGpu = { ...state, engine: { ...engine, engineClass } };
+  assert.notEqual(stageKey(onGpu, 1, input), digestOfJson({ ...decisive, kind: 'thaw-stage', stage: 'of the stage' }));
+});
+
 test('epochs that depend on their number have no key', () => {
   assert.equal(epochsKey(state, 0, null), null);
 });

@@ -47,6 +47,8 @@ function keyOf(
     ...stageFields,
     numericsVersion,
     engineClass,
+    // The determinism check does not cover the update, and a GPU's has had other rounding.
+    ...(engineClass.device === 'GPU' && { update: 'fused' }),
     // If a trainer reports one determinism check for all stages, each stage's key depends on all of them.
     probe: stageProbeDigests[stage] ?? probeDigest,
     job: plan.facts,

@@ -38,6 +38,7 @@ it('uses only the given GPU, deterministically and with memory growth', () => {
     CUDA_CACHE_PATH: '/cache/cuda',
     TF_DETERMINISTIC_OPS: '1',
     CUBLAS_WORKSPACE_CONFIG: ':4096:8',
+    XLA_FLAGS: '--xla_gpu_enable_command_buffer=',
     TF_FORCE_GPU_ALLOW_GROWTH: 'true',
   });
 });

@@ -58,6 +58,7 @@ export function deviceReplica(
   const transfer = deviceTransfer(matrix, () => words.pop() ?? null);
   let local: Chunks[] = [];
   let running: DeviceTensor | null = null;
+  let assembled: DeviceTensor | null = null;
   let pending: Pending | null = null;
   const started = (): Pending => {
     invariant(pending !== null, 'a local step begins with its backward pass');
@@ -67,9 +68,14 @@ export function deviceReplica(
     if (pending) disposeAll([pending.computed, pending.table, pending.totals, ...pending.gradient]);
     pending = null;
   };
+  const update = ({ computed, gradient, table, totals }: Pending): void => {
+    optimizer.update(table, gradient, local, totals).dispose();
+    if (statistics) running = statistics.follow(running as DeviceTensor, computed.moments as DeviceTensor);
+    state.publish(local);
+  };
   const dropLocal = (): void => {
     endStep();
-    disposeAll([running, ...local.flat()]);
+    disposeAll([running, assembled, ...local.flat()]);
   };
   return {
     beginShard() {
@@ -78,18 +84,24 @@ export function deviceReplica(
       running = statistics?.share() ?? null;
       state.publish(local);
     },
+    prefetch(work) {
+      const { features } = work.batch;
+      if (!('assemble' in features)) return work;
+      assembled?.dispose();
+      const tensor = features.assemble();
+      assembled = tensor;
+      return { ...work, batch: { ...work.batch, features: { assemble: () => device.share(tensor) } } };
+    },
     backward(step, { batch, count: weight }) {
       endStep();
+      const learningRate = round.learningRates[step - round.first] as number;
       const updates = state.tensors.map((tensor) => tensor.updates + 1 + step - round.first);
       // An upload waits for the device, so it comes before the backward pass.
-      const table = optimizer.tableOf({
-        learningRate: round.learningRates[step - round.first] as number,
-        weight,
-        updates,
-      });
+      const table = optimizer.tableOf({ learningRate, weight, updates });
       const computed = options.program.gradientsOnDevice(batch);
       const gradient = matrix.chunksOf(computed.gradient);
       pending = { computed, gradient, table, totals: optimizer.measure(table, gradient, local) };
+      if (!round.maySkip) update(pending);
     },
     measure() {
       const step = started();
@@ -98,12 +110,10 @@ export function deviceReplica(
       return { loss, metrics, nonFinite: step.measured.nonFinite };
     },
     update() {
-      const { computed, gradient, table, totals, measured } = started();
-      optimizer.update(table, gradient, local, totals).dispose();
-      if (statistics) running = statistics.follow(running as DeviceTensor, computed.moments as DeviceTensor);
+      const step = started();
+      if (round.maySkip) update(step);
       endStep();
-      state.publish(local);
-      return measured as Totals;
+      return step.measured as Totals;
     },
     endShard(shard) {
       const constants = [courseTable(options, shared, round, 1), device.upload(keysOf(wordKeys(round, shard)))];

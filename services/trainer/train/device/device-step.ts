@@ -181,10 +181,11 @@ function withRemedies(replica: Replica, microBatch: number): Replica {
     <Args extends unknown[], T>(method: (...args: Args) => T) =>
     (...args: Args): T =>
       withTrainingRemedies(microBatch, () => method(...args));
-  const { beginShard, backward, update, endShard, average } = replica;
+  const { beginShard, prefetch, backward, update, endShard, average } = replica;
   return {
     ...replica,
     beginShard: guarded(beginShard),
+    prefetch: guarded(prefetch),
     backward: guarded(backward),
     update: guarded(update),
     endShard: guarded(endShard),

@@ -41,6 +41,7 @@ export function hostReplica(options: StepOptions, round: ScheduledRound, { local
       for (const name of [...names, ...runningNames]) copyTensor(state, local, name);
       model.writeWeights(valuesOf(local, names));
     },
+    prefetch: (work) => work,
     backward(step, { batch, count }, buffer) {
       computed = { ...program.gradients(batch, buffer()), step, count };
     },

@@ -23,7 +23,11 @@ interface RunningRound {
 export async function trainRound(epoch: RunningEpoch, round: Round): Promise<RoundOutcome> {
   const steps = round.last - round.first + 1;
   const learningRates = Array.from({ length: steps }, (_, i) => epoch.learningRateAt(round.first + i));
-  const replica = epoch.runtime.beginRound({ ...round, learningRates });
+  const replica = epoch.runtime.beginRound({
+    ...round,
+    learningRates,
+    maySkip: epoch.runtime.onNonFinite === 'skipStep',
+  });
   const running = { epoch, round, replica, observer: roundObserver(epoch, round) };
   try {
     const shards: ShardContribution[] = [];
@@ -51,7 +55,7 @@ async function trainShard({ epoch, round, replica, observer }: RunningRound, sha
     const { count } = next;
     epoch.enter('compute');
     if (count > 0) replica.backward(step, next, epoch.gradients.next);
-    if (step < round.last) next = await batchAt(step + 1);
+    if (step < round.last) next = replica.prefetch(await batchAt(step + 1));
     if (count === 0) continue;
     epoch.enter('compute');
     const measured = replica.measure();

@@ -10,11 +10,15 @@ import type { Applied, UpdateRule } from '../state/update-rule.ts';
 export interface ScheduledRound extends Round {
   /** The learning rate of each step. */
   readonly learningRates: readonly number[];
+  /** Whether a step with NaN may be left without update(). Otherwise it ends the job, and a GPU updates ahead. */
+  readonly maySkip: boolean;
 }
 
 export interface Replica {
   /** Resets the replica to the shared state, for the next shard. */
   beginShard(): void;
+  /** Returns the same batch, after starting any of its assembly that a GPU can queue behind the current step. */
+  prefetch(work: ShardWork): ShardWork;
   /**
    * Starts the forward and backward pass of a step with at least one sample. A GPU computes it while the caller goes on.
    * `buffer` supplies host memory for the gradient, if it needs any.
