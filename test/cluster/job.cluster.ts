@@ -36,32 +36,41 @@ describe('a job on a cluster', () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  it('produces the weights of a local run despite scaling and deleted pods', async () => {
-    const file = path.join(folder, 'digits.yaml');
-    await writeFile(file, stringify(await smallJob('digits')));
-    const changes = watchJobs(namespace);
-    await apply(await readFile(file, 'utf8'), namespace);
-    const trainers = (count: number) =>
-      until(`${count} active trainers`, 300, async () => {
-        const job = await readJob(namespace, 'digits');
-        return job.status?.state === 'Training' && job.status.trainers.ready === count ? job : undefined;
-      });
-    const job = await trainers(2);
-    await kubectl('scale', 'ftj/digits', '-n', namespace, '--replicas=3');
-    await trainers(3);
-    for (const role of ['trainer', 'coordinator']) {
-      const selector = `${labels.job}=digits,${labels.role}=${role}`;
-      const [pod = ''] = (await kubectl('get', 'pods', '-n', namespace, '-l', selector, '-o', 'name')).split('\n');
-      await kubectl('delete', pod, '-n', namespace);
-    }
-    const { status } = await untilCondition(job, 'Complete', 600);
-    changes.stop();
-    assert.deepEqual(brokenRules(changes.seen), []);
+  for (const [name, localSteps] of [
+    ['digits', 1],
+    ['digits-local', 8],
+  ] as const) {
+    it(`produces the weights of a local run despite scaling and deleted pods, with localSteps: ${localSteps}`, async () => {
+      const file = path.join(folder, `${name}.yaml`);
+      const { spec, ...head } = await smallJob(name);
+      await writeFile(
+        file,
+        stringify({ ...head, spec: { ...spec, train: { ...(spec.train as object), localSteps } } }),
+      );
+      const changes = watchJobs(namespace);
+      await apply(await readFile(file, 'utf8'), namespace);
+      const trainers = (count: number) =>
+        until(`${count} active trainers`, 300, async () => {
+          const job = await readJob(namespace, name);
+          return job.status?.state === 'Training' && job.status.trainers.ready === count ? job : undefined;
+        });
+      const job = await trainers(2);
+      await kubectl('scale', `ftj/${name}`, '-n', namespace, '--replicas=3');
+      await trainers(3);
+      for (const role of ['trainer', 'coordinator']) {
+        const selector = `${labels.job}=${name},${labels.role}=${role}`;
+        const [pod = ''] = (await kubectl('get', 'pods', '-n', namespace, '-l', selector, '-o', 'name')).split('\n');
+        await kubectl('delete', pod, '-n', namespace);
+      }
+      const { status } = await untilCondition(job, 'Complete', 600);
+      changes.stop();
+      assert.deepEqual(brokenRules(changes.seen), []);
 
-    await run(thaw, ['run', file, '--trainers', '2', '--out', path.join(folder, 'out'), '--fresh'], { cwd: folder });
-    const report = JSON.parse(await readFile(resultFiles(path.join(folder, 'out')).report, 'utf8')) as {
-      weightsDigest: string;
-    };
-    assert.equal(status?.result?.weightsDigest, report.weightsDigest);
-  });
+      await run(thaw, ['run', file, '--trainers', '2', '--out', path.join(folder, name), '--fresh'], { cwd: folder });
+      const report = JSON.parse(await readFile(resultFiles(path.join(folder, name)).report, 'utf8')) as {
+        weightsDigest: string;
+      };
+      assert.equal(status?.result?.weightsDigest, report.weightsDigest);
+    });
+  }
 });
