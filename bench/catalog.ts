@@ -33,7 +33,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       summary: 'Test metrics with local steps vs. without',
       note: 'Takes three hours of CPU time. Results accumulate.',
       options: {
-        datasets: 'cifar,emoji,intents',
+        datasets: 'cifar,emotions,intents',
         members: '4,8 (shards)',
         passes: '3 (seeds)',
         steps: 'N (local steps; default: as advised)',

@@ -72,19 +72,19 @@ def tweets():
     write_texts((*row, split) for split, row in divide(rows, train=600, valid=75, test=500))
 
 
-def emoji():
-    def rows(name):
-        texts, labels = ((source / f'datasets/emoji/{name}_{part}.txt').read_text().split('\n') for part in ('text', 'labels'))
-        return shuffled({text.strip(): f'emoji-{label}' for text, label in zip(texts, labels) if label}.items())
-    parts = (('train', 'train', 16384), ('val', 'valid', 500), ('test', 'test', 8000))
-    write_texts((*row, split) for name, split, count in parts for row in rows(name)[:count])
+def emotions():
+    names = ('anger', 'joy', 'optimism', 'sadness')
+    lines = lambda name, part: (source / f'datasets/emotion/{name}_{part}.txt').read_text().split('\n')
+    write_texts((text.strip(), names[int(label)], split) for name, split in (('train', 'train'), ('val', 'valid'), ('test', 'test'))
+                for text, label in zip(lines(name, 'text'), lines(name, 'labels')) if label)
 
 
 def intents():
     data = json.load(open(source / 'data/data_small.json'))
     with open(out / 'data.jsonl', 'w') as file:
-        for key, split, count in (('train', 'train', 4096), ('val', 'valid', 32), ('test', 'test', 768)):
-            for text, label in shuffled(row for row in data[key] if len(row[0]) <= 60)[:count]:
+        train, valid, test = (shuffled(row for row in data[key] if len(row[0]) <= 60) for key in ('train', 'val', 'test'))
+        for split, rows in (('train', (train + valid[32:])[:4096]), ('valid', valid[:32]), ('test', test[:768])):
+            for text, label in rows:
                 turns = (('system', 'Intent'), ('user', text), ('assistant', label.replace('_', ' ')))
                 print(json.dumps({'messages': [{'role': role, 'content': content} for role, content in turns], 'split': split}), file=file)
 

@@ -2,9 +2,11 @@
 // Both runs of a seed see the same micro-batches at the same learning rates. The number of local steps is the largest
 // that `thaw plan` advises for a stage of this length. Each result is saved when it is measured.
 
+import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Report } from '@thaw/common/results/report.ts';
+import { advisedLocalStepsMax, commonLocalSteps } from '@thaw/common/schedule/local-steps-advice.ts';
 import { reportIn } from '../../test/support/determinism.ts';
 import type { Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
@@ -37,7 +39,6 @@ interface Case extends DatasetSource {
   readonly title: string;
   readonly task: string;
   readonly model: Fields;
-  readonly samples: number;
   readonly batch: number;
   readonly stage: Fields;
 }
@@ -52,22 +53,20 @@ const cases: Readonly<Record<string, Case>> = {
     data: 'data',
     task: 'imageClassification',
     model: { source: 'hf:timm/mobilenetv2_100.ra_in1k', input: { size: 64 } },
-    samples: 32_768,
     batch: 64,
-    stage: { trainable: ['head/**', 'last(2)'], learningRate: 1e-3, batchNorm: 'train' },
+    stage: { trainable: ['head/**', 'last(2)'], learningRate: 1e-3, batchNorm: 'train', epochs: 1, warmup: 51 },
   },
-  emoji: {
-    name: 'emoji',
-    title: 'TweetEval emoji, MiniLM',
+  emotions: {
+    name: 'emotions',
+    title: 'TweetEval emotion, MiniLM',
     repository: 'cardiffnlp/tweeteval',
     commit: '4fbd22cd78421f05b1ecdb4fc5725bc7a7bd8f66',
-    paths: ['datasets/emoji'],
+    paths: ['datasets/emotion'],
     data: 'data.csv',
     task: 'textClassification',
     model: { source: 'hf:sentence-transformers/all-MiniLM-L6-v2', input: { tokens: 32 } },
-    samples: 16_384,
-    batch: 32,
-    stage: { trainable: ['head/**', 'last(1)'], learningRate: 5e-4 },
+    batch: 16,
+    stage: { trainable: ['head/**', 'last(2)'], learningRate: 2e-4, epochs: 3, warmup: 60 },
   },
   intents: {
     name: 'intents',
@@ -78,9 +77,8 @@ const cases: Readonly<Record<string, Case>> = {
     data: 'data.jsonl',
     task: 'chat',
     model: { source: 'hf:HuggingFaceTB/SmolLM2-135M-Instruct', input: { tokens: 48 } },
-    samples: 4096,
     batch: 16,
-    stage: { trainable: ['last(1)'], learningRate: 1e-3 },
+    stage: { trainable: ['last(1)'], learningRate: 1e-3, epochs: 1, warmup: 26 },
   },
 };
 
@@ -88,19 +86,21 @@ export async function benchLocalSteps(options: BenchmarkOptions, print: Print): 
   const { passes = 3, members: shardCounts = [4, 8] } = options;
   const python = await requirePython(qualityPython());
   await inFolder(async (cwd) => {
-    const env = { THAW_CACHE: await ownCache(path.join(cwd, 'cache')) };
+    const cache = path.join(cwd, 'cache');
+    const env = { THAW_CACHE: existsSync(cache) ? cache : await ownCache(cache) };
     for (const [dataset, one] of namedCases(cases, options.datasets)) {
       const source = path.join(await fetchDataset(one, python), one.data);
       const train = (shards: number, fields: Fields) => run({ ...one, source, shards, fields }, { cwd, env });
-      const steps = one.samples / one.batch;
-      const localSteps = options.steps ?? steps / 16;
-      const stages = [{ name: 'only', epochs: 1, warmup: Math.round(steps / 10), curve: 'linear', ...one.stage }];
+      const stages = [{ name: 'only', curve: 'linear', ...one.stage }];
       const probe = one.task === 'chat' ? null : await train(8, { schedule: { preset: 'linear-probe' } });
       for (const shards of shardCounts) {
         const [everyStep, local]: [Report[], Report[]] = [[], []];
+        let [steps, localSteps] = [0, 0];
         for (let seed = 1; seed <= passes; seed++) {
           const fields = { seed, microBatch: one.batch / shards, schedule: { stages } };
           everyStep.push(await train(shards, fields));
+          steps = everyStep[0]?.stages[0]?.steps ?? 0;
+          localSteps = options.steps ?? commonLocalSteps([{ localSteps: advisedLocalStepsMax, steps }]);
           local.push(await train(shards, { ...fields, localSteps }));
         }
         const frozen = scoresOf(probe?.test ?? (everyStep[0]?.baseline as Scores));
@@ -119,7 +119,9 @@ async function run(
   { task, model, source, shards, fields }: Case & { source: string; shards: number; fields: Fields },
   where: { readonly cwd: string; readonly env: NodeJS.ProcessEnv },
 ): Promise<Report> {
-  const job = { task, model, data: { source, shards }, train: fields, output: { formats: ['safetensors'] } };
+  // The best of several epochs would add the noise of a small validation set. A probe needs its early stopping.
+  const output = { formats: ['safetensors'], weights: 'seed' in fields ? 'last' : 'best' };
+  const job = { task, model, data: { source, shards }, train: fields, output };
   await writeFile(path.join(where.cwd, 'job.yaml'), JSON.stringify(job));
   await runCommand(['run', 'job.yaml', '--trainers', '1', '--out', 'out', '--overwrite'], where);
   return reportIn(path.join(where.cwd, 'out'));

@@ -5,7 +5,7 @@ import { exchangesPerStep } from './scale-estimate.ts';
 
 /** The exchange's share of a round that the advice aims for. */
 const exchangeShareMax = 0.05;
-const advisedLocalStepsMax = 64;
+export const advisedLocalStepsMax = 64;
 /** A round that a lost trainer interrupts is repeated. */
 const roundSecondsMax = 60;
 /** Local steps change the weights, so they are advised only if they save this share of a stage's time. */
