@@ -50,7 +50,7 @@ tests:
   - name: the exchange takes most of a step, until the job is scaled down
     interval: 1m
     input_series:
-      - series: 'thaw_coordinator_slow_exchange_ratio{finetunejob="a", stage="all", remedy="start again with train.localSteps=16, or scale to 1 trainer"}'
+      - series: 'thaw_coordinator_slow_exchange_ratio{finetunejob="a", stage="all", remedy="start again with localSteps: 16 in that stage, or scale to 1 trainer"}'
         values: '0.72x20 stale'
     alert_rule_test:
       - {eval_time: 4m, alertname: ThawExchangeSlow, exp_alerts: []}
@@ -61,9 +61,9 @@ tests:
               severity: warning
               finetunejob: a
               stage: all
-              remedy: start again with train.localSteps=16, or scale to 1 trainer
+              remedy: 'start again with localSteps: 16 in that stage, or scale to 1 trainer'
             exp_annotations:
-              summary: 'a: exchanging gradients takes 72% of a step; start again with train.localSteps=16, or scale to 1 trainer'
+              summary: 'a: exchanging gradients takes 72% of a step in stage all; start again with localSteps: 16 in that stage, or scale to 1 trainer'
               runbook_url: docs/runbook.md#the-exchange-takes-most-of-a-step
       - {eval_time: 22m, alertname: ThawExchangeSlow, exp_alerts: []}
 

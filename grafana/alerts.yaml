@@ -48,7 +48,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.finetunejob }}: exchanging gradients takes {{ $value | humanizePercentage }} of a step; {{ $labels.remedy }}'
+          summary: '{{ $labels.finetunejob }}: exchanging gradients takes {{ $value | humanizePercentage }} of a step in stage {{ $labels.stage }}; {{ $labels.remedy }}'
           runbook_url: docs/runbook.md#the-exchange-takes-most-of-a-step
 
       - alert: ThawNotANumber

@@ -19,13 +19,8 @@ const floatBytes = 4;
 /** Number of output-sized tensors that each activation function saves for the backward pass; 3 if it is not listed. */
 const activationTensors: Readonly<Record<string, number>> = { linear: 0, relu: 1, relu6: 1, softmax: 2 };
 
-/** Quantization and the update process the weights in chunks of this size. */
-const chunkBytesMax = floatBytes * 2 ** 22;
-/** Chunk-sized temporaries of the update, and of quantization for each shard. A float64 tensor counts twice. */
-const updateChunks = 12;
-const quantizationChunks = 3;
-/** With local steps, the update briefly holds a second copy of at most this much of each state vector. */
-const updateCopyBytesMax = 256 * 2 ** 20;
+/** The update replaces the state vectors in chunks of this size. */
+const chunkBytes = 256 * 2 ** 20;
 
 /**
  * The resident weights and optimizer state, plus the largest of an inference block, the last shard's backward pass and
@@ -50,7 +45,7 @@ interface StepVectorBytes {
   readonly held: number;
   /** The gradients of earlier shards, during the last shard's backward pass. */
   readonly waiting: number;
-  /** The peak of the update. */
+  /** The peak of quantization and the update. */
   readonly update: number;
 }
 
@@ -59,14 +54,18 @@ interface StepVectorBytes {
  * its shards take turns on one working copy of the values and optimizer slots, and add up in one int32 vector.
  */
 function stepVectorBytes({ job }: PreparedJob, { stage }: PreparedStage, gradient: number): StepVectorBytes {
-  if (localStepsOf(stage) > 1) {
-    const working = 1 + optimizerSlots(stage.optimizer);
-    const update = gradient + working * Math.min(gradient, updateCopyBytesMax);
-    return { held: (working + 1) * gradient, waiting: 0, update };
-  }
+  const slots = optimizerSlots(stage.optimizer);
+  if (localStepsOf(stage) > 1)
+    return { held: (slots + 2) * gradient, waiting: 0, update: updateBytes(gradient, slots) };
   const shards = Math.ceil(job.data.shards / job.trainers.min);
-  const temporaries = Math.min(gradient, chunkBytesMax) * Math.max(updateChunks, quantizationChunks * shards);
-  return { held: 0, waiting: (shards - 1) * gradient, update: (shards + 1) * gradient + temporaries };
+  const update = Math.max((shards + 1) * gradient, updateBytes(gradient, slots + Number(stage.emaDecay !== null)));
+  return { held: 0, waiting: (shards - 1) * gradient, update };
+}
+
+/** The gradient and the new values, with a new chunk of each other vector. Several chunks of values are then joined. */
+function updateBytes(gradient: number, otherVectors: number): number {
+  const joined = gradient > chunkBytes ? gradient : 0;
+  return 2 * gradient + Math.max(otherVectors * Math.min(gradient, chunkBytes), joined);
 }
 
 /** Number of gradient-sized vectors besides the weights: optimizer slots, the EMA and the L2-SP anchors. */

@@ -146,11 +146,11 @@ test('memory with local steps does not grow with the shards', async () => {
   assert.deepEqual(await memory(2, 8, 1e8), await memory(16, 8, 1e8));
   const [few, many] = [await memory(2, 1, 1e8), await memory(16, 1, 1e8)];
   assert.ok(many.host > few.host && many.gpu > few.gpu);
-  // Per vector: Adam's two slots, the working copy of three, the gradient and the int32 sum. Small vectors are also
-  // copied by the update, and large ones by the backward pass.
+  // Per vector: Adam's two slots, the working copy of three, the gradient and the int32 sum. The update copies
+  // the values, and also the slots if they are small. Very large values are copied again when their chunks are joined.
   const vectors = async (parameters: number) =>
     ((await memory(2, 8, parameters + 1e6)).gpu - (await memory(2, 8, parameters)).gpu) / 4e6;
-  assert.deepEqual([await vectors(1e7), await vectors(1e8), await vectors(1e9)], [7 + 3, 7, 7 + 1]);
+  assert.deepEqual([await vectors(1e7), await vectors(1e8), await vectors(1e9)], [7 + 3, 7 + 1, 7 + 2]);
 });
 
 test("a GPU trainer's host memory does not grow with large activations", async () => {

@@ -3,7 +3,12 @@
 
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { jobCosts, referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
-import { adviseLocalSteps, type LocalStepsLimit, savedShareMin } from '@thaw/common/schedule/local-steps-advice.ts';
+import {
+  adviseLocalSteps,
+  commonLocalSteps,
+  type LocalStepsLimit,
+  savedShareMin,
+} from '@thaw/common/schedule/local-steps-advice.ts';
 import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
 import { exchangeSeconds, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
 import { fitsGpu, withAdvisedShards, withLocalSteps } from './gpu-batches.ts';
@@ -89,13 +94,29 @@ export function gpuEstimate(prepared: PreparedJob, hardware: Hardware, placed: P
   return { ...placed, configured: gpuJobTime(prepared, group), advised: advisedJobTime(sharded, group) };
 }
 
-/** The job's time with the advised local steps in each stage. */
+/** The job's time with the advised local steps: one value for each stage, or one for all stages of a preset. */
 export function advisedJobTime(prepared: PreparedJob, group: GpuGroup): GpuJobTime<AdvisedStageTime> {
   const advice = prepared.stages.map((_, index) => stageAdvice(prepared, index, group));
-  const localSteps = advice.map((one) => one.localSteps);
-  const time = gpuJobTime(withLocalSteps(prepared, localSteps), group);
+  const each = gpuJobTime(
+    withLocalSteps(
+      prepared,
+      advice.map((one) => one.localSteps),
+    ),
+    group,
+  );
+  const time = prepared.hasPreset ? gpuJobTime(withCommonLocalSteps(prepared, each.stages, group), group) : each;
   const stages = time.stages.map((stage, index) => ({ ...stage, limitedBy: advice[index]?.limitedBy ?? null }));
   return { ...time, stages };
+}
+
+function withCommonLocalSteps(prepared: PreparedJob, advised: readonly GpuStageTime[], { gpu }: GpuGroup): PreparedJob {
+  const withAll = (localSteps: number) =>
+    withLocalSteps(
+      prepared,
+      prepared.stages.map(() => localSteps),
+    );
+  const common = withAll(commonLocalSteps(advised));
+  return common.stages.every((stage) => fitsGpu(common, stage, gpu)) ? common : withAll(1);
 }
 
 export function gpuGroup({ topology, machine, ...hardware }: Hardware, { gpus, placement }: Placed): GpuGroup {

@@ -1,9 +1,8 @@
 // Chooses the settings with which a new job finishes soonest on one machine's GPUs. Pure.
 
-import { commonLocalSteps } from '@thaw/common/schedule/local-steps-advice.ts';
 import { trainersToCompare } from '@thaw/common/schedule/scale-estimate.ts';
-import { fitsGpu, withAdvisedShards, withLocalSteps, withShards } from './gpu-batches.ts';
-import { advisedJobTime, gpuGroup, gpuJobTime, type Hardware, worthwhile } from './gpu-scaling.ts';
+import { fitsGpu, withAdvisedShards, withShards } from './gpu-batches.ts';
+import { advisedJobTime, gpuGroup, type Hardware, worthwhile } from './gpu-scaling.ts';
 import type { PreparedJob } from './prepared-job.ts';
 
 export interface GpuSettings {
@@ -30,12 +29,7 @@ function settingsFor(prepared: PreparedJob, hardware: Hardware, gpus: number): O
   // A new job need not keep its batch size exactly, which three or six GPUs rarely divide.
   const sharded =
     withAdvisedShards(prepared, gpus, hardware.gpu) ?? [withShards(prepared, gpus)].find(fits) ?? prepared;
-  const common = commonLocalSteps(advisedJobTime(sharded, group).stages);
-  const local = withLocalSteps(
-    sharded,
-    sharded.stages.map(() => common),
-  );
-  const [job, localSteps] = fits(local) ? [local, common] : [sharded, 1];
-  const { shards, microBatch, seconds } = gpuJobTime(job, group);
+  const { shards, microBatch, seconds, stages } = advisedJobTime({ ...sharded, hasPreset: true }, group);
+  const localSteps = stages[0]?.localSteps ?? 1;
   return { replicas: Math.min(gpus, shards), shards, microBatch, localSteps, seconds };
 }

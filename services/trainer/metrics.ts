@@ -284,7 +284,9 @@ function boardMetrics(registry: Registry, board: ProgressBoard): void {
   gauge('thaw_trainer_generation', 'Generation number of the current trainer group.', () => board.get('generation'));
   gauge('thaw_trainer_stage', 'Index of the stage, from 0.', () => board.get('stage'));
   gauge('thaw_trainer_epoch', 'Job-global epoch, from 0.', () => board.get('epoch'));
-  gauge('thaw_trainer_step', 'Last applied step.', () => board.get('step'));
+  gauge('thaw_trainer_step', 'Last applied step; with local steps, also the progress within a round.', () =>
+    board.get('step'),
+  );
   gauge('thaw_trainer_phase', `Current phase: ${phases.map((name, i) => `${i} ${name}`).join(', ')}.`, () =>
     phases.indexOf(board.phase()),
   );

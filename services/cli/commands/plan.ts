@@ -129,7 +129,7 @@ function planOf(prepared: PreparedJob, { options, times, env }: PlanInputs): { j
   const scale = times && scaleSummary(plan, times, prepared.plan.trainersMax);
   const lines = [
     ...(scaling ? gpuScalingLines(scaling, topology, prepared.hasPreset === true) : stepTimeLines(steps, topology)),
-    ...(scale ? scaleLines(scale) : []),
+    ...(scale && !scaling ? scaleLines(scale) : []),
   ];
   return {
     json: { ...plan, stepTimes: steps, ...(scaling && { gpuScaling: scaling }), ...(scale && { scale }) },

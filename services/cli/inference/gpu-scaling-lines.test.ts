@@ -22,7 +22,9 @@ test('the estimates and the advice fit 80 columns', async (context) => {
     ['advice for short epochs', { stepsPerEpoch: 2, epochs: 200, parameters: [100e6] }, false],
     ['advice for a tiny job', { stepsPerEpoch: 2, epochs: 1, parameters: [100] }, false],
   ] as const) {
-    const lines = gpuScalingLines(gpuScaling(await aLargeGpuJob(folder, size), hardware), defaultTopology, hasPreset);
+    const { hasPreset: _, ...listed } = await aLargeGpuJob(folder, size);
+    const prepared = { ...listed, ...(hasPreset && { hasPreset }) };
+    const lines = gpuScalingLines(gpuScaling(prepared, hardware), defaultTopology, hasPreset);
     assert.ok(lines.every((line) => line.length <= 80));
     const tableEnd = lines.findLastIndex((line) => line.includes('of which exchange'));
     golden(name, lines.slice(name.startsWith('advice') ? tableEnd + 1 : 1));

@@ -1,6 +1,5 @@
 // Formats the part of `thaw plan` that estimates a GPU job's time by number of GPUs, and advises its settings.
 
-import { commonLocalSteps } from '@thaw/common/schedule/local-steps-advice.ts';
 import type { Topology } from '@thaw/common/schedule/scale-estimate.ts';
 import { linkSpeedText, plural, roughTimeText, shortText } from '@thaw/common/text/number-text.ts';
 import {
@@ -98,13 +97,9 @@ function noGainReason({ advised: { stages, seconds } }: GpuEstimate): string {
 /** The advised fields that differ from the job's. */
 function changedSettings({ configured, advised }: GpuEstimate, hasPreset: boolean): string[] {
   const changed = advised.stages.filter(({ localSteps }, i) => localSteps !== configured.stages[i]?.localSteps);
-  const isUniform = new Set(advised.stages.map(({ localSteps }) => localSteps)).size === 1;
-  const localSteps =
-    isUniform || hasPreset
-      ? [
-          `train.localSteps: ${commonLocalSteps(advised.stages)}${isUniform ? '' : ' (a preset has one value for all stages)'}`,
-        ]
-      : changed.map(({ name, localSteps }) => `localSteps: ${localSteps} in stage "${name}"`);
+  const localSteps = hasPreset
+    ? changed.slice(0, 1).map(({ localSteps }) => `train.localSteps: ${localSteps}`)
+    : changed.map(({ name, localSteps }) => `localSteps: ${localSteps} in stage "${name}"`);
   const stageBatches = advised.stages
     .filter(({ microBatch }) => microBatch !== advised.microBatch)
     .map(({ name, microBatch }) => `microBatch: ${microBatch} in stage "${name}"`);
@@ -112,6 +107,6 @@ function changedSettings({ configured, advised }: GpuEstimate, hasPreset: boolea
     ...(advised.shards === configured.shards
       ? []
       : [`data.shards: ${advised.shards}`, `train.microBatch: ${advised.microBatch}`, ...stageBatches]),
-    ...(changed.length === 0 ? [] : localSteps),
+    ...localSteps,
   ];
 }

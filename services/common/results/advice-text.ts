@@ -28,7 +28,7 @@ export function slowExchangeText(slow: SlowExchange__Output): string {
 
 export function slowExchangeRemedy({ localSteps, trainers }: SlowExchange__Output): string {
   return [
-    ...(localSteps > 0 ? [`start again with train.localSteps=${localSteps}`] : []),
+    ...(localSteps > 0 ? [`start again with localSteps: ${localSteps} in that stage`] : []),
     ...(trainers > 0 ? [`scale to ${plural(trainers, 'trainer')}`] : []),
   ].join(', or ');
 }

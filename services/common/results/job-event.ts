@@ -246,7 +246,7 @@ export type LogEntry =
       readonly name: string;
       /** The exchange's share of a step. */
       readonly share: number;
-      /** The remedies: a value for train.localSteps, and a smaller number of trainers. 0 if one does not help. */
+      /** The remedies: the stage's localSteps, and a smaller number of trainers. 0 if one does not help. */
       readonly localSteps: number;
       readonly trainers: number;
     }

@@ -12,7 +12,7 @@ const roundSecondsMax = 60;
 export const savedShareMin = 0.2;
 
 /** The most local steps that are expected to keep the accuracy of a stage with this number of steps. */
-export function accurateLocalStepsMax(stageSteps: number): number {
+function accurateLocalStepsMax(stageSteps: number): number {
   const roundsMin = 16;
   return stageSteps / roundsMin;
 }

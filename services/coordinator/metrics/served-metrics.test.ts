@@ -166,6 +166,6 @@ test('a slow exchange is served with its remedy, and is otherwise absent', async
     return Object.entries(found).filter(([name]) => name.startsWith('slow_exchange_ratio'));
   };
   const [[name, share] = []] = await series({ stage: 'all', share: 0.75, localSteps: 16, trainers: 0 });
-  assert.match(`${name} ${share}`, /stage="all",remedy=".*localSteps=16"} 0\.75$/);
+  assert.match(`${name} ${share}`, /stage="all",remedy=".*localSteps: 16 in that stage"} 0\.75$/);
   assert.deepEqual(await series(null), []);
 });

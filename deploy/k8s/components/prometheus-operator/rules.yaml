@@ -53,7 +53,8 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $labels.finetunejob }}: exchanging gradients takes {{ $value |
-              humanizePercentage }} of a step; {{ $labels.remedy }}"
+              humanizePercentage }} of a step in stage {{ $labels.stage }}; {{
+              $labels.remedy }}"
             runbook_url: docs/runbook.md#the-exchange-takes-most-of-a-step
         - alert: ThawNotANumber
           expr: >

@@ -125,7 +125,7 @@ interface JobParts {
 /** At a learning rate of 0.01 the transformer's loss oscillates, and rounding errors grow with every step. */
 function jobText({ task, model, data, batchNorm }: JobParts): string {
   const stages = [
-    { name: 'frozen', trainable: ['head/**'], epochs: 2 },
+    { name: 'frozen', trainable: ['head/**'], epochs: 2, microBatch: 8, localSteps: 2 },
     { name: 'all-layers', trainable: ['head/**', 'backbone/**'], epochs: 4, batchNorm },
   ];
   return JSON.stringify({

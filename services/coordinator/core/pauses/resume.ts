@@ -31,6 +31,7 @@ export function onResumed(state: JobState, now: number, event: Resumed): Decisio
     ...{ write, engine, generation, directivesIssued, plansIssued, eventSequence, outbox },
     ...(featureGain && { featureGain }),
     ...(state.isPassOver && { isPassOver: state.isPassOver }),
+    ...(isSameReign && state.hasSlowExchangeLogged && { hasSlowExchangeLogged: true }),
     ...(isSameReign && { wanted: state.wanted, members: state.members }),
     ...(isStillSuspended && { suspended: state.suspended, phase: 'Suspended' as const }),
     ...(isStillSuspended && state.paused && { paused: state.paused }),

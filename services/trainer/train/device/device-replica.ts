@@ -3,7 +3,7 @@
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
-import { fusedKernel } from '../../engine/device/device-kernel.ts';
+import { deviceKernel, fusedKernel } from '../../engine/device/device-kernel.ts';
 import type { DeviceGradient } from '../../engine/engine.ts';
 import { constantOf } from '../../engine/tensorflow/tensor-memory.ts';
 import { localRule, type Replica, type ScheduledRound, wordMaxima } from '../rounds/replica.ts';
@@ -32,7 +32,8 @@ export function roundKernels(matrix: DeviceMatrix, { rule, shards }: StepOptions
   const optimizer = deviceOptimizer(matrix, { rule: localRule(rule, shards), isLocal: true });
   const encoding = fusedKernel(matrix.device, 'change', (ops, ...inputs) => changeGraph(ops, kind, inputs));
   const decoding = fusedKernel(matrix.device, 'mean', (ops, ...inputs) => meanGraph(ops, kind, inputs));
-  return { optimizer, encoding, decoding, dispose: () => disposeAll([optimizer, encoding, decoding]) };
+  const zeros = deviceKernel(matrix.device, 'zeros', (ops, like) => [ops.op('ZerosLike', [like])]);
+  return { optimizer, encoding, decoding, zeros, dispose: () => disposeAll([optimizer, encoding, decoding, zeros]) };
 }
 
 export type RoundKernels = ReturnType<typeof roundKernels>;
@@ -116,6 +117,8 @@ export function deviceReplica(
       return step.measured as Totals;
     },
     endShard(shard) {
+      // Every shard adds to a sum, so that XLA compiles one kernel, and rounding cannot depend on the shard's member.
+      words[0] ??= (local[0] as Chunks).map((chunk) => shared.zeros.run(chunk)[0]);
       const constants = [courseTable(options, shared, round, 1), device.upload(keysOf(wordKeys(round, shard)))];
       const read = [matrix.entries, matrix.starts, ...trained(), ...local];
       const totals = matrix.pass({ kernel: shared.encoding, constants, read, replaced: words });

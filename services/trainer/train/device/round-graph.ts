@@ -19,7 +19,7 @@ export interface RoundKind {
 type ChangeInputs = [totals: Node, table: Node, keys: Node, entries: Node, starts: Node, ...states: Node[]];
 
 /**
- * `states` has the shared value and slots, the replica's, and the words of earlier shards if there are any. Returns the
+ * `states` has the shared value and slots, the replica's, and the sum of earlier shards' words. Returns the
  * totals, and the words with this shard's change.
  */
 export function changeGraph(ops: GraphOps, { format, slots }: RoundKind, inputs: Node[]): Node[] {
@@ -39,7 +39,7 @@ export function changeGraph(ops: GraphOps, { format, slots }: RoundKind, inputs:
     const change = sub(momentBits(ops, local[at] as Node), momentBits(ops, shared[at] as Node));
     words = add(mul(words, 2 ** 16), rounded(ops.cast(change, 'float32'), format.momentUnit, 1));
   }
-  const sum = states[0] ? add(words, ops.bitcast(states[0], 'int32')) : words;
+  const sum = add(words, ops.bitcast(states[0] as Node, 'int32'));
   const checked = withNonFiniteMark(ops, totals, { table, entries, isFinite: finiteRows(ops, local) });
   return [checked, ops.bitcast(sum, 'float32')];
 }

@@ -40,8 +40,9 @@ export function updateGraph(ops: GraphOps, kind: UpdateKind, inputs: Node[]): No
   const { clipNorm, emaDecay, optimizer } = kind.rule;
   const { gradient, factors } = gradientOf(ops, kind, inputs as Inputs);
   const g = clipNorm === null ? gradient : mul(gradient, clipFactor(ops, totals, clipNorm));
-  const [stepped, ...slots] = optimizerStep(ops, kind.rule, { w, g, rate: factors.rate, slots: state });
-  const value = sub(stepped, mul(factors.decay, w));
+  const [step, ...slots] = optimizerStep(ops, kind.rule, { g, rate: factors.rate, slots: state });
+  // Subtracted by itself, a decay below 2^-25 of the value would always be rounded away.
+  const value = sub(w, add(step, mul(factors.decay, w)));
   // A replica's state is checked when its shard ends.
   if (kind.isLocal) return [totals, value, ...slots];
   const checked = withNonFiniteMark(ops, totals, { table, entries, isFinite: finiteRows(ops, [value, ...slots]) });
@@ -91,14 +92,13 @@ function gradientOf(ops: GraphOps, { rule, isLocal }: UpdateKind, [, table, entr
 }
 
 interface Operands {
-  readonly w: Node;
   readonly g: Node;
   readonly rate: Node;
   readonly slots: readonly Node[];
 }
 
-/** Returns the value before weight decay, then the slots in the order of slotNames(). */
-function optimizerStep(ops: GraphOps, rule: UpdateRule, { w, g, rate, slots }: Operands): [Node, ...Node[]] {
+/** Returns the step to subtract from the value, then the slots in the order of slotNames(). */
+function optimizerStep(ops: GraphOps, rule: UpdateRule, { g, rate, slots }: Operands): [Node, ...Node[]] {
   const { optimizer, squareFactor = 1 } = rule;
   const { add, sub, mul, div } = ops;
   const sqrt = (x: Node): Node => ops.op('Sqrt', [x]);
@@ -107,24 +107,24 @@ function optimizerStep(ops: GraphOps, rule: UpdateRule, { w, g, rate, slots }: O
   const [first, second] = slots as readonly [Node, Node];
   switch (optimizer.kind) {
     case 'sgd':
-      return [sub(w, mul(rate, g))];
+      return [mul(rate, g)];
     case 'momentum': {
       const step = mul(rate, g);
       const velocity = sub(mul(first, optimizer.momentum), step);
-      return [add(w, optimizer.nesterov ? sub(mul(velocity, optimizer.momentum), step) : velocity), velocity];
+      return [optimizer.nesterov ? sub(step, mul(velocity, optimizer.momentum)) : mul(velocity, -1), velocity];
     }
     case 'adam':
     case 'adamw': {
       const m = add(mul(first, optimizer.beta1), mul(g, 1 - optimizer.beta1));
       const v = meanSquare(second, optimizer.beta2);
-      return [sub(w, div(mul(rate, m), add(sqrt(v), optimizer.epsilon))), m, v];
+      return [div(mul(rate, m), add(sqrt(v), optimizer.epsilon)), m, v];
     }
     case 'rmsprop': {
       const v = meanSquare(first, optimizer.rho);
       const step = div(mul(rate, g), sqrt(add(v, optimizer.epsilon)));
-      if (optimizer.momentum === 0) return [sub(w, step), v];
+      if (optimizer.momentum === 0) return [step, v];
       const accelerated = add(step, mul(second, optimizer.momentum));
-      return [sub(w, accelerated), v, accelerated];
+      return [accelerated, v, accelerated];
     }
     default:
       return assertNever(optimizer, 'optimizer');

@@ -8,7 +8,7 @@ import type { ShardWork } from '../../engine/engine.ts';
 import { invalidStatistics } from '../state/batch-statistics.ts';
 import type { RoundOutcome } from '../step/epoch-work.ts';
 import { isSkipped, nonFiniteParts } from '../step/non-finite.ts';
-import { type RoundObserver, roundObserver } from '../step/observe-step.ts';
+import type { RoundObserver } from '../step/observe-step.ts';
 import type { RunningEpoch } from '../step/running-epoch.ts';
 import type { Replica } from './replica.ts';
 import { readTotals, ShardTotals } from './round-totals.ts';
@@ -20,7 +20,7 @@ interface RunningRound {
   readonly observer: RoundObserver;
 }
 
-export async function trainRound(epoch: RunningEpoch, round: Round): Promise<RoundOutcome> {
+export async function trainRound(epoch: RunningEpoch, round: Round, observer: RoundObserver): Promise<RoundOutcome> {
   const steps = round.last - round.first + 1;
   const learningRates = Array.from({ length: steps }, (_, i) => epoch.learningRateAt(round.first + i));
   const replica = epoch.runtime.beginRound({
@@ -28,7 +28,7 @@ export async function trainRound(epoch: RunningEpoch, round: Round): Promise<Rou
     learningRates,
     maySkip: epoch.runtime.onNonFinite === 'skipStep',
   });
-  const running = { epoch, round, replica, observer: roundObserver(epoch, round) };
+  const running = { epoch, round, replica, observer };
   try {
     const shards: ShardContribution[] = [];
     for (const shard of epoch.shards) shards.push(await trainShard(running, shard));

@@ -21,8 +21,10 @@ export class ShardTotals {
   count = 0;
   loss = 0;
   readonly metrics = { correct: 0 } satisfies StepMetrics;
+  /** The norm in the last applied step. */
+  gradientNorm = 0;
   #penalty = 0;
-  #gradientNorm = 0;
+  #gradientNorms = 0;
   readonly #first: number;
   readonly #steps: BigInt64Array;
 
@@ -36,7 +38,8 @@ export class ShardTotals {
     this.loss += loss;
     for (const name of stepMetrics) this.metrics[name] += metrics[name];
     this.#penalty += penalty;
-    this.#gradientNorm += gradientNorm;
+    this.#gradientNorms += gradientNorm;
+    this.gradientNorm = gradientNorm;
     this.#steps[step - this.#first] = 1n;
   }
 
@@ -48,7 +51,7 @@ export class ShardTotals {
   /** Every shard that has applied a step has the same weight in the average. */
   contribution(shard: number, running: BigInt64Array): ShardContribution {
     const { count, loss, metrics } = this;
-    const integers = [toFixedPoint(this.#penalty), toFixedPoint(this.#gradientNorm), ...this.#steps];
+    const integers = [toFixedPoint(this.#penalty), toFixedPoint(this.#gradientNorms), ...this.#steps];
     const statistics = new BigInt64Array(integers.length + running.length);
     statistics.set(integers);
     statistics.set(running, integers.length);

@@ -9,7 +9,7 @@ import { trainRound } from '../rounds/local-steps.ts';
 import { addRound, requireSamples } from './epoch-sums.ts';
 import type { EpochWork, RoundOutcome } from './epoch-work.ts';
 import { isSkipped, nonFiniteParts } from './non-finite.ts';
-import { observeRound } from './observe-step.ts';
+import { roundObserver } from './observe-step.ts';
 import { type RunningEpoch, startEpoch } from './running-epoch.ts';
 import type { StepClock } from './step-clock.ts';
 import type { ComputedShard } from './training-step.ts';
@@ -34,13 +34,14 @@ export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
   let appliedStep = directive.firstStep - 1;
   let reducedBytes = 0;
   for (const round of roundsOf(directive, localSteps)) {
-    const outcome = await (localSteps === 1 ? trainStep(epoch, round) : trainRound(epoch, round));
+    const observer = roundObserver(epoch, round);
+    const outcome = await (localSteps === 1 ? trainStep(epoch, round) : trainRound(epoch, round, observer));
     const { acknowledgedPlan, bytes } = outcome.reduced;
     sums = addRound(work, sums, outcome);
     appliedStep = round.last;
     reducedBytes += bytes.sent + bytes.received;
     work.applied(appliedStep, sums);
-    observeRound(work, outcome, epoch.clock.lap());
+    observer.finished(outcome, epoch.clock.lap());
     const endStoredBy = appliedStep === directive.lastStep ? directive.snapshotMember : null;
     await checkpoints.afterStep({ term, revision, self, step: appliedStep, acknowledgedPlan, endStoredBy, sums });
     if (checkpoints.isHaltAgreed({ revision, acknowledgedPlan })) break;

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Observation } from '../../comms/messages.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
-import type { EpochWork, RoundOutcome } from './epoch-work.ts';
-import { observeRound } from './observe-step.ts';
+import type { RoundOutcome } from './epoch-work.ts';
+import { roundObserver } from './observe-step.ts';
+import type { RunningEpoch } from './running-epoch.ts';
 
 const reduced = { count: 8, loss: 4, bytes: { sent: 30, received: 12 }, acknowledgedPlan: 0 };
 
@@ -11,13 +12,26 @@ function aTrainer(hasAccuracy = true) {
   const board = progressBoard(newBoardBuffer());
   const observed: Observation[] = [];
   const link = { board, observe: (one: Observation) => observed.push(one) };
-  const steps = (step: number, given: Partial<RoundOutcome> = {}, exchange = 1, { generation = 5, stage = 1 } = {}) => {
-    const work = {
+  const clock = { milliseconds: 0 };
+  const workOf = ({ generation = 5, stage = 1 } = {}) =>
+    ({
       link,
       directive: { stage, epoch: 2 },
-      generation: { number: generation },
+      generation: { number: generation, shardOwners: [0, 1] },
       runtime: { layout: { length: 10 }, bits: 32, hasAccuracy },
-    } as unknown as EpochWork;
+      shards: [0],
+      log: { debug: () => {} },
+      now: () => clock.milliseconds,
+      learningRateAt: () => 0.01,
+    }) as unknown as RunningEpoch;
+  const begin = (first: number, last: number) => roundObserver(workOf(), { first, last });
+  const steps = (
+    step: number,
+    given: Partial<RoundOutcome> = {},
+    exchange = 1,
+    position = {},
+    begun?: ReturnType<typeof begin>,
+  ) => {
     const outcome: RoundOutcome = {
       round: { first: step, last: step },
       reduced,
@@ -28,9 +42,10 @@ function aTrainer(hasAccuracy = true) {
       stepsNonFinite: 0,
       samples: 4,
     };
-    observeRound(work, { ...outcome, ...given }, { data: 0.5, features: 0.25, compute: 1, exchange, apply: 0.25 });
+    const observer = begun ?? roundObserver(workOf(position), given.round ?? outcome.round);
+    observer.finished({ ...outcome, ...given }, { data: 0.5, features: 0.25, compute: 1, exchange, apply: 0.25 });
   };
-  return { board, observed, steps };
+  return { board, observed, steps, begin, clock };
 }
 
 test('the board shows the loss with its penalty, the accuracy, and the total throughput', () => {
@@ -59,6 +74,24 @@ test('the times of a round are spread over its steps', () => {
   const [observation] = observed;
   assert.ok(observation?.kind === 'round');
   assert.deepEqual([observation.steps, observation.seconds.compute], [4, 0.25]);
+});
+
+test('only a first round shows local values, and its times stay out of the averages', () => {
+  const { board, steps, begin, clock } = aTrainer();
+  const shown = () =>
+    (['step', 'loss', 'gradientNorm', 'samplesPerSecond', 'ownSeconds'] as const).map((field) => board.get(field));
+  const sums = { count: 8, loss: 16, metrics: { correct: 4 }, gradientNorm: 7 };
+  const first = begin(1, 4);
+  clock.milliseconds = 1000;
+  first.stepped({ shard: 0, step: 2 }, sums);
+  assert.deepEqual(shown(), [2, 2, 7, 16, 0]);
+  steps(4, {}, 1, {}, first);
+  assert.deepEqual(shown(), [4, 0.625, 3, 8 / 3, 0]);
+  const second = begin(5, 8);
+  second.stepped({ shard: 0, step: 8 }, sums);
+  assert.deepEqual(shown(), [7, 0.625, 3, 8 / 3, 0]);
+  steps(8, {}, 1, {}, second);
+  assert.equal(board.get('ownSeconds'), 0.5);
 });
 
 test('a step without samples or with an infinite loss keeps the last loss, and is still reported', () => {

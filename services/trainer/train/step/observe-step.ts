@@ -4,19 +4,57 @@
 import type { StepMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import type { Round } from '@thaw/common/schedule/rounds.ts';
 import type { StepPart } from '../../comms/messages.ts';
-import type { EpochWork, RoundOutcome } from './epoch-work.ts';
+import type { RoundOutcome } from './epoch-work.ts';
 import type { RunningEpoch } from './running-epoch.ts';
 
 type Seconds = Readonly<Record<StepPart, number>>;
-type Observer = Pick<EpochWork, 'link' | 'directive' | 'generation' | 'runtime'>;
+type Observed = Pick<
+  RunningEpoch,
+  'link' | 'directive' | 'generation' | 'runtime' | 'shards' | 'log' | 'now' | 'learningRateAt'
+>;
 
-export function observeRound(work: Observer, outcome: RoundOutcome, roundSeconds: Seconds): void {
+export interface RoundObserver {
+  /** Keeps the progress moving during a round of local steps. `sums` are those of the shard in this round. */
+  stepped(at: LocalStep, sums: LocalSums): void;
+  finished(outcome: RoundOutcome, seconds: Seconds): void;
+}
+
+interface LocalStep {
+  readonly shard: number;
+  readonly step: number;
+}
+
+interface LocalSums {
+  readonly count: number;
+  readonly loss: number;
+  readonly metrics: StepMetrics;
+  /** The norm in the shard's last applied step. */
+  readonly gradientNorm: number;
+}
+
+interface ObservedRound extends Round {
+  /** The first round of a generation or stage includes compilation, so its times are left out of the averages. */
+  readonly isFirst: boolean;
+  readonly started: number;
+}
+
+export function roundObserver(work: Observed, round: Round): RoundObserver {
+  const { link, directive, generation } = work;
+  const isFirst = link.board.get('generation') !== generation.number || link.board.get('stage') !== directive.stage;
+  const observed = { ...round, isFirst, started: work.now() };
+  return {
+    stepped: (at, sums) => observeLocalStep(work, observed, at, sums),
+    finished: (outcome, seconds) => observeRound(work, observed, outcome, seconds),
+  };
+}
+
+function observeRound(work: Observed, round: ObservedRound, outcome: RoundOutcome, roundSeconds: Seconds): void {
   const { link, runtime } = work;
-  const { round, reduced, metrics, applied, learningRate, samples, stepsNonFinite } = outcome;
+  const { reduced, metrics, applied, learningRate, samples, stepsNonFinite } = outcome;
   const steps = round.last - round.first + 1;
   const seconds = Object.fromEntries(Object.entries(roundSeconds).map(([part, all]) => [part, all / steps])) as Seconds;
   link.board.set({
-    ...smoothedTimes(work, seconds),
+    ...(round.isFirst ? unknownTimes : smoothedTimes(work, seconds)),
     gradientBytes: (runtime.layout.length * runtime.bits) / 8,
     ...positionOf(work, round.last),
     stepSeconds: sumOf(seconds),
@@ -32,58 +70,41 @@ export function observeRound(work: Observer, outcome: RoundOutcome, roundSeconds
   link.observe({ kind: 'round', steps, stepsNonFinite, samples, reducedBytes, seconds });
 }
 
-export interface RoundObserver {
-  /** Reports a local step, with the sums of its shard in this round. */
-  stepped(at: { readonly shard: number; readonly step: number }, sums: LocalSums): void;
+/** The position follows this member's own shards. The round's last step awaits the all-reduce. */
+function observeLocalStep(work: Observed, round: ObservedRound, { shard, step }: LocalStep, sums: LocalSums): void {
+  const { link, shards, runtime, generation } = work;
+  const { first, last, isFirst } = round;
+  const steps = (shards.indexOf(shard) * (last - first + 1) + step - first + 1) / shards.length;
+  const reached = Math.min(last - 1, first - 1 + Math.floor(steps));
+  work.log.debug({ step, shard }, 'local step');
+  link.board.set({
+    ...positionOf(work, reached),
+    ...(isFirst && unknownTimes),
+    learningRate: work.learningRateAt(Math.max(first, reached)),
+  });
+  // Later rounds keep the last round's values, which cover all shards and the all-reduce.
+  if (!isFirst || sums.count === 0) return;
+  const stepSeconds = (work.now() - round.started) / 1000 / steps;
+  const batch = (generation.shardOwners.length * sums.count) / (step - first + 1);
+  link.board.set({
+    loss: sums.loss / sums.count,
+    accuracy: runtime.hasAccuracy ? sums.metrics.correct / sums.count : Number.NaN,
+    gradientNorm: sums.gradientNorm,
+    stepSeconds,
+    samplesPerSecond: batch / Math.max(stepSeconds, 1e-9),
+  });
 }
 
-interface LocalSums {
-  readonly count: number;
-  readonly loss: number;
-  readonly metrics: StepMetrics;
-}
-
-/** Keeps the progress moving during a round, from this member's own shards. The round's last step awaits the all-reduce. */
-export function roundObserver(work: RunningEpoch, { first, last }: Round): RoundObserver {
-  const { link, shards, runtime, now } = work;
-  const started = now();
-  return {
-    stepped({ shard, step }, { count, loss, metrics }) {
-      const steps = (shards.indexOf(shard) * (last - first + 1) + step - first + 1) / shards.length;
-      const reached = Math.min(last - 1, first - 1 + Math.floor(steps));
-      const isFirst = isFirstRound(work);
-      work.log.debug({ step, shard }, 'local step');
-      link.board.set({
-        ...positionOf(work, reached),
-        ...(isFirst && { ownSeconds: 0, exchangeSeconds: 0 }),
-        learningRate: work.learningRateAt(Math.max(first, reached)),
-      });
-      // Later rounds keep the last round's values, which cover all shards and the all-reduce.
-      if (link.board.get('ownSeconds') > 0 || count === 0) return;
-      const accuracy = runtime.hasAccuracy ? metrics.correct / count : Number.NaN;
-      link.board.set({ loss: loss / count, accuracy, stepSeconds: (now() - started) / 1000 / steps });
-    },
-  };
-}
-
-function positionOf({ generation, directive }: Observer, step: number) {
+function positionOf({ generation, directive }: Observed, step: number) {
   return { generation: generation.number, stage: directive.stage, epoch: directive.epoch, step };
-}
-
-function isFirstRound({ link: { board }, directive, generation }: Observer): boolean {
-  return board.get('generation') !== generation.number || board.get('stage') !== directive.stage;
 }
 
 /** Weight of the latest round in the moving average of step times. */
 const smoothing = 0.2;
+const unknownTimes = { ownSeconds: 0, exchangeSeconds: 0 };
 
-/**
- * Moving averages of the local and exchange time per step. A generation's or stage's first step is skipped if it is a
- * round of its own, because it includes compilation.
- */
-function smoothedTimes(work: Observer, { exchange, ...own }: Seconds) {
-  const { board } = work.link;
-  if (isFirstRound(work)) return { ownSeconds: 0, exchangeSeconds: 0 };
+/** Moving averages of the local and exchange time per step. */
+function smoothedTimes({ link: { board } }: Observed, { exchange, ...own }: Seconds) {
   const smoothed = (before: number, now: number): number => (before === 0 ? now : before + smoothing * (now - before));
   return {
     ownSeconds: smoothed(board.get('ownSeconds'), sumOf(own)),

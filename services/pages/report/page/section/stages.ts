@@ -52,6 +52,7 @@ ${factList([
   ],
   ['epochs', `${stage.epochs}${bestInStage > 0 && bestInStage <= stage.epochs ? `, best: epoch ${bestInStage}` : ''}`],
   ['steps', groupedText(stage.steps)],
+  ...(resolved?.localSteps ? [['local steps', groupedText(resolved.localSteps)] as const] : []),
   ...reusedFacts(stage),
   [stage.reused ? 'original time' : 'time', durationWithUnits(stage.seconds)],
   ['gradients reduced', bytesText(bytes)],
