@@ -19,20 +19,21 @@ const spec = {
 };
 
 describe('a linear probe', { skip: await skipWithoutEngine() }, () => {
-  it('has one digest on the host path, on the device path, and with a trainer that joins later', async (context) => {
-    const folder = await temporaryFolder(context);
-    await writeTinyJob(folder, { changes: { spec } });
-    const options = { folder, ownNetwork: false, ownDisks: false };
-    const planned = [{ fault: killOne, when: { step: 2, delayMilliseconds: 0 }, random: seededRandom(1, 'pace') }];
-    // The third generation includes the killed trainer's replacement.
-    const slow = { from: 2, until: { event: 'generationStarted', nth: 3, delayMilliseconds: 0 } } as const;
-    const disturbed = await play({ seed: 1, trainers: 2, planned }, { ...options, name: 'disturbed', slow });
-    process.env.THAW_TEST_DEVICE_PATH = '1';
-    context.after(() => delete process.env.THAW_TEST_DEVICE_PATH);
-    const alone = await play({ seed: 1, trainers: 1, planned: [] }, { ...options, name: 'alone' });
-    for (const { ended } of [alone, disturbed]) assert.equal(ended?.status, 0, ended?.said);
-    for (const { kind, trainers, firstStep } of disturbed.events)
-      if (kind === 'generationStarted') context.diagnostic(`step ${firstStep}: ${trainers}`);
-    assert.deepEqual([disturbed.weightsDigest, disturbed.happened.length], [alone.weightsDigest, 1]);
-  });
+  for (const path of ['host', 'device']) {
+    it(`has one digest alone and with a trainer that joins later, on the ${path} path`, async (context) => {
+      process.env.THAW_TEST_DEVICE_PATH = path === 'device' ? '1' : '';
+      const folder = await temporaryFolder(context);
+      await writeTinyJob(folder, { changes: { spec } });
+      const options = { folder, ownNetwork: false, ownDisks: false };
+      const planned = [{ fault: killOne, when: { step: 2, delayMilliseconds: 0 }, random: seededRandom(1, 'pace') }];
+      // The third generation includes the killed trainer's replacement.
+      const slow = { from: 2, until: { event: 'generationStarted', nth: 3, delayMilliseconds: 0 } } as const;
+      const disturbed = await play({ seed: 1, trainers: 2, planned }, { ...options, name: 'disturbed', slow });
+      const alone = await play({ seed: 1, trainers: 1, planned: [] }, { ...options, name: 'alone' });
+      for (const { ended } of [alone, disturbed]) assert.equal(ended?.status, 0, ended?.said);
+      for (const { kind, trainers, firstStep } of disturbed.events)
+        if (kind === 'generationStarted') context.diagnostic(`step ${firstStep}: ${trainers}`);
+      assert.deepEqual([disturbed.weightsDigest, disturbed.happened.length], [alone.weightsDigest, 1]);
+    });
+  }
 });
