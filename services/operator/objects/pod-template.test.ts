@@ -105,7 +105,13 @@ it('every pod has the users of the settings, and only trainers may be evicted by
     );
   assert.deepEqual([users('thaw'), users('cluster')], [Array(3).fill(65_532), Array(3).fill(undefined)]);
   assert.deepEqual(
-    templates({}).map(({ metadata }) => metadata?.annotations),
-    [undefined, undefined, { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' }],
+    templates({}).map(({ metadata }) => metadata?.annotations?.['cluster-autoscaler.kubernetes.io/safe-to-evict']),
+    [undefined, undefined, 'true'],
   );
+});
+
+it('connections between trainers bypass an Istio sidecar', () => {
+  const annotations = templates({}).at(-1)?.metadata?.annotations;
+  for (const direction of ['Inbound', 'Outbound'])
+    assert.equal(annotations?.[`traffic.sidecar.istio.io/exclude${direction}Ports`], '7002,7004');
 });

@@ -40,8 +40,10 @@ describe('a trainer asks its node', () => {
     assert.deepEqual(asked(), { 'nvidia.com/gpu': 1 });
     assert.deepEqual(asked({ memory: '9Gi' }), { 'nvidia.com/gpu': 1 });
     assert.deepEqual(asked({ 'nvidia.com/gpu': 1 }), { 'nvidia.com/gpu': 1 });
-    for (const name of ['nvidia.com/mig-1g.10gb', 'nvidia.com/gpu.shared'])
+    for (const name of ['nvidia.com/mig-1g.10gb', 'nvidia.com/gpu.shared', 'nvidia.com/a100'])
       assert.equal(asked({ [name]: 1 }), undefined);
+    for (const adapter of ['hostdev', 'sriov-legacy', 'rdma_shared_device_a', 'mlnxnics', 'ib0', 'roce_gdr'])
+      assert.deepEqual(asked({ [`nvidia.com/${adapter}`]: 1 }), { 'nvidia.com/gpu': 1 }, adapter);
   });
 });
 

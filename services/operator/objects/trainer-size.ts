@@ -39,10 +39,7 @@ export function trainerSize({ spec }: FineTuneJob, needs: TrainerNeeds__Output |
   const defaultRequests = Object.entries(estimates).filter(
     ([name]) => requests[name] === undefined && limits[name] === undefined,
   );
-  // A slice of a GPU (MIG), or a share of one, has a resource name of its own, and excludes whole GPUs.
-  const hasPartialGpu = Object.keys({ ...requests, ...limits }).some(
-    (name) => /^nvidia\.com\//.test(name) && name !== gpuName,
-  );
+  const hasPartialGpu = Object.keys({ ...requests, ...limits }).some(isOtherGpuName);
   const needsLimit = gpus > 0 && !hasPartialGpu && !hasClaims(template);
   return {
     resources: { requests: Object.fromEntries(defaultRequests), ...(needsLimit && { limits: { [gpuName]: gpus } }) },
@@ -51,6 +48,15 @@ export function trainerSize({ spec }: FineTuneJob, needs: TrainerNeeds__Output |
       ...inBytes('THAW_DISK_BYTES', disk && disk * diskShare),
     },
   };
+}
+
+/**
+ * Whether a resource is a MIG instance, a shared GPU or a GPU under another name, and so replaces the request for
+ * nvidia.com/gpu. Administrators choose such names freely, so only the usual names of network adapters are excluded.
+ */
+function isOtherGpuName(name: string): boolean {
+  const isAdapter = /hostdev|sriov|rdma|roce|infiniband|mlnx|mlx|[/_-](ib|nic|net|vf)s?([\d_-]|$)/i.test(name);
+  return name.startsWith('nvidia.com/') && name !== gpuName && !isAdapter;
 }
 
 /** Whether the trainer's container gets devices by Dynamic Resource Allocation. The template is not validated. */

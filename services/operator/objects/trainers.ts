@@ -29,6 +29,14 @@ const certificatesFolder = '/certs';
 const cacheFolder = '/cache';
 /** Seconds for storing the state, and for another trainer to take over, when a node is drained. */
 const graceSecondsDefault = 30;
+/**
+ * Trainers connect to each other's pod addresses, with their own mutual TLS. An Istio sidecar does not recognize such a
+ * destination, so a STRICT policy would reject the connection.
+ */
+const sidecarBypass = {
+  'traffic.sidecar.istio.io/excludeInboundPorts': `${ports.blobs},${ports.gradients}`,
+  'traffic.sidecar.istio.io/excludeOutboundPorts': `${ports.blobs},${ports.gradients}`,
+};
 
 export function trainerObjects(
   job: FineTuneJob,
@@ -69,7 +77,7 @@ export function trainerObjects(
       ...(shared.length > 0 && { labels: workspaceLabel(claimOf(job)) }),
       ...packing(job),
       ...(isOnOneNode && { affinity: workspaceAffinity(claimOf(job)) }),
-      annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' },
+      annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true', ...sidecarBypass },
     },
     { ...job.spec.trainers, tolerations: gpus > 0 ? [gpuToleration, ...tolerations] : tolerations },
   );
