@@ -29,6 +29,8 @@ it('reads the modules of old and new library versions, and defaults to mean pool
     'modules.json': modules('Transformer', 'Pooling'),
     '1_Pooling/config.json': { pooling_mode: 'lasttoken' },
     'tokenizer_config.json': { model_max_length: 128 },
+    'sentence_bert_config.json': { processing_kwargs: {}, modality_config: { text: { method: 'forward' } } },
+    'config_sentence_transformers.json': { truncate_dim: null },
   };
   assert.deepEqual(await stepsOf(context, later), {
     pooling: 'last',
@@ -36,7 +38,8 @@ it('reads the modules of old and new library versions, and defaults to mean pool
     texts: 'trimmed',
     tokensMax: 128,
   });
-  assert.deepEqual(await stepsOf(context, {}), { pooling: 'mean', isNormalised: false, texts: 'trimmed' });
+  const plainDecoder = { 'config.json': { architectures: ['LlamaForCausalLM'] } };
+  assert.deepEqual(await stepsOf(context, plainDecoder), { pooling: 'mean', isNormalised: false, texts: 'trimmed' });
 });
 
 it('accepts both names of each pooling mode, and an empty default prompt', async (context) => {
@@ -68,6 +71,9 @@ it('rejects modules that would give different embeddings than the library', asyn
     [{ 'modules.json': modules('Transformer', 'Pooling', 'Dense') }, /modules\.json: .*Transformer, Pooling, Dense/],
     [{ '1_Pooling/config.json': { pooling_mode: ['mean', 'max'] } }, /found the pooling "mean and max"/],
     [{ 'config_sentence_transformers.json': { default_prompt_name: 'q', prompts: { q: 'Q: ' } } }, /prompt "q"/],
+    [{ 'config_sentence_transformers.json': { truncate_dim: 128 } }, /truncate_dim: 128/],
+    [{ 'sentence_bert_config.json': { processing_kwargs: { text: { max_length: 9 } } } }, /processing_kwargs/],
+    [{ 'sentence_bert_config.json': { modality_config: { text: {}, message: {} } } }, /modality_config\.message/],
     [{ 'modules.json': [{ type: 'Pooling', path: '../elsewhere' }] }, /modules\.json: 0\.path: /],
   ] as const;
   for (const [changes, message] of cases) await assert.rejects(stepsOf(context, { ...usual, ...changes }), { message });

@@ -21,9 +21,15 @@ export interface SentenceOptions extends SnapshotOptions {
 }
 
 const modulesSchema = z.array(z.object({ type: z.string(), path: z.string().regex(/^(\w[\w-]*)?$/) }));
-const sentenceBertSchema = z.object({ max_seq_length: z.int().min(8).nullish(), do_lower_case: z.boolean().nullish() });
+const sentenceBertSchema = z.object({
+  max_seq_length: z.int().min(8).nullish(),
+  do_lower_case: z.boolean().nullish(),
+  processing_kwargs: z.record(z.string(), z.record(z.string(), z.unknown()).nullable()).nullish(),
+  modality_config: z.record(z.string(), z.unknown()).nullish(),
+});
 const tokenizerSchema = z.object({ model_max_length: z.number().min(8).nullish() });
-const promptSchema = z.object({
+const libraryConfigSchema = z.object({
+  truncate_dim: z.int().nullish(),
   default_prompt_name: z.string().nullish(),
   prompts: z.record(z.string(), z.string().nullable()).nullish(),
 });
@@ -41,8 +47,9 @@ const poolings: ReadonlyMap<string, Pooling> = new Map([
 ]);
 
 /**
- * Reads a source's modules. A model without modules.json gets mean pooling, as in the library. Throws NotSupported,
- * ModelInvalid or a download error.
+ * Reads a source's modules. Texts are trimmed, and a model without modules.json gets mean pooling. Both differ from
+ * version 6 of the library (docs/results.md), and stored embeddings depend on both. Throws NotSupported, ModelInvalid or
+ * a download error.
  */
 export async function sentenceModules(source: string, options: SentenceOptions): Promise<SentenceModules> {
   const fileOf = filesOf(source, options);
@@ -69,10 +76,17 @@ export async function sentenceModules(source: string, options: SentenceOptions):
   const chosen = Object.keys(config).filter((key) => key.startsWith('pooling_mode_') && config[key] === true);
   const modes = [config.pooling_mode ?? chosen.map((key) => key.slice('pooling_mode_'.length))].flat().join(' and ');
   const pooling = poolings.get(modes) ?? refuse(poolingConfig, `the pooling "${modes}"`, 'mean, max, cls or lasttoken');
-  const promptsConfig = 'config_sentence_transformers.json';
-  const { default_prompt_name: prompt, prompts } = (await read(promptsConfig, promptSchema)) ?? {};
-  if (prompt && prompts?.[prompt]) refuse(promptsConfig, `the default prompt "${prompt}"`, 'a model without one');
-  const sentenceBertConfig = await read('sentence_bert_config.json', sentenceBertSchema);
+  const libraryFile = 'config_sentence_transformers.json';
+  const { default_prompt_name: prompt, prompts, truncate_dim } = (await read(libraryFile, libraryConfigSchema)) ?? {};
+  if (prompt && prompts?.[prompt]) refuse(libraryFile, `the default prompt "${prompt}"`, 'a model without one');
+  if (truncate_dim) refuse(libraryFile, `truncate_dim: ${truncate_dim}`, 'a model without it');
+  const sentenceBertFile = 'sentence_bert_config.json';
+  const sentenceBertConfig = await read(sentenceBertFile, sentenceBertSchema);
+  const { processing_kwargs: processing, modality_config: modalities } = sentenceBertConfig ?? {};
+  if (Object.keys({ ...processing?.common, ...processing?.text }).length > 0)
+    refuse(sentenceBertFile, 'processing_kwargs, which change the tokenization', 'a model without them');
+  if (modalities && 'message' in modalities)
+    refuse(sentenceBertFile, 'modality_config.message, which applies a chat template', 'a model without it');
   const tokensMax =
     sentenceBertConfig?.max_seq_length ?? (await read('tokenizer_config.json', tokenizerSchema))?.model_max_length;
   return {
