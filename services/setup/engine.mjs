@@ -59,7 +59,7 @@ export async function fetchEngine(env) {
   await mkdir(work, { recursive: true });
   const libraries = Object.keys(pin.wheels[platformName()].libraryBytes).map((name) => `tensorflow/${name}`);
   await unpackWheel(pin, work, libraries);
-  // TensorFlow looks for ptxas and libdevice in nvidia/, next to its own folder.
+  // TensorFlow's RUNPATH expects the libraries in nvidia/, next to its own folder.
   if (pin === tensorflowGpu) for (const cuda of cudaLibraries) await unpackWheel(cuda, work, ['nvidia/']);
   await rm(target, { recursive: true, force: true });
   await rename(work, target);

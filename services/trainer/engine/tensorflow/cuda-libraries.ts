@@ -35,6 +35,11 @@ export function isCudaBuild(tensorflow: string): boolean {
   return existsSync(nvidiaPath(tensorflow));
 }
 
+/** The folder with the pinned ptxas and libdevice; null for the CPU build. */
+export function cudaCompilerFolder(tensorflow: string | null): string | null {
+  return tensorflow !== null && isCudaBuild(tensorflow) ? nvidiaPath(tensorflow, 'cuda_nvcc') : null;
+}
+
 /** Full paths of the NVIDIA libraries in load order; none for the CPU build. */
 export function cudaLibraryFiles(tensorflow: string): string[] {
   return isCudaBuild(tensorflow) ? cudaLibraryPaths.map((name) => nvidiaPath(tensorflow, name)) : [];

@@ -38,9 +38,16 @@ it('uses only the given GPU, deterministically and with memory growth', () => {
     CUDA_CACHE_PATH: '/cache/cuda',
     TF_DETERMINISTIC_OPS: '1',
     CUBLAS_WORKSPACE_CONFIG: ':4096:8',
+    TF_CUDNN_USE_AUTOTUNE: '0',
     XLA_FLAGS: '--xla_gpu_enable_command_buffer=',
     TF_FORCE_GPU_ALLOW_GROWTH: 'true',
   });
+});
+
+it("quotes the compiler's folder for XLA", () => {
+  const env: NodeJS.ProcessEnv = {};
+  setEnvironment(env, { threads: 1, gpus: 1, compilerFolder: '/a b/"c"\\d' });
+  assert.equal(env.XLA_FLAGS, '--xla_gpu_enable_command_buffer= --xla_gpu_cuda_data_dir="/a b/\\"c\\"\\\\d"');
 });
 
 it('silences TensorFlow by default, and preserves logging and GPU allocator settings', () => {

@@ -12,17 +12,23 @@ const affectsNumerics = /^(TF_|XLA_|ONEDNN_|DNNL_|CUBLAS_|CUDNN_|NVIDIA_TF32_OVE
 /** Variables that only affect logging and GPU memory allocation. */
 const harmless = /^(TF_CPP_|TF_GPU_ALLOCATOR$|ONEDNN_VERBOSE|CUBLAS_LOG|CUDNN_LOG)/;
 
+export interface LibrarySettings extends Omit<EngineOptions, 'kind'> {
+  /** The folder with the pinned ptxas and libdevice. */
+  readonly compilerFolder?: string | null;
+}
+
 /**
  * Prepares `env`, the environment of the process that will load the library. TensorFlow announces oneDNN on stderr at
  * any log level; the trainer's parent process filters out that line.
  */
-export function setEnvironment(env: NodeJS.ProcessEnv, { threads, gpus, products }: Omit<EngineOptions, 'kind'>): void {
+export function setEnvironment(env: NodeJS.ProcessEnv, settings: LibrarySettings): void {
+  const { threads, gpus } = settings;
   for (const name of Object.keys(env)) if (affectsNumerics.test(name) && !harmless.test(name)) delete env[name];
   Object.assign(env, {
     TF_NUM_INTRAOP_THREADS: String(threads),
     TF_NUM_INTEROP_THREADS: '1',
     TF_ENABLE_ONEDNN_OPTS: '1',
-    ...(gpus > 0 ? gpuVariables(env, allowsTf32(products)) : { CUDA_VISIBLE_DEVICES: '-1' }),
+    ...(gpus > 0 ? gpuVariables(env, settings) : { CUDA_VISIBLE_DEVICES: '-1' }),
   });
   env.TF_CPP_MIN_LOG_LEVEL ??= '2';
 }
@@ -32,15 +38,23 @@ export function allowsTf32(products: EngineOptions['products']): boolean {
   return products !== 'float32';
 }
 
-function gpuVariables({ THAW_CACHE, CUDA_CACHE_PATH }: NodeJS.ProcessEnv, tf32: boolean): NodeJS.ProcessEnv {
+function gpuVariables(env: NodeJS.ProcessEnv, { products, compilerFolder }: LibrarySettings): NodeJS.ProcessEnv {
+  const { THAW_CACHE, CUDA_CACHE_PATH } = env;
+  const xlaFlags = [
+    // XLA would record several fused kernels as a CUDA graph, which has to be updated whenever their tensors move.
+    '--xla_gpu_enable_command_buffer=',
+    // TensorFlow would prefer a CUDA toolkit on PATH or in /usr/local/cuda, whose kernels may round differently.
+    ...(compilerFolder ? [`--xla_gpu_cuda_data_dir="${compilerFolder.replace(/["\\]/g, '\\$&')}"`] : []),
+  ];
   return {
     TF_DETERMINISTIC_OPS: '1',
     // TensorFlow requests TF32 by default, and its C API has no switch for that.
-    ...(!tf32 && { NVIDIA_TF32_OVERRIDE: '0' }),
+    ...(!allowsTf32(products) && { NVIDIA_TF32_OVERRIDE: '0' }),
     // cuBLAS is deterministic only with a fixed workspace.
     CUBLAS_WORKSPACE_CONFIG: ':4096:8',
-    // XLA would record several fused kernels as a CUDA graph, which has to be updated whenever their tensors move.
-    XLA_FLAGS: '--xla_gpu_enable_command_buffer=',
+    // Autotuning would skip the algorithms whose workspace does not fit, so results would depend on free memory.
+    TF_CUDNN_USE_AUTOTUNE: '0',
+    XLA_FLAGS: xlaFlags.join(' '),
     // Without this, the first process reserves nearly all GPU memory.
     TF_FORCE_GPU_ALLOW_GROWTH: 'true',
     // The driver caches kernels that it compiles, which can take minutes: in the home folder a container would lose

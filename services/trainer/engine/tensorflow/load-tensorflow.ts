@@ -12,7 +12,7 @@ import type { EngineClass, EngineOptions } from '../engine.ts';
 import { runtimeVersions } from '../runtime-versions.ts';
 import { TensorflowBackend } from './backend.ts';
 import { cpuFeatures } from './cpu-features.ts';
-import { isCudaBuild, loadCudaLibraries } from './cuda-libraries.ts';
+import { cudaCompilerFolder, isCudaBuild, loadCudaLibraries } from './cuda-libraries.ts';
 import { describeGpu, gpuMemoryReader } from './describe-gpu.ts';
 import { hasGpu } from './graph.ts';
 import { registerKernels } from './kernels.ts';
@@ -29,7 +29,7 @@ export async function loadTensorflow({ threads, gpus, products }: EngineOptions)
     preloadedThreads === undefined || (preloadedThreads === threads && gpus === 0),
     `TensorFlow was loaded for ${preloadedThreads} threads`,
   );
-  setEnvironment(process.env, { threads, gpus, products });
+  setEnvironment(process.env, { threads, gpus, products, compilerFolder: cudaCompilerFolder(tensorflowLibrary()) });
   const library = openLibrary(gpus);
   if (gpus === 0) disableSpinning(library);
   const isOnGpu = gpus > 0 && hasGpu(library);
