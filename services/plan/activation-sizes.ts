@@ -1,27 +1,32 @@
 // Counts the floats that a model's layers produce for one sample, for the estimates of memory and time. Pure.
 
-import { scoresMax } from '@thaw/common/layers/attention.ts';
+import { attentionScores, scoresMax } from '@thaw/common/layers/attention.ts';
 import type { Layer } from '@thaw/common/layers/layer.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { outputLayer } from '@thaw/common/model/model-output.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import type { PreparedJob } from './prepared-job.ts';
 
+/** Paths of the layers whose outputs have one value per token of the vocabulary, in a language model. */
+export function logitLayers(graph: Graph): ReadonlySet<string> {
+  return new Set([graph.output, ...(outputLayer(graph)?.inputs ?? [])]);
+}
+
 /** The graph with logits only at the positions that have a loss. Vocabulary logits are the largest activation. */
 export function withLossPositions({ graph, askedMax }: Pick<PreparedJob, 'graph' | 'askedMax'>): Graph {
   if (askedMax === undefined) return graph;
-  const logitLayers = new Set([graph.output, ...(outputLayer(graph)?.inputs ?? [])]);
+  const logits = logitLayers(graph);
   const layers = graph.layers.map((layer) =>
-    logitLayers.has(layer.path) ? { ...layer, outputShape: [askedMax, ...layer.outputShape.slice(1)] } : layer,
+    logits.has(layer.path) ? { ...layer, outputShape: [askedMax, ...layer.outputShape.slice(1)] } : layer,
   );
   return { ...graph, layers };
 }
 
 /**
  * Most floats of one sample that are in memory at once while the layers run in inference; each output is freed after
- * its last reader.
+ * its last reader. `shareOf` gives the part of a layer's floats that exists at once, if it runs in chunks.
  */
-export function largestLive({ layers }: Graph, paths: readonly string[]): number {
+export function largestLive({ layers }: Graph, paths: readonly string[], shareOf = (_layer: Layer) => 1): number {
   const wanted = new Set(paths);
   const lastReader = new Map<string, number>();
   for (const [index, { inputs }] of layers.entries()) for (const input of inputs) lastReader.set(input, index);
@@ -31,8 +36,9 @@ export function largestLive({ layers }: Graph, paths: readonly string[]): number
   for (const [index, layer] of layers.entries()) {
     if (!wanted.has(layer.path)) continue;
     const before = [...live.values()].reduce((sum, count) => sum + count, 0);
-    const outputFloats = floats.get(layer.path) ?? 0;
-    largest = Math.max(largest, before + Math.max(outputFloats, temporaryFloats(layer, floats, scoresMax)));
+    const share = shareOf(layer);
+    const outputFloats = (layer.kind === 'Attention' ? 1 : share) * floatsOf(layer);
+    largest = Math.max(largest, before + Math.max(outputFloats, share * temporaryFloats(layer, floats, scoresMax)));
     live.set(layer.path, outputFloats);
     for (const input of layer.inputs) if (lastReader.get(input) === index) live.delete(input);
   }
@@ -49,7 +55,7 @@ function temporaryFloats(
   scoresPerChunk = Number.POSITIVE_INFINITY,
 ): number {
   if (layer.kind !== 'Attention') return conv3dTemporaryFloats(layer, floats);
-  const scores = Number(layer.config.heads) * (layer.outputShape[0] as number) ** 2;
+  const scores = attentionScores(layer);
   return 2 * (layer.config.grid === undefined ? scores : Math.min(scores, scoresPerChunk));
 }
 

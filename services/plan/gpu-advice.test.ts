@@ -3,6 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
+import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { gpuBatches, gpuReserveBytes } from './gpu-batches.ts';
 import { gpuFeeding, loaderBytes, requestedCoresMax } from './gpu-feeding.ts';
@@ -106,4 +107,12 @@ test('a smaller GPU gets more shards, and nothing is advised that does not fit o
   assert.deepEqual(on(0), { gpus: 1, gpu: 'small', isDivisible: true, advised: null });
   const { isDivisible, advised } = gpuBatches(await aGpuJob({ replicas: 3 }));
   assert.deepEqual([isDivisible, advised], [false, null]);
+});
+
+test('a micro-batch whose activations have 2^31 elements is never advised, whatever the memory', async () => {
+  const prepared = await aGpuJob();
+  const largest = Math.max(...prepared.graph.layers.filter(({ kind }) => kind.includes('Conv')).map(floatsOf));
+  const wide = enlarged(prepared, Math.ceil(2 ** 31 / 64 / largest));
+  const { advised } = gpuBatches(wide, { name: 'unlimited', memoryBytes: 1e15 });
+  assert.deepEqual([advised?.shards, advised?.microBatch], [4, 32]);
 });

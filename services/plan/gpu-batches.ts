@@ -4,6 +4,7 @@
 import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
 import { localStepsOf, localStepsShardsMax } from '@thaw/common/schedule/rounds.ts';
 import { gpuMemoryBytes } from './gpu-memory.ts';
+import { oversizedTensor } from './gpu-tensors.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 
 /** Allowance for the CUDA context, cuDNN's workspace and fragmentation, which gpuMemoryBytes() does not include. */
@@ -56,6 +57,7 @@ export function withAdvisedShards(prepared: PreparedJob, gpus: number, gpu?: Tar
 }
 
 export function fitsGpu(prepared: PreparedJob, stage: PreparedStage, gpu: TargetGpu = referenceGpu): boolean {
+  if (oversizedTensor(prepared.job.task, prepared.graph, stage) !== null) return false;
   return gpuMemoryBytes(prepared, stage) / estimateShareMin + gpuReserveBytes <= gpu.memoryBytes;
 }
 

@@ -2,6 +2,7 @@
 // Cached features are left out, because a trainer evicts them when it needs the memory.
 // test/gpu/memory.gpu.ts compares the estimate with the allocator.
 
+import { attentionScores } from '@thaw/common/layers/attention.ts';
 import type { Layer } from '@thaw/common/layers/layer.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
@@ -12,6 +13,7 @@ import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
 import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { largestLive, withLossPositions } from './activation-sizes.ts';
+import { chunkShares } from './gpu-tensors.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 
 const floatBytes = 4;
@@ -30,7 +32,8 @@ export function gpuMemoryBytes(prepared: PreparedJob, planned: PreparedStage): n
   const { stage, partition, trainable } = planned;
   const graph = withLossPositions(prepared);
   const gradient = floatBytes * trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
-  const inference = (paths: readonly string[]) => floatBytes * blockSizeOf(graph) * largestLive(graph, paths);
+  const shareOf = chunkShares(prepared.job.task, graph);
+  const inference = (paths: readonly string[]) => floatBytes * blockSizeOf(graph) * largestLive(graph, paths, shareOf);
   const suffix = graph.layers.filter(({ path }) => partition.suffix.includes(path));
   const activations = floatBytes * stage.microBatch * savedFloats(graph, suffix, planned);
   const { held, waiting, update } = stepVectorBytes(prepared, planned, gradient);
@@ -120,9 +123,9 @@ function savedFloats(graph: Graph, layers: readonly Layer[], { trainable, statis
 
 /** Floats per sample that a layer saves in addition to its inputs. */
 function internalFloats(layer: Layer): number {
-  const { kind, config, dropout, outputShape } = layer;
+  const { kind, config, dropout } = layer;
   // Attention saves its probabilities, and with dropout also the mask and their product.
-  if (kind === 'Attention') return (dropout ? 3 : 1) * Number(config.heads) * (outputShape[0] as number) ** 2;
+  if (kind === 'Attention') return (dropout ? 3 : 1) * attentionScores(layer);
   const activation = /^(ReLU|Softmax)$/.test(kind) ? kind.toLowerCase() : String(config.activation ?? 'linear');
   const normalized = /^(Layer|RMS)Normalization$/.test(kind) ? 1 : 0;
   const masks = dropout || kind === 'Dropout' ? 1 : 0;

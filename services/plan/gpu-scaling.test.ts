@@ -72,7 +72,7 @@ test('each stage gets its own advice, and a small gradient needs no local steps'
 });
 
 test('a stage that feature extraction dominates gets no local steps, and still gains from GPUs', async () => {
-  const head = { trainable: ['head/**'], parameters: [1e6], width: 100_000 };
+  const head = { trainable: ['head/**'], parameters: [1e6], width: 50_000 };
   const [one, short] = [await estimate({ ...head, epochs: 1 }, 1), await estimate({ ...head, epochs: 1 }, 4)];
   assert.deepEqual([short.best.localSteps, short.best.limitedBy], [1, null]);
   assertNear([4 * short.best.featureSeconds], [one.best.featureSeconds], 1e-6);

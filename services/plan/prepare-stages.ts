@@ -17,6 +17,7 @@ import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import { checkStatistics } from './check-statistics.ts';
 import { locateStageField, withJobLocation } from './error-locations.ts';
+import { requireGpuTensors } from './gpu-tensors.ts';
 import { requireCutmixGrid } from './mixing.ts';
 import type { PreparedStage } from './prepared-job.ts';
 
@@ -64,6 +65,7 @@ function prepareStage(graph: Graph, job: ResolvedJob, options: StageOptions): Pr
   const changing = selectTrainable(graph, deepest.select).tensors.map(({ name }) => name);
   const partition = partitionFor(graph, [...changing, ...statisticsNames(statistics.moved)]);
   requireFrozenWindows(graph, stage, partition);
+  if (job.trainers.gpus > 0) requireGpuTensors(job.task, graph, { stage, partition, trainable: tensors });
   return { stage, plan: stagePlan(job, stage, options), trainable: tensors, layers, statistics, partition, warnings };
 }
 

@@ -152,6 +152,20 @@ const decoder = (config: Fields): Workload => ({
   data: conversations,
   stages: [lastBlock, all],
 });
+const longContext = { vocab_size: 262_144, num_attention_heads: 16, max_position_embeddings: 4096 };
+/** The logits of two texts, and the attention scores of an evaluation block, have 2^31 elements. */
+export const longContextWorkload: Workload = {
+  task: 'languageModeling',
+  model: inFolder(
+    'model',
+    (folder) => writeTinyDecoder(folder, { ...tinyGemma, ...longContext, num_hidden_layers: 2 }),
+    {
+      input: { tokens: 4096 },
+    },
+  ),
+  data: csv('text', (index) => `user model ${'abcde'.repeat(900)} ${'A'.repeat(index)}`),
+  stages: [lastBlock],
+};
 const videoModel = (name: Parameters<typeof writeClipModel>[1]): Workload => ({
   ...taskWorkload('videoClassification'),
   model: inFolder('model', (folder) => writeClipModel(folder, name), {

@@ -5,8 +5,9 @@ import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '../errors/thaw-error.ts';
 import { plural } from '../text/number-text.ts';
 import { softCap } from './activation.ts';
+import type { Layer } from './layer.ts';
 import { badConfig, type ConfiguredLayer, countOf, numberOf } from './layer-config.ts';
-import type { LayerKind, Ops, Shape } from './layer-kind.ts';
+import type { LayerKind, Ops, Shape, SharedConstant } from './layer-kind.ts';
 import { patchGridOf, rope3d } from './rope-3d.ts';
 
 /**
@@ -35,7 +36,7 @@ export const attention: LayerKind = {
     return [queries[0] as number, (values[1] as number) * queryGroupSize(layer)];
   },
   dropsItself: true,
-  run(ops, { layer, inputs, mask }) {
+  run(ops, { layer, inputs, mask, shared = (_key, make) => make() }) {
     const [queries, keys, values, tokenIds] = inputs as [tf.Tensor3D, tf.Tensor3D, tf.Tensor3D, tf.Tensor?];
     const heads = countOf(layer, 'heads');
     const keyHeads = heads / queryGroupSize(layer);
@@ -64,12 +65,17 @@ export const attention: LayerKind = {
     );
     // Masks are subtracted, never added: TensorFlow fuses a rank-4 matmul and an addition into one operation that takes
     // 200 times as long.
-    if (layer.config.causal === true && tokenIds?.rank !== 3)
-      scores = ops.sub(scores, causalMask(ops, positions, keys.shape[1], windowOf(layer)));
+    if (layer.config.causal === true && tokenIds?.rank !== 3) {
+      const sizes = [positions, keys.shape[1], windowOf(layer)] as const;
+      scores = ops.sub(
+        scores,
+        shared(`causal mask ${sizes}`, () => causalMask(ops, ...sizes)),
+      );
+    }
     if (tokenIds)
       scores = ops.sub(
         scores,
-        layer.config.apart === true ? packedSequenceMask(ops, tokenIds) : paddingMask(ops, tokenIds),
+        layer.config.apart === true ? packedSequenceMask(ops, tokenIds, shared) : paddingMask(ops, tokenIds),
       );
     const probabilities = ops.softmax(scores);
     const afterDropout = drops ? ops.mul(probabilities, mask(layer, probabilities.shape)) : probabilities;
@@ -90,6 +96,11 @@ export const attention: LayerKind = {
     ...(config.cap !== undefined && { cap: config.cap }),
   }),
 };
+
+/** Returns the number of attention scores of one sample: one per head and pair of positions. */
+export function attentionScores(layer: Layer): number {
+  return countOf(layer, 'heads') * (layer.outputShape[0] as number) ** 2;
+}
 
 /** Returns the sliding-window size, including the query's own position, or infinity if there is no window. */
 export function windowOf(layer: ConfiguredLayer): number {
@@ -170,16 +181,14 @@ function paddingMask(ops: Ops, tokenIds: tf.Tensor): tf.Tensor {
  * Builds the block-diagonal mask for packed sequences, which are separated by a padding position. A cumulative sum of
  * the padding gives each sequence an even ID and each padding position an odd ID, so no token attends to padding.
  */
-function packedSequenceMask(ops: Ops, tokenIds: tf.Tensor): tf.Tensor {
+function packedSequenceMask(ops: Ops, tokenIds: tf.Tensor, shared: SharedConstant): tf.Tensor {
   const [samples = 0, positions = 0] = tokenIds.shape;
-  const upperTriangle = Float32Array.from({ length: positions * positions }, (_, i) =>
-    Number(Math.floor(i / positions) <= i % positions),
-  );
+  const upperTriangle = shared(`upper triangle ${positions}`, () => {
+    const isUpper = (_: unknown, i: number): number => Number(Math.floor(i / positions) <= i % positions);
+    return ops.tensor2d(Float32Array.from({ length: positions * positions }, isUpper), [positions, positions]);
+  });
   const isPadding = ops.minimum(ops.relu(ops.neg(tokenIds)), 1) as tf.Tensor2D;
-  const sequenceIds = ops.sub(
-    ops.mul(ops.matMul(isPadding, ops.tensor2d(upperTriangle, [positions, positions])), 2),
-    isPadding,
-  );
+  const sequenceIds = ops.sub(ops.mul(ops.matMul(isPadding, upperTriangle), 2), isPadding);
   const idDifferences = ops.sub(
     ops.reshape(sequenceIds, [samples, 1, positions, 1]),
     ops.reshape(sequenceIds, [samples, 1, 1, positions]),

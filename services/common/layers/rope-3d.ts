@@ -27,7 +27,7 @@ export function rope3d(ops: Ops, grid: PatchGrid, width: number): (x: tf.Tensor)
   const [cosines, sines] = [table(angles.map(Math.cos)), table(angles.map(Math.sin))];
   const quarter = ops.tensor(quarterTurn(width), [width, width], 'float32');
   return (x) => {
-    // A matmul with a signed permutation matrix is exact, and so is its gradient.
+    // A matmul with a signed permutation matrix is exact. TF32 rounds x, no more than the attention's own matmul does.
     const rotated = ops.reshape(ops.matMul(ops.reshape(x, [-1, width]), quarter), x.shape);
     // Subtract, as in attention.ts: TensorFlow would fuse a multiplication and an addition into one slow operation.
     return ops.sub(ops.mul(x, cosines), ops.mul(rotated, sines));

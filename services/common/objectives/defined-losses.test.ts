@@ -212,7 +212,8 @@ function assertJudged(
 ): void {
   assertNear(losses(tf, batch, anyLoss).dataSync(), expected.losses);
   assert.ok(byPlace);
-  const judged = byPlace.score(tf, tf.reshape(batch.outputs, [-1, 3]), byPlace.tokens(tf, batch));
+  const [logits, tokens] = [tf.reshape(batch.outputs, [-1, 3]), byPlace.tokens(tf, batch)];
+  const judged = [byPlace.loss(tf, logits, tokens), byPlace.metric(tf, logits, tokens)];
   const means = judged.flatMap((values) => [...byPlace.mean(tf, values, batch).dataSync()]);
   assertNear(means, [...expected.losses, ...expected.figures]);
 }

@@ -36,10 +36,10 @@ const metricFields = [
 export type BoardField = (typeof metricFields)[number];
 
 /**
- * All fields of the board: the metrics, the current phase, its start time, and the milliseconds previously spent in
- * each phase.
+ * All fields of the board: the metrics, the current phase, its start time, whether the engine is compiling, and the
+ * milliseconds previously spent in each phase.
  */
-const fields = [...metricFields, 'phase', 'since', ...phases] as const;
+const fields = [...metricFields, 'phase', 'since', 'compiling', ...phases] as const;
 
 export interface ProgressBoard {
   enter(phase: Phase, total?: number): void;
@@ -47,6 +47,8 @@ export interface ProgressBoard {
   tick(samples?: number): void;
   /** Adds seconds that the engine spent idle, waiting for samples to be read and decoded. */
   waited(seconds: number): void;
+  /** While set, phase() is `loading`, in which the coordinator expects no ticks. Compilation can take minutes. */
+  setCompiling(isCompiling: boolean): void;
   set(values: Partial<Record<BoardField, number>>): void;
   get(field: BoardField): number;
   phase(): Phase;
@@ -89,11 +91,14 @@ export function progressBoard(buffer: SharedArrayBuffer): ProgressBoard {
       values[waitedAt] = value(waitedAt) + seconds;
       if (current() === 'features') values[featureWaitAt] = value(featureWaitAt) + seconds;
     },
+    setCompiling(isCompiling) {
+      values[at('compiling')] = Number(isCompiling);
+    },
     set(changes) {
       for (const [field, changed] of Object.entries(changes)) values[at(field as BoardField)] = changed;
     },
     get: (field) => value(at(field)),
-    phase: current,
+    phase: () => (value(at('compiling')) ? 'loading' : current()),
     phaseSeconds: () => running(sharedNow()) / 1000,
     seconds: (phase) => (value(at(phase)) + (phase === current() ? running(sharedNow()) : 0)) / 1000,
   };

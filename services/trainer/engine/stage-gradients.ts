@@ -9,6 +9,7 @@ import { type Values, weightsOf } from '../model/affine.ts';
 import { dropoutMask, dropoutRate } from '../model/dropout-mask.ts';
 import { execute, type RunOptions } from '../model/execute.ts';
 import { splitBoundary } from './boundary-rows.ts';
+import { scoredHead } from './chunked-layers.ts';
 import {
   feedLossPositions,
   headAtPositions,
@@ -105,7 +106,7 @@ function compileGradients(
 ): TensorFunction<PredictedBatch> {
   const { options, layout, suffix, constants, partition, matcher } = program;
   const { graph, microBatch } = options;
-  return options.compile((feed, _rowByRow, trace) => {
+  return options.compile((feed, rowByRow, trace) => {
     const logitsOf = requireLogits(program);
     const measured = measureMoments(program.statistics, feed);
     const rows = feed(({ features }) => prefix.tensorOf(features, microBatch)) as tf.Tensor2D;
@@ -119,11 +120,17 @@ function compileGradients(
     const mask = trace ? deviceDropout(trace, { ...options, layers }) : dropoutMasksFrom(options, feed);
     const value = valuesFrom(program, feed);
     const names = layout.entries.map(({ name }) => name);
+    const truth = { targets, asked };
+    // A CPU computes all logits at once, because chunks would change the order of the gradient's sums.
+    const perToken = trace ? program.learning.perToken : undefined;
     const extraOutputs: tf.Tensor[] = [];
     const lossOf = (...trainable: tf.Tensor[]): tf.Scalar => {
       const replaced = new Map(names.map((name, i) => [name, trainable[i] as tf.Tensor]));
       const values: Values = (name) => replaced.get(name) ?? value(name);
-      const head = headAtPositions(program, asked);
+      const scored =
+        perToken &&
+        scoredHead(program, rowByRow, perToken.tokens(tf, truth), (...chunk) => perToken.loss(tf, ...chunk));
+      const head = headAtPositions(program, asked, scored);
       const run = {
         value: values,
         mask,
@@ -134,8 +141,8 @@ function compileGradients(
       };
       const outputs = execute(suffix, inputs, run);
       const logits = outputs.get(graph.output) as tf.Tensor;
-      const batch = { outputs: logits, targets, asked, skeleton: program.outputSpec.skeleton };
-      const perSample = program.learning.losses(tf, batch, options.loss);
+      const batch = { ...truth, outputs: logits, skeleton: program.outputSpec.skeleton };
+      const perSample = perToken?.mean(tf, logits, truth) ?? program.learning.losses(tf, batch, options.loss);
       // Logits are read back only if accuracy needs them, because they are large for language models.
       const toReadBack = program.learning.isCorrect ? logits : perSample;
       extraOutputs.push(tf.keep(tf.clone(perSample)), tf.keep(tf.clone(toReadBack)));

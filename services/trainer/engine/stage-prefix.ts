@@ -6,6 +6,7 @@ import { windowsOfSample } from '@thaw/common/model/windows.ts';
 import { execute } from '../model/execute.ts';
 import { disposeFolded, type FoldedWeights, foldWeights } from '../model/folded-weights.ts';
 import { joinBoundary } from './boundary-rows.ts';
+import { withChunkedAttention } from './chunked-layers.ts';
 import { type Program, valuesFrom } from './compiled-stage.ts';
 import type { Features } from './engine.ts';
 import { feedSamples } from './model-input.ts';
@@ -30,9 +31,10 @@ export function compilePrefix(program: Program): StagePrefix {
     constants ??= foldWeights(prefix, { ...options, changing: fed });
     const pass =
       passes.get(length) ??
-      compile<Uint8Array>((feed, _rowByRow, trace) => {
+      compile<Uint8Array>((feed, rowByRow, trace) => {
         const input = feedSamples(toInput, (rows) => rows, feed, trace);
-        const run = { value: valuesFrom(program, feed), mask: null, constants, inference: true };
+        const around = withChunkedAttention(trace && rowByRow);
+        const run = { value: valuesFrom(program, feed), mask: null, constants, inference: true, around };
         return [joinBoundary(partition, execute(prefix, new Map([[graph.input, input]]), run))];
       });
     passes.set(length, pass);

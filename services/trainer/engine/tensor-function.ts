@@ -16,8 +16,8 @@ export type FeedHeld = (held: () => tf.Tensor) => tf.Tensor;
 
 /**
  * Applies a row-wise computation to inputs with equal row counts. `columns` is the output width of a matmul on the
- * first input. If results stay bitwise identical, an engine processes the rows in chunks and never materializes the
- * whole matmul output.
+ * first input. An engine may process the rows in chunks, and then never materializes the whole matmul output. On a CPU,
+ * that does not change the results.
  */
 export type RowByRow = (
   inputs: readonly tf.Tensor[],
@@ -25,7 +25,7 @@ export type RowByRow = (
   compute: (inputs: readonly tf.Tensor[]) => tf.Tensor,
 ) => tf.Tensor;
 
-export const allRowsAtOnce: RowByRow = (inputs, _columns, compute) => compute(inputs);
+const allRowsAtOnce: RowByRow = (inputs, _columns, compute) => compute(inputs);
 
 /** Direct access to the graph of a computation that is traced for a device. */
 export interface DeviceTrace<Argument> {

@@ -60,6 +60,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const { engine, model, loadBlock } = loaded;
   const { engineClass } = engine;
   if (engineClass.device === 'GPU') link.observe({ kind: 'gpuOpened' });
+  if (model.device) model.device.onCompiling = link.board.setCompiling;
   const cache = probeCache(options.cacheDirectory, engineClass, loaded.reader.key);
   const probeOptions = { model, context, loadBlock, hasFixedPositions: hasFixedPositions(engineClass), cache };
   const probe = await runProbe({ ...probeOptions, tick: () => link.board.tick() });

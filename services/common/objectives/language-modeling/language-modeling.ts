@@ -65,14 +65,14 @@ export const languageModeling: Objective = {
 export function nextTokenLearning({
   tokens,
   mean,
-}: Omit<PerTokenLoss, 'score'>): Pick<Learning, 'outputActivation' | 'losses' | 'perToken'> {
+}: Pick<PerTokenLoss, 'tokens' | 'mean'>): Pick<Learning, 'outputActivation' | 'losses' | 'perToken'> {
   return {
     outputActivation: () => 'softmax',
     losses(ops, batch) {
       const rows = ops.reshape(batch.outputs, [-1, batch.outputs.shape.at(-1) as number]);
       return mean(ops, sparseCrossEntropy(ops, rows, tokens(ops, batch)), batch);
     },
-    perToken: { tokens, mean, score: (...args) => [sparseCrossEntropy(...args), top1Correct(...args)] },
+    perToken: { tokens, mean, loss: sparseCrossEntropy, metric: top1Correct },
   };
 }
 

@@ -3,6 +3,8 @@
 // queued; uploads and downloads wait for the queue.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { gpuElementsMax } from '@thaw/common/tensors/gpu-limits.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { GraphBuilder, Node } from '../tensorflow/graph.ts';
 import { type Library, type Pointer, requireSuccess } from '../tensorflow/library.ts';
 import {
@@ -41,12 +43,20 @@ export interface FunctionDefinition {
  */
 export type Compilation = 'exact' | 'optimized' | 'fused';
 
+/**
+ * A ConfigProto: graph_options.rewrite_options.memory_optimization is NO_MEM_OPT. That optimizer reorders sums when a
+ * graph nearly fills the memory that was free at startup, so two GPUs of one engine class could round differently.
+ */
+const grapplerConfig = '\x52\x04\x52\x02\x20\x01';
+
 export class Device {
   readonly library: Library;
   /** Free memory excludes all that TensorFlow's allocator has ever taken, and so the peak of earlier steps. */
   readonly memory: () => { readonly freeBytes: number; readonly totalBytes: number };
   /** Caches that give up their memory when the device is full. Each returns whether it freed any. */
   readonly evictions = new Set<() => boolean>();
+  /** Called before and after a function's first run, in which TensorFlow and the driver compile its kernels. */
+  onCompiling: (isCompiling: boolean) => void = () => undefined;
   readonly #context: Pointer;
   readonly #name: string;
   #functions = 0;
@@ -108,19 +118,24 @@ export class Device {
     );
   }
 
-  /** Turns a graph into a function. The graph may be disposed afterward. */
+  /** Turns a graph into a function. The graph may be disposed afterward. Throws NotSupported for too large a tensor. */
   define(graph: GraphBuilder, definition: FunctionDefinition): DeviceFunction {
     const { library } = this;
+    requireIndexable(graph.largestShape());
     const name = `${definition.label}_${this.#functions++}`;
     const compiled = graph.toFunction(name, definition.inputs, definition.outputs);
     this.#checked((status) => library.TFE_ContextAddFunction(this.#context, compiled, status));
     library.TF_DeleteFunction(compiled);
+    let isFirstRun = true;
     return {
       run: (inputs) => {
         const tensors = inputs.map((input) => ('handle' in input ? input : this.upload(input)));
         try {
+          if (isFirstRun) this.onCompiling(true);
           return this.#evictingIfFull(() => this.#execute(name, tensors, definition));
         } finally {
+          if (isFirstRun) this.onCompiling(false);
+          isFirstRun = false;
           disposeAll(tensors.filter((tensor, index) => tensor !== inputs[index]));
         }
       },
@@ -137,8 +152,9 @@ export class Device {
     const operation = this.#checked((status) => library.TFE_NewOp(this.#context, name, status));
     try {
       this.#checked((status) => library.TFE_OpSetDevice(operation, this.#name, status));
-      // Grappler optimizes a function only if the call has a ConfigProto. An empty one selects the defaults.
-      if (compilation === 'optimized') library.TFE_OpSetAttrString(operation, 'config_proto', '', 0);
+      // Grappler optimizes a function only if the call has a ConfigProto.
+      if (compilation === 'optimized')
+        library.TFE_OpSetAttrString(operation, 'config_proto', grapplerConfig, grapplerConfig.length);
       if (compilation === 'fused') library.TFE_OpSetAttrBool(operation, '_XlaMustCompile', 1);
       // TFE_Execute checks the inputs.
       for (const { handle } of inputs) library.TFE_OpAddInput(operation, handle, library.status);
@@ -181,6 +197,15 @@ export class Device {
     requireSuccess(library);
     return result;
   }
+}
+
+function requireIndexable(shape: readonly number[]): void {
+  if (elementsOf(shape) <= gpuElementsMax) return;
+  throw new ThawError(
+    'NotSupported',
+    `found a tensor of shape [${shape.join(', ')}]; expected fewer than 2^31 elements on a GPU. ` +
+      'Use a smaller batch or a smaller model.input (size, frames or tokens)',
+  );
 }
 
 export function disposeAll(owned: Iterable<{ dispose(): void } | null | undefined>): void {

@@ -12,7 +12,7 @@ import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
 import { randomWeights } from '../../testing/small-model.ts';
 import { createEngine } from '../create-engine.ts';
 import { createStageProgram } from '../stage-program.ts';
-import { rowsPerChunk } from './chunked-rows.ts';
+import { type ChunkHeight, rowsPerChunk } from './chunked-rows.ts';
 import { compileGraphs } from './compile-graph.ts';
 import { tensorflowBackend } from './load-tensorflow.ts';
 
@@ -74,7 +74,7 @@ for (const [task, height, whole] of [
   ['languageModeling', 640, blockSize * places],
   ['chat', 528, blockSize * askedMax],
 ] as const) {
-  test(`evaluating ${task} computes logits in chunks of positions, except on a GPU`, {
+  test(`evaluating ${task} computes logits in chunks of positions`, {
     skip,
   }, async (context) => {
     await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
@@ -86,12 +86,12 @@ for (const [task, height, whole] of [
     context.after(() => tf.dispose([...weights.values()]));
     const tokens = Int32Array.from({ length: blockSize * places }, (_, i) => (i * i) % columns);
     const { mock: operations } = context.mock.method(backend, 'operation');
-    const evaluatedWith = (gpus: number) => {
+    const evaluatedWith = (chunkHeight?: ChunkHeight) => {
       const program = createStageProgram({
         ...{ graph, trainable: ['backbone/norm/scale'], seed: 1, blockSize, microBatch: 1, askedMax, task },
         ...{ loss: { kind: 'nextToken' }, toInput: textModality.toInput({ tokens: places }) },
         value: (name) => weights.get(name) as tf.Tensor,
-        compile: compileGraphs(backend, { gpus }),
+        compile: compileGraphs(backend, {}, chunkHeight),
       });
       const features = program.features(Buffer.from(tokens.buffer));
       operations.resetCalls();
@@ -100,7 +100,7 @@ for (const [task, height, whole] of [
       const products = operations.calls.filter((call) => call.arguments[0].type === 'MatMul');
       return { evaluated, heights: products.map(({ result }) => result?.[0]?.shape[0]) };
     };
-    const [inPieces, atOnce] = [evaluatedWith(0), evaluatedWith(1)];
+    const [inPieces, atOnce] = [evaluatedWith(), evaluatedWith(({ rows }) => rows)];
     assert.deepEqual([inPieces.heights, atOnce.heights], [[height, height], [whole]]);
     assert.equal(new Set(atOnce.evaluated.losses).size, blockSize);
     assert.deepEqual(inPieces.evaluated, atOnce.evaluated);

@@ -1,5 +1,5 @@
-// Computes a very wide matmul and its consumers, such as the loss over a vocabulary, in chunks of rows. All chunks have
-// the same shape, with enough rows to be bitwise identical to the unchunked matmul.
+// Computes a very wide matmul and its consumers, such as the loss over a vocabulary, in chunks of rows, one after another.
+// All chunks have the same shape. On a CPU, they have enough rows to be bitwise identical to the unchunked matmul.
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { RowByRow } from '../tensor-function.ts';
@@ -19,22 +19,30 @@ const rowsMin = 528;
 /** Matmuls with fewer columns use little memory and are not chunked. */
 const columnsMin = 2 ** 14;
 
-export function chunkedRows(backend: TensorflowBackend, graph: GraphBuilder): RowByRow {
+export type ChunkHeight = (shape: MatmulShape) => number;
+
+export function chunkedRows(backend: TensorflowBackend, graph: GraphBuilder, heightOf: ChunkHeight): RowByRow {
+  /** Rows of `input` that are not read before `after` is computed. */
+  const sliceAfter = (input: tf.Tensor, [first, height]: readonly [number, number], after: tf.Tensor): tf.Tensor => {
+    const part = { begin: input.shape.map(() => 0).with(0, first), size: input.shape.with(0, height) };
+    const rest = (input.shape[0] as number) - first - height;
+    const paddings = input.shape.map((_, axis): [number, number] => (axis === 0 ? [first, rest] : [0, 0]));
+    return tf.customGrad(() => {
+      const chunk = graph.slice(backend.nodeOf(input.dataId), part, backend.nodeOf(after.dataId));
+      const value = tf.engine().makeTensorFromTensorInfo(backend.tensorOf(chunk));
+      return { value, gradFunc: (dy: tf.Tensor) => tf.pad(dy, paddings) };
+    })(input);
+  };
   return (inputs, columns, compute) => {
     const [rows = 0, depth = 0] = (inputs[0] as tf.Tensor).shape;
-    const height = rowsPerChunk({ rows, columns, depth });
+    const height = heightOf({ rows, columns, depth });
     if (height === rows) return compute(inputs);
     const results: tf.Tensor[] = [];
     for (let done = 0; done < rows; done += height) {
       // The last chunk overlaps the previous one.
       const first = Math.min(done, rows - height);
-      const chunkOf = (input: tf.Tensor): tf.Tensor => {
-        const part = { begin: input.shape.map(() => 0).with(0, first), size: input.shape.with(0, height) };
-        const after = backend.nodeOf((results.at(-1) ?? input).dataId);
-        const chunk = graph.slice(backend.nodeOf(input.dataId), part, after);
-        return tf.engine().makeTensorFromTensorInfo(backend.tensorOf(chunk));
-      };
-      results.push(tf.slice(compute(inputs.map(chunkOf)), done - first));
+      const chunks = inputs.map((input) => sliceAfter(input, [first, height], results.at(-1) ?? input));
+      results.push(tf.slice(compute(chunks), done - first));
     }
     return tf.concat(results);
   };
@@ -47,7 +55,7 @@ interface MatmulShape {
   readonly depth: number;
 }
 
-/** Returns the rows per chunk: the fewest that give bitwise identical results, with little overlap. */
+/** Returns the rows per chunk on a CPU: the fewest that give bitwise identical results, with little overlap. */
 export function rowsPerChunk({ rows, columns, depth }: MatmulShape): number {
   if (columns < columnsMin) return rows;
   // A 16-bit matrix is also chunked by columns, and its last chunk may be narrow.

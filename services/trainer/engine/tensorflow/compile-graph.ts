@@ -1,13 +1,14 @@
 // Runs a computation as one TensorFlow graph, which is traced from tfjs operations on the first call.
 
 import * as tf from '@tensorflow/tfjs-core';
+import { gpuRowsPerChunk } from '@thaw/common/tensors/gpu-limits.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { Device } from '../device/device.ts';
 import { graphOps } from '../device/graph-ops.ts';
 import type { EngineOptions } from '../engine.ts';
-import { allRowsAtOnce, type Build, type Compile, type DeviceTrace, type TensorFunction } from '../tensor-function.ts';
+import type { Build, Compile, DeviceTrace, TensorFunction } from '../tensor-function.ts';
 import type { TensorflowBackend } from './backend.ts';
-import { chunkedRows } from './chunked-rows.ts';
+import { type ChunkHeight, chunkedRows, rowsPerChunk } from './chunked-rows.ts';
 import { buildGraph, type GraphBuilder, type Node } from './graph.ts';
 import { type Constant, specOf } from './tensor-memory.ts';
 
@@ -21,17 +22,17 @@ const smallConstantMax = 4096;
 
 const tensorOf = (info: tf.TensorInfo): tf.Tensor => tf.engine().makeTensorFromTensorInfo(info);
 
+/** Tests pass `chunkHeight`, to get chunks of small tensors. */
 export function compileGraphs(
   backend: TensorflowBackend,
   { products, isBrief = false, gpus = 0 }: Partial<EngineOptions> = {},
+  chunkHeight: ChunkHeight = backend.device ? gpuRowsPerChunk : cpuChunkHeight(products),
 ): Compile {
-  // The chunk sizes that give bitwise identical results are known only for float32 matmuls on x64 CPUs.
-  const chunksRows = gpus === 0 && products !== 'bfloat16' && process.arch === 'x64';
   const { device, library } = backend;
   // With known shapes TensorFlow reorders additions. A session does not trust the shapes of its inputs, and a function
   // on the CPU must not either, because it is compared bit by bit with a session.
   const hidesShapes = device !== null && gpus === 0;
-  const building = { backend, device, chunksRows, feedsConstants: isBrief || device !== null };
+  const building = { backend, device, chunkHeight, feedsConstants: isBrief || device !== null };
   return <Argument>(build: Build<Argument>): TensorFunction<Argument> => {
     let program: Program<Argument> | null = null;
     const call = (argument: Argument): tf.Tensor[] => {
@@ -60,18 +61,22 @@ export function compileGraphs(
   };
 }
 
+/** The chunk sizes that give bitwise identical results are known only for float32 matmuls on x64 CPUs. */
+function cpuChunkHeight(products: EngineOptions['products']): ChunkHeight {
+  return products !== 'bfloat16' && process.arch === 'x64' ? rowsPerChunk : ({ rows }) => rows;
+}
+
 interface Building {
   readonly backend: TensorflowBackend;
   readonly graph: GraphBuilder;
   readonly device: Device | null;
   /** Whether large constants are fed as inputs. The graph then compiles faster, and graphs on a device share them. */
   readonly feedsConstants: boolean;
-  /** Whether wide matmuls are computed in chunks of rows. */
-  readonly chunksRows: boolean;
+  readonly chunkHeight: ChunkHeight;
 }
 
 function compile<Argument>(
-  { backend, graph, device, feedsConstants, chunksRows }: Building,
+  { backend, graph, device, feedsConstants, chunkHeight }: Building,
   build: Build<Argument>,
   argument: Argument,
 ): Program<Argument> {
@@ -110,7 +115,7 @@ function compile<Argument>(
   const outputs: Node[] = [];
   const tensors = tf.tidy(() =>
     backend.whileBuilding({ graph, inputFor }, () => {
-      const built = [...build(feed, chunksRows ? chunkedRows(backend, graph) : allRowsAtOnce, device && trace)];
+      const built = [...build(feed, chunkedRows(backend, graph, chunkHeight), device && trace)];
       // Each output gets its own node, so that even a fed input can be fetched.
       for (const { dataId } of built) outputs.push(...graph.operation('Identity', [backend.nodeOf(dataId)]));
       return built;

@@ -1,6 +1,7 @@
 // Builds a TensorFlow graph node by node, with shape inference, and runs it in a reusable session.
 
 import type { MatmulPrecision } from '@thaw/common/job/resolved-job.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { type Library, type NodeOutput, type Pointer, requireSuccess } from './library.ts';
 import { isLargeMatmul } from './mixed-precision.ts';
 import {
@@ -50,6 +51,8 @@ export interface GraphBuilder {
   operation(type: string, inputs: readonly NodeInput[], attributes?: Attributes, outputs?: number): Node[];
   /** Slices a node without changing its dtype, with a control dependency on `after`. */
   slice(node: Node, part: { readonly begin: readonly number[]; readonly size: readonly number[] }, after: Node): Node;
+  /** The shape with the most elements among all nodes so far. */
+  largestShape(): readonly number[];
   /** Opens a session for these inputs and outputs. No node can be added afterwards. */
   open(inputs: readonly Node[], outputs: readonly Node[]): GraphSession;
   /** Returns the graph as a TF_Function, which the caller has to delete. */
@@ -75,13 +78,18 @@ export function buildGraph(
   const graph = library.TF_NewGraph();
   const { status } = library;
   let count = 0;
+  let largest: readonly number[] = [];
   const nodeOf = (output: NodeOutput, half?: HalfType): Node => {
     const rank = library.TF_GraphGetTensorNumDims(graph, output, status);
     const shape = new BigInt64Array(Math.max(rank, 0));
     library.TF_GraphGetTensorShape(graph, output, shape, rank, status);
     requireSuccess(library);
     const dtype = half ? 'float32' : dataType(library.TF_OperationOutputType(output));
-    return { ...output, shape: Array.from(shape, Number), dtype, half };
+    return measured({ ...output, shape: Array.from(shape, Number), dtype, half });
+  };
+  const measured = (node: Node): Node => {
+    if (elementsOf(node.shape) > elementsOf(largest)) largest = node.shape;
+    return node;
   };
   const finish = (description: Pointer, outputs = 1, half?: HalfType): Node[] => {
     const oper = library.TF_FinishOperation(description, status);
@@ -110,7 +118,7 @@ export function buildGraph(
       if (!hidesShapes) library.TF_SetAttrShape(description, 'shape', longs(shape), shape.length);
       const node = finish(description, 1, half)[0] as Node;
       library.TF_GraphSetTensorShape(graph, node, longs(shape), shape.length, status);
-      return { ...node, shape };
+      return measured({ ...node, shape });
     },
     constant(constant) {
       const { pointer } = copyToMemory(library, constant);
@@ -144,6 +152,7 @@ export function buildGraph(
       library.TF_AddControlInput(description, after.oper);
       return finish(description, 1, node.half)[0] as Node;
     },
+    largestShape: () => largest,
     open: (inputs, outputs) => openSession(library, graph, { inputs: inputs.map(placeholderOf), outputs }),
     toFunction: (name, inputs, outputs) =>
       toFunction(library, graph, name, { inputs: inputs.map(placeholderOf), outputs }),

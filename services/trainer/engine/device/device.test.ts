@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { skipWithoutTensorflow, tensorflowOn } from '../../../../test/support/tensorflow.ts';
+import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
+import { tensorflowBackend } from '../tensorflow/load-tensorflow.ts';
+import { type Device, disposeAll } from './device.ts';
+import { deviceKernel } from './device-kernel.ts';
+
+const skip = await skipWithoutTensorflow();
+after(() => skip || tensorflowOn('host'));
+const zeros = (...shape: number[]) => ({ shape, values: new Float32Array(Math.max(...shape)) });
+
+async function aDevice(): Promise<Device> {
+  await tensorflowOn('device');
+  return tensorflowBackend().device as Device;
+}
+
+test('a function with an intermediate tensor of 2^31 elements is rejected before it runs', { skip }, async () => {
+  const kernel = deviceKernel(await aDevice(), 'outer', (ops, a, b) => [ops.sum(ops.mul(a, b))]);
+  assert.throws(() => kernel.run(zeros(2 ** 16, 1), zeros(1, 2 ** 15)), {
+    code: 'NotSupported',
+    message: /shape \[65536, 32768\]; expected fewer than 2\^31/,
+  });
+});
+
+test("a trainer is loading during a function's first run only, and keeps its progress", { skip }, async (context) => {
+  const [device, board, phases] = [await aDevice(), progressBoard(newBoardBuffer()), [] as string[]];
+  context.mock.method(device, 'onCompiling', (isCompiling: boolean) => {
+    board.setCompiling(isCompiling);
+    phases.push(board.phase());
+  });
+  board.enter('compute', 9);
+  board.tick(4);
+  const kernel = deviceKernel(device, 'double', (ops, x) => [ops.add(x, x)]);
+  disposeAll([...kernel.run(zeros(2)), ...kernel.run(zeros(2)), kernel]);
+  assert.deepEqual([phases, board.get('done'), board.get('total')], [['loading', 'compute'], 4, 9]);
+});
