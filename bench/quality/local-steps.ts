@@ -7,6 +7,7 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Report } from '@thaw/common/results/report.ts';
 import { advisedLocalStepsMax, commonLocalSteps } from '@thaw/common/schedule/local-steps-advice.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
 import { reportIn } from '../../test/support/determinism.ts';
 import type { Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
@@ -37,7 +38,7 @@ export interface LocalStepsResult {
 
 interface Case extends DatasetSource {
   readonly title: string;
-  readonly task: string;
+  readonly task: TaskName;
   readonly model: Fields;
   readonly batch: number;
   readonly stage: Fields;
@@ -100,7 +101,7 @@ export async function benchLocalSteps(options: BenchmarkOptions, print: Print): 
           const fields = { seed, microBatch: one.batch / shards, schedule: { stages } };
           everyStep.push(await train(shards, fields));
           steps = everyStep[0]?.stages[0]?.steps ?? 0;
-          localSteps = options.steps ?? commonLocalSteps([{ localSteps: advisedLocalStepsMax, steps }]);
+          localSteps = options.steps ?? commonLocalSteps(one.task, [{ localSteps: advisedLocalStepsMax, steps }]);
           local.push(await train(shards, { ...fields, localSteps }));
         }
         const frozen = scoresOf(probe?.test ?? (everyStep[0]?.baseline as Scores));

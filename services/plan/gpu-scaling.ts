@@ -115,7 +115,7 @@ function withCommonLocalSteps(prepared: PreparedJob, advised: readonly GpuStageT
       prepared,
       prepared.stages.map(() => localSteps),
     );
-  const common = withAll(commonLocalSteps(advised));
+  const common = withAll(commonLocalSteps(prepared.job.task, advised));
   return common.stages.every((stage) => fitsGpu(common, stage, gpu)) ? common : withAll(1);
 }
 
@@ -151,6 +151,7 @@ function stageAdvice(prepared: PreparedJob, index: number, group: GpuGroup): Sta
   const size = exchangeSize(job, withRounds(2).stages[index] as PreparedStage);
   const advice = adviseLocalSteps({
     ...size,
+    task: job.task,
     steps: local.steps,
     computeSeconds: local.stepSeconds - local.exchangeSeconds,
     exchangeSeconds: exchangeSeconds(Math.min(group.gpus, size.shards), size.wireBytes, group.topology),

@@ -2,7 +2,15 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { adviseLocalSteps, commonLocalSteps } from './local-steps-advice.ts';
 
-const costs = { shards: 4, stepsPerEpoch: 1024, steps: 10_240, computeSeconds: 0.1, exchangeSeconds: 0.06 };
+const task = 'imageClassification';
+const costs = {
+  task,
+  shards: 4,
+  stepsPerEpoch: 1024,
+  steps: 10_240,
+  computeSeconds: 0.1,
+  exchangeSeconds: 0.06,
+} as const;
 
 for (const [name, changes, localSteps, limitedBy] of [
   ['the smallest power of two with an exchange of 5% of a round', {}, 16, null],
@@ -12,6 +20,8 @@ for (const [name, changes, localSteps, limitedBy] of [
   ['at most a minute per round', { computeSeconds: 10, exchangeSeconds: 100 }, 4, 'roundTime'],
   ['16 rounds per stage', { steps: 128 }, 8, 'stageLength'],
   ['no fewer than 16 rounds per stage', { steps: 127 }, 4, 'stageLength'],
+  ['100 rounds per stage for a chat model', { task: 'chat', steps: 399 }, 2, 'stageLength'],
+  ['100 rounds per stage for language modeling', { task: 'languageModeling', steps: 400 }, 4, 'stageLength'],
   ['at least one round per epoch', { stepsPerEpoch: 4 }, 4, 'epochLength'],
   ['none with more shards than local steps support', { shards: 257 }, 1, 'shards'],
 ] as const) {
@@ -22,7 +32,7 @@ for (const [name, changes, localSteps, limitedBy] of [
 
 it('one value for all stages is the largest advised one that the shortest stage allows', () => {
   const common = (steps: number) =>
-    commonLocalSteps([
+    commonLocalSteps(task, [
       { localSteps: 1, steps },
       { localSteps: 16, steps: 1000 },
     ]);

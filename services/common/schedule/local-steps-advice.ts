@@ -1,5 +1,7 @@
 // Advises train.localSteps for a stage, from estimated times in `thaw plan` and from measured times during a run.
 
+import type { TaskName } from '../task-names.ts';
+import { objectiveOf } from '../tasks.ts';
 import { localStepsShardsMax } from './rounds.ts';
 import { exchangesPerStep } from './scale-estimate.ts';
 
@@ -11,13 +13,17 @@ const roundSecondsMax = 60;
 /** Local steps change the weights, so they are advised only if they save this share of a stage's time. */
 export const savedShareMin = 0.2;
 
-/** The most local steps that are expected to keep the accuracy of a stage with this number of steps. */
-function accurateLocalStepsMax(stageSteps: number): number {
-  const roundsMin = 16;
+/**
+ * The most local steps that are expected to keep the test metric of a stage with this number of steps. A language model's
+ * loss is more sensitive than a classifier's accuracy (ADR 28).
+ */
+function accurateLocalStepsMax(task: TaskName, stageSteps: number): number {
+  const roundsMin = objectiveOf(task).predictions.isGenerative ? 100 : 16;
   return stageSteps / roundsMin;
 }
 
 export interface RoundCosts {
+  readonly task: TaskName;
   readonly shards: number;
   readonly stepsPerEpoch: number;
   /** The number of steps that the stage is expected to take. */
@@ -50,14 +56,17 @@ function limitOnDoubling(localSteps: number, costs: RoundCosts): LocalStepsLimit
   const doubled = 2 * localSteps;
   if (costs.shards > localStepsShardsMax) return 'shards';
   if (localSteps >= costs.stepsPerEpoch) return 'epochLength';
-  if (doubled > accurateLocalStepsMax(costs.steps)) return 'stageLength';
+  if (doubled > accurateLocalStepsMax(costs.task, costs.steps)) return 'stageLength';
   if (doubled * costs.computeSeconds > roundSecondsMax) return 'roundTime';
   return doubled > advisedLocalStepsMax ? 'maximum' : null;
 }
 
 /** One value for all stages, as a preset needs: the largest advised one that keeps the accuracy of every stage. */
-export function commonLocalSteps(stages: readonly { readonly localSteps: number; readonly steps: number }[]): number {
-  const accurate = Math.min(...stages.map(({ steps }) => accurateLocalStepsMax(steps)));
+export function commonLocalSteps(
+  task: TaskName,
+  stages: readonly { readonly localSteps: number; readonly steps: number }[],
+): number {
+  const accurate = Math.min(...stages.map(({ steps }) => accurateLocalStepsMax(task, steps)));
   const advised = Math.max(...stages.map(({ localSteps }) => localSteps));
   return Math.max(1, Math.min(advised, 2 ** Math.floor(Math.log2(accurate))));
 }

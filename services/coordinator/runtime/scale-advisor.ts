@@ -129,6 +129,7 @@ function runningStage({ state, train, beats, now }: Observed, tried: RunningStag
   const left = plan.steps - (reachedStep(beats) - train.stageFirstStep + 1);
   return {
     name,
+    task: state.plan.task ?? 'imageClassification',
     shards: state.plan.shards,
     stepsPerEpoch,
     exchangesPerStep: exchangesPerStep(stepsPerEpoch, localStepsOf(plan)),

@@ -9,6 +9,7 @@ const stage: RunningStage = {
   exchangesPerStep: 1,
   left: 5000,
   expectedLeft: 5000,
+  task: 'imageClassification',
   expectedSteps: 5120,
   elapsedSeconds: 60,
   tried: new Map(),

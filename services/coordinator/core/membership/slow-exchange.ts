@@ -2,6 +2,7 @@
 
 import { adviseLocalSteps, savedShareMin } from '@thaw/common/schedule/local-steps-advice.ts';
 import { exchangesPerStep } from '@thaw/common/schedule/scale-estimate.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
@@ -10,6 +11,7 @@ import { type ScalingLimits, type StepBeat, type Steps, stepModel, stepTimeParts
 
 export interface RunningStage extends Steps {
   readonly name: string;
+  readonly task: TaskName;
   readonly stepsPerEpoch: number;
   /** The steps that the stage is expected to take with early stopping: in all, and from now on. */
   readonly expectedSteps: number;
