@@ -38,20 +38,14 @@ export interface Case extends Partial<UpdateRule> {
   readonly shards?: readonly (readonly number[])[];
 }
 
-async function open(
-  path: 'host' | 'device',
-  {
-    bits = 32,
-    isSplit = false,
-    batchNorm = 'frozen',
-    shards = [
-      [1, 2, 1, 1],
-      [0, 0, 0, 0],
-      [1, 1, 1, 0],
-    ],
-    ...changes
-  }: Case,
-) {
+const defaultShards = [
+  [1, 2, 1, 1],
+  [0, 0, 0, 0],
+  [1, 1, 1, 0],
+];
+
+async function open(path: 'host' | 'device', options: Case) {
+  const { bits = 32, isSplit = false, batchNorm = 'frozen', shards = defaultShards, ...changes } = options;
   const model = (await tensorflowOn(path)).loadModel(graph, source, imageInput(bgr));
   const { tensors } = selectTrainable(graph, ['**']);
   const running = stageStatistics(graph, { select: ['**'], batchNorm }).moved;
@@ -82,19 +76,19 @@ async function open(
   enterStage(state, tensors, { optimizer: rule.optimizer, reset: false, source });
   holdStatistics(state, statisticsNames(running), source);
   const statistics = { layout: running, samplesMax: 12, contributionsMax: 3 };
-  const options = { model, program, state, rule, shards: 3, statistics };
+  const stepOptions = { model, program, state, rule, shards: 3, statistics };
   const { device } = model;
   assert.equal(device !== null, path === 'device');
   // The second chunk starts inside the two rows of block3_conv/kernel.
   const step: TrainingStep = device
     ? deviceStep({
-        ...options,
+        ...stepOptions,
         device,
         bits,
         microBatch,
         partitioning: { chunkRows: isSplit ? 11 : 1024, pieceRows: 4 },
       })
-    : hostStep(options);
+    : hostStep(stepOptions);
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(shards.length, 'alone');
   await collective.open({

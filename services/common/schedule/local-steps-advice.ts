@@ -1,7 +1,6 @@
 // Advises train.localSteps for a stage, from estimated times in `thaw plan` and from measured times during a run.
 
 import type { TaskName } from '../task-names.ts';
-import { objectiveOf } from '../tasks.ts';
 import { localStepsShardsMax } from './rounds.ts';
 import { exchangesPerStep } from './scale-estimate.ts';
 
@@ -18,7 +17,7 @@ export const savedShareMin = 0.2;
  * loss is more sensitive than a classifier's accuracy (ADR 28).
  */
 function accurateLocalStepsMax(task: TaskName, stageSteps: number): number {
-  const roundsMin = objectiveOf(task).predictions.isGenerative ? 100 : 16;
+  const roundsMin = task === 'languageModeling' || task === 'chat' ? 100 : 16;
   return stageSteps / roundsMin;
 }
 

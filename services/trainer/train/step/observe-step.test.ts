@@ -29,8 +29,7 @@ function aTrainer(hasAccuracy = true) {
     step: number,
     given: Partial<RoundOutcome> = {},
     exchange = 1,
-    position = {},
-    begun?: ReturnType<typeof begin>,
+    { begun, ...position }: { begun?: ReturnType<typeof begin>; generation?: number; stage?: number } = {},
   ) => {
     const outcome: RoundOutcome = {
       round: { first: step, last: step },
@@ -85,12 +84,12 @@ test('only a first round shows local values, and its times stay out of the avera
   clock.milliseconds = 1000;
   first.stepped({ shard: 0, step: 2 }, sums);
   assert.deepEqual(shown(), [2, 2, 7, 16, 0]);
-  steps(4, {}, 1, {}, first);
+  steps(4, {}, 1, { begun: first });
   assert.deepEqual(shown(), [4, 0.625, 3, 8 / 3, 0]);
   const second = begin(5, 8);
   second.stepped({ shard: 0, step: 8 }, sums);
   assert.deepEqual(shown(), [7, 0.625, 3, 8 / 3, 0]);
-  steps(8, {}, 1, {}, second);
+  steps(8, {}, 1, { begun: second });
   assert.equal(board.get('ownSeconds'), 0.5);
 });
 
