@@ -196,6 +196,18 @@ export const jobDashboard = dashboardOfJob(
   .withPanel(
     stackedSeries(
       {
+        title: 'Wall time by activity',
+        unit: 's',
+        description:
+          'Totals since the job started, as in its report. startup includes compiling and waiting for trainers. ' +
+          'checkpoints counts only the time that training waits.',
+      },
+      { '{{activity}}': `max by (activity) (${jobMetric('thaw_coordinator_activity_seconds')})` },
+    ),
+  )
+  .withPanel(
+    stackedSeries(
+      {
         title: 'Trainer time by phase',
         unit: 'percentunit',
         description:

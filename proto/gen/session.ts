@@ -2,6 +2,8 @@ import type * as grpc from '@grpc/grpc-js';
 import type { MessageTypeDefinition } from '@grpc/proto-loader';
 
 import type { BadSamples as _thaw_v1_BadSamples, BadSamples__Output as _thaw_v1_BadSamples__Output } from './thaw/v1/BadSamples.ts';
+import type { BestEpoch as _thaw_v1_BestEpoch, BestEpoch__Output as _thaw_v1_BestEpoch__Output } from './thaw/v1/BestEpoch.ts';
+import type { BestStored as _thaw_v1_BestStored, BestStored__Output as _thaw_v1_BestStored__Output } from './thaw/v1/BestStored.ts';
 import type { BlockNorms as _thaw_v1_BlockNorms, BlockNorms__Output as _thaw_v1_BlockNorms__Output } from './thaw/v1/BlockNorms.ts';
 import type { Completion as _thaw_v1_Completion, Completion__Output as _thaw_v1_Completion__Output } from './thaw/v1/Completion.ts';
 import type { CoordinatorMessage as _thaw_v1_CoordinatorMessage, CoordinatorMessage__Output as _thaw_v1_CoordinatorMessage__Output } from './thaw/v1/CoordinatorMessage.ts';
@@ -61,6 +63,8 @@ export interface ProtoGrpcType {
   thaw: {
     v1: {
       BadSamples: MessageTypeDefinition<_thaw_v1_BadSamples, _thaw_v1_BadSamples__Output>
+      BestEpoch: MessageTypeDefinition<_thaw_v1_BestEpoch, _thaw_v1_BestEpoch__Output>
+      BestStored: MessageTypeDefinition<_thaw_v1_BestStored, _thaw_v1_BestStored__Output>
       BlockNorms: MessageTypeDefinition<_thaw_v1_BlockNorms, _thaw_v1_BlockNorms__Output>
       Completion: MessageTypeDefinition<_thaw_v1_Completion, _thaw_v1_Completion__Output>
       CoordinatorMessage: MessageTypeDefinition<_thaw_v1_CoordinatorMessage, _thaw_v1_CoordinatorMessage__Output>

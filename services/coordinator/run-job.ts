@@ -297,6 +297,7 @@ async function coordinate({
   const needs = trainerNeeds(prepared);
   const ports: CoordinatorPorts = {
     clock: systemClock,
+    startedAt: systemClock.monotonic() - 1000 * process.uptime(),
     log,
     store: { save: (state) => orFullDisk(out, () => store.save(state)) },
     stream: { append: (event) => orFullDisk(out, () => stream.append(event)), project: stream.project },

@@ -123,7 +123,7 @@ function recorded(koffi, library) {
   return {
     func(name, ...signature) {
       const run = library.func(name, ...signature);
-      return name in wrappers ? (...args) => wrappers[name](run, args) : run;
+      return name in wrappers ? Object.assign((...args) => wrappers[name](run, args), { async: run.async }) : run;
     },
   };
 }

@@ -29,10 +29,10 @@ import type { CommsLink } from '@thaw/trainer/comms/comms-link.ts';
 import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
 import { createRowSource } from '@thaw/trainer/data/row-source.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import { noCheckpoints } from '@thaw/trainer/train/checkpoints/checkpoints.ts';
 import type { JobContext } from '@thaw/trainer/train/stage/job-context.ts';
 import { stageFeatures } from '@thaw/trainer/train/stage/stage-features.ts';
 import { createStages, type StageRuntime } from '@thaw/trainer/train/stage/stage-runtime.ts';
-import { noCheckpoints } from '@thaw/trainer/train/step/checkpoints.ts';
 import { trainEpoch } from '@thaw/trainer/train/step/epoch.ts';
 import { epochData } from '@thaw/trainer/train/step/epoch-data.ts';
 import type { EpochWork } from '@thaw/trainer/train/step/epoch-work.ts';
@@ -86,7 +86,7 @@ async function trainedStages({ job, graph, weights, manifest, dataRoot, plan }: 
   const shards = shardTrainSet(manifest, job.data.shards);
   const context: JobContext = { job, graph, source, manifest, dataRoot, shards };
   const { stages, model, link } = await openedStages(context);
-  const nothingTrained = stages.encode();
+  const nothingTrained = await stages.snapshot().encode();
   const generation = singleMemberGeneration(shards.length, 'trainer-0');
   const trained: TrainedStage[] = [];
   const trainStep = async (train: TrainWork, step: number): Promise<Moves> => {

@@ -5,15 +5,16 @@
 import { createHash } from 'node:crypto';
 import { noStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
-import type { MicroBatch, MicroBatchGradient } from '@thaw/trainer/engine/engine.ts';
+import type { MicroBatch, MicroBatchGradient, WeightsSnapshot } from '@thaw/trainer/engine/engine.ts';
 import type { Replica } from '@thaw/trainer/train/rounds/replica.ts';
 import type { TrainedStages, TrainingStage } from '@thaw/trainer/train/stage/training-stage.ts';
 import { outlinedState } from '@thaw/trainer/train/state/state-parts.ts';
 import {
   decodeState,
   encodedLength,
-  encodeState,
   enterStage,
+  type StateSnapshot,
+  snapshotOf,
   stateDigest,
   type TrainState,
   valuesOf,
@@ -44,7 +45,7 @@ export class ModelState implements TrainedStages {
   arrived = (): void => void this.#replace(this.#state);
   restore = (bytes: Uint8Array, what: string): void => void this.#replace(decodeState(bytes, what));
   restoreSource = (): void => void this.#replace(new Map());
-  encode = (): Uint8Array<ArrayBuffer> => encodeState(this.#state);
+  snapshot = (): StateSnapshot => snapshotOf(this.#state);
   encodedLength = (): number => encodedLength(this.#state);
   changes = (): number => this.#changes;
   digest = (): string => stateDigest(this.#state);
@@ -53,6 +54,26 @@ export class ModelState implements TrainedStages {
   enter(index: number, { resetOptimizer: reset }: { readonly resetOptimizer: boolean }): TrainingStage {
     if (this.#open?.index !== index || reset) this.#open = { index, stage: this.#openStage(index, reset) };
     return this.#open.stage;
+  }
+
+  snapshotWeights(): WeightsSnapshot {
+    const weights = new Map(this.#weights);
+    return {
+      apply: () => {
+        for (const [name, values] of weights) this.#weights.set(name, values);
+      },
+      dispose: () => weights.clear(),
+    };
+  }
+
+  async evaluating<T>(weights: WeightsSnapshot | null, work: () => Promise<T>): Promise<T> {
+    const before = this.snapshotWeights();
+    weights?.apply();
+    try {
+      return await work();
+    } finally {
+      before.apply();
+    }
   }
 
   gradients({ layout }: StageTensors, at: ShardStep, gradient: Float32Array): MicroBatchGradient {

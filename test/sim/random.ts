@@ -15,6 +15,7 @@ const purposes = {
   sharing: 9,
   mesh: 10,
   rounds: 11,
+  uploads: 12,
 } as const;
 
 export type Purpose = keyof typeof purposes;

@@ -58,8 +58,10 @@ export interface Scenario {
   readonly compute: Range;
   /** The time to apply a step's summed gradient. */
   readonly apply: Range;
-  /** Fetching or storing a state, and hashing one. */
+  /** Fetching or storing a state. */
   readonly transfer: Range;
+  /** Whether states count as large, so that a newer one replaces one that waits for its upload. */
+  readonly skipsUploads: boolean;
   /** How long it takes from the start of a process to its being ready. */
   readonly probe: Range;
   /** The time for a joining trainer's initial work. */
@@ -112,6 +114,7 @@ export function scenarioOf(seed: number): Scenario {
     quietAt: chance.between(3000, 60_000),
     machines: chance.pick([0, 1, 1, 2]),
     nodes: 0,
+    skipsUploads: seededRandom(seed, 'uploads').happens(0.7),
     fileless: chance.pick([0, 0, 0.3]),
     preparing: [0, chance.pick([10, 300, 3000])],
   };

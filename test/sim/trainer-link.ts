@@ -1,7 +1,6 @@
 // A simulated trainer's link to the coordinator: the production inbox and progress board, and blob transfers that take
 // virtual time and fail as the real client's do.
 
-import { digestOf } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Inbox, Superseded } from '@thaw/trainer/comms/inbox.ts';
 import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
@@ -48,10 +47,6 @@ export function simulatedLink(self: TrainerProcess, inbox: Inbox): TrainerLink {
       bytes: bytes.length,
     }),
     keep: (digest) => transfer(self, 'keeping a state', () => disk.keep(digest)),
-    async digest(bytes) {
-      await self.work(scenario.transfer);
-      return { digest: digestOf(bytes), bytes: bytes.length };
-    },
   };
 }
 

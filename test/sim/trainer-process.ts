@@ -118,6 +118,7 @@ export class TrainerProcess implements Identity {
       collective: this.collective.client,
       stateCollective: this.#stateCollective.client,
       log: { info: () => undefined, debug: () => undefined },
+      ...(world.scenario.skipsUploads && { smallStateBytes: 0 }),
       now: () => this.now(),
       turn: () => this.sleep(0),
       onApplied: (step, { generation }) => world.checks.applied(this, { step, generation: generation.number }),

@@ -25,6 +25,7 @@ import type { ColumnNames } from '../job/resolved-job.ts';
 import type { TestViews } from '../modalities/test-views.ts';
 import type { Loss } from '../model/output-spec.ts';
 import type { TaskName } from '../task-names.ts';
+import type { ActivitySeconds } from './activities.ts';
 
 export interface Report {
   readonly version: 1;
@@ -60,6 +61,11 @@ export interface Report {
   readonly resumes?: { readonly times: number; readonly stepsRedone: number };
   /** Duration of the job, excluding time while it was stopped. `training` excludes reused stages. */
   readonly seconds: { readonly total: number; readonly training: number };
+  /**
+   * Wall time by activity, from the coordinator's start to the export. Unlike `seconds.total`, it includes reading the
+   * model and the dataset, and work that was repeated after a resume. Absent in older reports.
+   */
+  readonly secondsByActivity?: ActivitySeconds;
   readonly stages: readonly StageReport[];
   /** The order in which blocks were unfrozen; absent in jobs without `ranked(n)`. */
   readonly ranking?: Ranking;

@@ -41,8 +41,13 @@ function typeName(data: TensorData): TypeName {
 type Tensors = ReadonlyMap<string, NamedTensor>;
 type Metadata = Readonly<Record<string, string>>;
 
-export function writeSafetensors(tensors: Tensors, metadata: Metadata = {}): Uint8Array<ArrayBuffer> {
-  return joined(planFile(tensors, metadata));
+/** The bytes of tensors whose data is in `blank` stay zero and untouched, for the caller to fill. */
+export function writeSafetensors(
+  tensors: Tensors,
+  metadata: Metadata = {},
+  blank: ReadonlySet<TensorData> = new Set(),
+): Uint8Array<ArrayBuffer> {
+  return joined(planFile(tensors, metadata), blank);
 }
 
 /**
@@ -110,18 +115,24 @@ function planFile(named: Tensors, metadata: Metadata, { isAsStored, isReordered 
 
 function* piecesOf({ head, tensors }: PlannedFile): Iterable<Uint8Array> {
   yield head;
-  for (const { tensor, type } of tensors) {
-    if (storedFormOf(tensor)) yield* bytePieces(tensor as NamedTensor<Float32Array>, type as FloatType);
-    else yield viewBytes(tensor.data);
-  }
+  for (const planned of tensors) yield* tensorPieces(planned);
 }
 
-function joined(planned: PlannedFile): Uint8Array<ArrayBuffer> {
-  const file = new Uint8Array(planned.length);
-  let at = 0;
-  for (const piece of piecesOf(planned)) {
-    file.set(piece, at);
-    at += piece.length;
+function tensorPieces({ tensor, type }: PlannedFile['tensors'][number]): Iterable<Uint8Array> {
+  if (!storedFormOf(tensor)) return [viewBytes(tensor.data)];
+  return bytePieces(tensor as NamedTensor<Float32Array>, type as FloatType);
+}
+
+function joined({ head, tensors, length }: PlannedFile, blank: ReadonlySet<TensorData>): Uint8Array<ArrayBuffer> {
+  const file = new Uint8Array(length);
+  file.set(head);
+  let at = head.length;
+  for (const planned of tensors) {
+    const isBlank = blank.size > 0 && blank.has(planned.tensor.data);
+    for (const piece of tensorPieces(planned)) {
+      if (!isBlank) file.set(piece, at);
+      at += piece.length;
+    }
   }
   return file;
 }

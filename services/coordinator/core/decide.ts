@@ -3,6 +3,7 @@
 // persists the state before it runs the effects.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
+import { onBestStored } from './checkpoints/best-stored.ts';
 import { onCheckpointStored, onCheckpointTaken, openCheckpointPlan } from './checkpoints/checkpoints.ts';
 import { isAllStored, onStop } from './checkpoints/stopping.ts';
 import { onTookOver } from './checkpoints/take-over.ts';
@@ -52,6 +53,8 @@ function dispatch(state: JobState, event: CoreEvent, now: number): Decision {
       return openCheckpointPlan(state);
     case 'snapshotTaken':
       return onCheckpointTaken(state, now, event.from, event.taken);
+    case 'bestStored':
+      return onBestStored(state, now, event.stored);
     case 'snapshotKept':
       return followedBy(onCheckpointStored(state, now, event), (given) => onRestorePointAdvanced(state, given, now));
     case 'reached':

@@ -14,6 +14,7 @@ import type { Ranked__Output } from '@thaw/proto/gen/thaw/v1/Ranked.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { Trained__Output } from '@thaw/proto/gen/thaw/v1/Trained.ts';
 import { describeDivergence } from './checkpoints/divergence.ts';
+import { issueDirective } from './membership/directive.ts';
 import { fail, failWith } from './membership/failing.ts';
 import { onStateTransferred } from './membership/state-transfer.ts';
 import { onHalted, onHaltStored } from './pauses/halting.ts';
@@ -24,6 +25,7 @@ import { evaluatedModel } from './stages/evaluated-model.ts';
 import { addFeatureWork, noFeatureGain } from './stages/feature-gain.ts';
 import { exceeds, judgeEpoch } from './stages/judge.ts';
 import {
+  afterJudgment,
   afterLastStage,
   continueAfterEpoch,
   continueAfterRanking,
@@ -39,9 +41,11 @@ import {
   storeState,
   test,
 } from './stages/progression.ts';
-import { chosenWeights } from './state/accepted-stages.ts';
+import { chosenEpoch } from './state/accepted-stages.ts';
+import { unstoredBestEpoch, withStoredBest } from './state/best-epoch.ts';
+import { cacheStage } from './state/cached-stage.ts';
 import { record } from './state/event-log.ts';
-import type { Decision } from './state/events.ts';
+import { type Decision, followedBy } from './state/events.ts';
 import { allResults, withResult } from './state/pending.ts';
 import { normsProblem, rankBlocks } from './state/ranking.ts';
 import type { Result } from './state/state.ts';
@@ -287,27 +291,23 @@ function onMeasured(state: JobState, now: number): Decision {
   if (state.plan.retention?.onExceed === 'rollback' && exceeds(drop, maxDrop)) {
     return rollBackStage(judged, now, { drop, maxDrop });
   }
-  return isBest || ended !== null ? storeState(judged, isBest) : continueAfterEpoch(judged, now);
+  const bestHolders = state.generation?.members.map(({ incarnation }) => incarnation) ?? [];
+  return afterJudgment(isBest ? { ...judged, bestHolders } : judged, now);
 }
 
 function onStored(state: JobState, now: number, work: Extract<Work, { kind: 'store' }>, result: Result): Decision {
   const { digest, bytes } = result.stored ?? { digest: '', bytes: 0 };
-  const { epoch } = state.cursor;
-  if (state.stages.length === 0) {
-    return enterNextStage({ ...state, held: { digest: digest as Digest, bytes, epoch: sourceEpoch } }, now);
-  }
+  const { stage, epoch } = state.cursor;
   const stored: StoredState = { digest: digest as Digest, bytes, epoch };
-  const stage = currentStage(state);
-  const best = work.isBest && stage.best ? { ...stage.best, stored } : stage.best;
-  const noted = record({ ...withStage(state, { best }), held: stored }, now, {
-    kind: 'stateStored',
-    stage: stage.stage,
-    epoch,
-    digest,
-    bytes,
-    best: work.isBest,
-  });
-  return continueAfterEpoch(noted, now);
+  if (state.stages.length === 0) return enterNextStage({ ...state, held: { ...stored, epoch: sourceEpoch } }, now);
+  const best = unstoredBestEpoch(state) === epoch;
+  const { storesAfterTest, ...held } = { ...withStoredBest(state, stored), held: stored };
+  // The report of an earlier best epoch was lost with a connection. A new directive makes its member repeat it.
+  if (unstoredBestEpoch(held) !== null) return issueDirective(state, work);
+  const isLogged = state.held?.epoch === epoch;
+  const noted = isLogged ? held : record(held, now, { kind: 'stateStored', stage, ...stored, best });
+  if (!storesAfterTest) return continueAfterEpoch(noted, now);
+  return followedBy({ state: noted, effects: [cacheStage(noted)] }, exportResult);
 }
 
 /**
@@ -374,7 +374,7 @@ function onTested(state: JobState, now: number, results: readonly Result[], temp
   const perSample = (sum: number): number => sum / fixedPointScale / Math.max(1, sums.count);
   const [tempered, plain] = crossEntropies(sums, temperatures).map(perSample);
   const crossEntropy = tempered === undefined || plain === undefined ? {} : { crossEntropy: { tempered, plain } };
-  const { stage, epoch } = chosenWeights(state);
+  const { stage, epoch } = chosenEpoch(state);
   const tested: JobState = {
     ...state,
     test: {
@@ -383,7 +383,8 @@ function onTested(state: JobState, now: number, results: readonly Result[], temp
     },
     pending: { ...state.pending, testSums: sums },
   };
-  return exportResult(record(tested, now, { kind: 'tested', test: metrics, epoch }));
+  const logged = record(tested, now, { kind: 'tested', test: metrics, epoch });
+  return state.storesAfterTest ? storeState(logged, 'end of a stage') : exportResult(logged);
 }
 
 function withStage(state: JobState, changes: Partial<StageRecord>): JobState {

@@ -2,6 +2,7 @@
 
 import { epochsOf, totalSteps } from '@thaw/common/job/job-plan.ts';
 import { callbackCounters, callbackGauges, labeledCallbackGauge } from '@thaw/common/metrics/callback-metrics.ts';
+import { activities } from '@thaw/common/results/activities.ts';
 import { phases } from '@thaw/common/results/phase.ts';
 import type { Registry } from 'prom-client';
 import type { Coordinator } from '../runtime/coordinator.ts';
@@ -57,6 +58,12 @@ function progressMetrics(registry: Registry, coordinator: Coordinator): void {
   gauge('thaw_coordinator_remaining_seconds', 'Estimated remaining time. Absent until an estimate exists.', () => {
     const { remainingSeconds: seconds = 0 } = progress() ?? {};
     return seconds > 0 || progress()?.ratio === 1 ? seconds : null;
+  });
+  labeledCallbackGauge(registry, {
+    name: 'thaw_coordinator_activity_seconds',
+    help: `The job's wall time so far, by activity: ${activities.join(', ')}.`,
+    labelNames: ['activity'],
+    read: () => Object.entries(state().activitySeconds ?? {}).map(([activity, seconds]) => [{ activity }, seconds]),
   });
   labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_failure',

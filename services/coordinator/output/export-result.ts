@@ -84,6 +84,7 @@ export function resultExporter(options: ExportOptions): ResultExporter {
 
 async function writeResult(state: JobState, trained: Weights, options: ExportOptions) {
   const { out, prepared, blobs, clock, lookalikes } = options;
+  const startedAt = clock.wall();
   const weights = foldStandardization(prepared.graph, mergeAdapters(prepared.graph, trained));
   const nearDuplicates = await lookalikes?.conclude();
   const facts = {
@@ -142,14 +143,19 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   );
   if (job.data.split.kind === 'hash' && job.data.split.fold)
     await writeJsonAtomic(files.testedFold, testedFold(state, manifest.classes), "writing the fold's test results");
+  const timed = withActivities(report, state, (clock.wall() - startedAt) / 1000);
   const page = await makeReportPage({
-    ...{ report, ...prepared, eventsFile: files.events, endedAt: facts.endedAt },
+    ...{ report: timed, ...prepared, eventsFile: files.events, endedAt: facts.endedAt },
     kept: state.pending.testSums?.kept.mistakes?.samples ?? [],
     correct: state.pending.testSums?.kept.correct?.samples ?? [],
   });
   await writeFileAtomic(files.page, page, 'writing the HTML report');
-  await writeJsonAtomic(files.report, report, 'writing the report');
+  await writeJsonAtomic(files.report, timed, 'writing the report');
   return { weightsDigest: facts.weightsDigest };
+}
+
+function withActivities(report: Report, { activitySeconds: before }: JobState, exportSeconds: number): Report {
+  return before ? { ...report, secondsByActivity: { ...before, export: before.export + exportSeconds } } : report;
 }
 
 function splitFacts(manifest: DataManifest) {

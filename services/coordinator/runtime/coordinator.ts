@@ -21,6 +21,7 @@ import { referenced } from '../core/state/references.ts';
 import type { Checkpoint, SeenBadSamples, StageResult } from '../core/state/state.ts';
 import { isTerminal, type JobState } from '../core/state/state.ts';
 import { sameStored } from '../core/state/stored-form.ts';
+import { activityLedger } from './activity-ledger.ts';
 import { createDepartures, type Departure, type Departures } from './departures.ts';
 import { createDirectives } from './directives.ts';
 import { createHeartbeats } from './heartbeats.ts';
@@ -58,6 +59,7 @@ export class Coordinator {
   readonly #liveness = createLiveness();
   readonly #seenSamples;
   readonly #heartbeats = createHeartbeats();
+  readonly #activities;
   readonly #advisor;
   readonly #directives;
   readonly #publisher: Publisher;
@@ -96,6 +98,7 @@ export class Coordinator {
     this.#storedAt = ports.clock.monotonic();
     this.#checkpointAt = this.#storedAt;
     this.#checkpointStoredAt = this.#storedAt;
+    this.#activities = activityLedger(taken, ports.startedAt ?? this.#storedAt);
     this.#directives = createDirectives(ports.sessions);
     this.#advisor = scaleAdvisor(ports.trainerSlots);
     const handlers: PublisherHandlers = {
@@ -143,6 +146,8 @@ export class Coordinator {
   message(from: string, message: TrainerMessage__Output): void {
     this.#liveness.heard(from, this.#ports.clock.monotonic(), message.heartbeat);
     if (message.heartbeat) this.#heartbeats.heard(from, message.heartbeat);
+    const { activitySeconds } = message.heartbeat ?? message.report ?? {};
+    if (activitySeconds) this.#activities.heard(this.#state, from, activitySeconds);
     if (message.ack) this.#directives.acknowledged(from, message.ack.revision);
     const event = coreEvent(from, message, this.#seenSamples.firstSeen);
     if (event) this.post(event);
@@ -276,7 +281,8 @@ export class Coordinator {
       this.#state = state;
       return;
     }
-    const numbered = { ...state, write: state.write + 1 };
+    const activitySeconds = this.#activities.advance(this.#state, started);
+    const numbered = { ...state, write: state.write + 1, activitySeconds };
     await store.save(numbered);
     this.#state = numbered;
     this.#storedAt = clock.monotonic();

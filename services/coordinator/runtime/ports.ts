@@ -90,6 +90,8 @@ export interface FoundStages {
 
 export interface CoordinatorPorts {
   readonly clock: Clock;
+  /** When this process started, on the monotonic clock. The default is the time of the coordinator's creation. */
+  readonly startedAt?: number;
   readonly log: Logger;
   readonly store: StateStore;
   readonly stream: EventStream;

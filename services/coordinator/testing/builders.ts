@@ -5,6 +5,7 @@ import { sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
 import type { JobPlan, StagePlan } from '@thaw/common/job/job-plan.ts';
 import { scoreBin, scoreBins } from '@thaw/common/objectives/classification/score-bins.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import type { BestStored__Output } from '@thaw/proto/gen/thaw/v1/BestStored.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
@@ -19,6 +20,7 @@ import { protocolVersion } from '@thaw/proto/protocol-version.ts';
 import { decide } from '../core/decide.ts';
 import { nextEpochsKey } from '../core/stages/longer-stage.ts';
 import { nextKey } from '../core/stages/stage-reuse.ts';
+import { unstoredBestEpoch } from '../core/state/best-epoch.ts';
 import type { CoreEvent, Effect } from '../core/state/events.ts';
 import { initialState } from '../core/state/initial-state.ts';
 import type { JobState, StageResult, Work } from '../core/state/state.ts';
@@ -117,8 +119,17 @@ export function aCheckpointReport(
 ): SnapshotTaken__Output {
   const sums = sumsAfter(step);
   const digest = `sha256:${step.toString(16).padStart(64, 'd')}`;
-  const bytes = member === 0 ? 10 : 0;
-  return { term, revision: directive?.revision ?? 0, plan: 0, step, digest, bytes, sums, pauseSeconds: 0, ...changes };
+  const stored = { digest, bytes: member === 0 ? 10 : 0, stateDigest: `state-${step}` };
+  return { term, revision: directive?.revision ?? 0, plan: 0, step, ...stored, sums, pauseSeconds: 0, ...changes };
+}
+
+/** Digest of the state after an epoch. */
+export function stateOfEpoch(epoch: number): string {
+  return `sha256:${epoch.toString(16).padStart(64, 'e')}`;
+}
+
+export function aBestReport({ directive, cursor }: JobState, epoch: number): BestStored__Output {
+  return { revision: directive?.revision ?? 0, epoch, step: cursor.step, digest: stateOfEpoch(epoch), bytes: 10 };
 }
 
 /** Evaluated parts of two classes with `correct` of ten samples right in each. */
@@ -179,11 +190,17 @@ function atTemperatures(temperatures: readonly number[], evaluated: Evaluated__O
  */
 export type Script = readonly number[];
 
+/** Ends a test's loop that waits for a state that never comes. */
+const turnsMax = 100_000;
+
 /** A job in progress, in which the real core makes every decision. */
 export class JobDriver {
   state: JobState;
   readonly effects: Effect[] = [];
   now = 1_000_000;
+  #turns = 0;
+  /** Whether reportAll() also reports the upload of a new best epoch. */
+  uploadsInstantly = true;
   readonly #cached: readonly StageResult[] | null;
   /** The positions that halted members report, by incarnation. By default they hold no state. */
   readonly positions = new Map<string, Halted>();
@@ -260,7 +277,15 @@ export class JobDriver {
 
   /** Lets every member report on the current directive as it should. */
   reportAll(script?: Script): this {
+    assert.ok(++this.#turns < turnsMax, `the job is stuck: ${this.state.reason}`);
     for (const [from, report] of this.reports(script)) this.dispatch({ kind: 'report', from, report });
+    return this.uploadsInstantly ? this.storeBest() : this;
+  }
+
+  /** Reports the upload of the best epoch, if one is due. */
+  storeBest(): this {
+    const epoch = unstoredBestEpoch(this.state);
+    if (epoch !== null) this.dispatch({ kind: 'bestStored', stored: aBestReport(this.state, epoch) });
     return this;
   }
 
@@ -325,7 +350,7 @@ function resultOf(
       };
     }
     case 'store': {
-      const digest = member === work.member ? `sha256:${epoch.toString(16).padStart(64, 'e')}` : '';
+      const digest = member === work.member ? stateOfEpoch(epoch) : '';
       return { result: 'stored', stored: { digest, bytes: digest === '' ? 0 : 10 } };
     }
     case 'storeHalted': {

@@ -132,7 +132,6 @@ function linkOver(worker: Worker, inbox: Inbox, shared: Shared): CommsLink {
     fetchSamples: request('fetchSamples'),
     store: request('store'),
     keep: request('keep'),
-    digest: request('digest'),
     features: { list: request('listFeatures'), read: request('readFeatures'), write: request('writeFeatures') },
     startCollectives(count, welcome) {
       const channels = Array.from({ length: count }, () => new MessageChannel());

@@ -25,5 +25,6 @@ export function heartbeat(board: ProgressBoard, waitingFor: string) {
     ownSeconds: board.get('ownSeconds'),
     exchangeSeconds: board.get('exchangeSeconds'),
     gradientBytes: board.get('gradientBytes'),
+    activitySeconds: board.activitySeconds(),
   };
 }

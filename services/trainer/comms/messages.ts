@@ -65,8 +65,6 @@ export interface CommsRequests {
   store(bytes: Uint8Array<ArrayBuffer>): Promise<Blob>;
   /** Whether the coordinator still has a stored blob, which it then keeps. */
   keep(digest: string): Promise<boolean>;
-  /** Hashes bytes as store() would, without uploading them. */
-  digest(bytes: Uint8Array<ArrayBuffer>): Promise<Blob>;
   /** Files in the bucket where trainers share features. */
   readonly listFeatures: BucketFiles['list'];
   readonly readFeatures: BucketFiles['read'];

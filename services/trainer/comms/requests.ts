@@ -1,7 +1,8 @@
 // Handles the compute thread's requests in the comms thread, records their metrics, and sends the responses.
 
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { digestInSlices, fetchBlob, keepBlob, type RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
+import { freeBytes } from '@thaw/common/system/free-bytes.ts';
+import { fetchBlob, keepBlob, type RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
 import type { FetchedSample, WantedSamples } from '@thaw/common/wire/client/sample-client.ts';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
@@ -34,10 +35,12 @@ export function commsRequests(dependencies: RequestDependencies): CommsRequests 
     return file;
   }
 
-  async function store(bytes: Uint8Array) {
+  async function store(bytes: Uint8Array<ArrayBuffer>) {
     const opening = exchange();
     invariant(opening !== null, 'states can only be stored after this trainer is admitted');
-    return (await opening).store(bytes);
+    const stored = await (await opening).store(bytes);
+    freeBytes(bytes);
+    return stored;
   }
 
   async function fetch(digest: string): Promise<Uint8Array<ArrayBuffer>> {
@@ -64,7 +67,6 @@ export function commsRequests(dependencies: RequestDependencies): CommsRequests 
     fetchSamples,
     store,
     keep: (digest) => keepBlob(blobs, digest, patience()),
-    digest: digestInSlices,
     listFeatures: bucket.list,
     readFeatures: bucket.read,
     writeFeatures: bucket.write,

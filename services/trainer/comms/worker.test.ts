@@ -93,7 +93,7 @@ async function blobsPass({ link, store }: Welcomed): Promise<void> {
   assert.deepEqual(await link.fetch(graph), bytesOf('graph'));
   assert.equal(await readFile(await link.fetchFile(weights), 'utf8'), 'weights');
   const state = { digest: digestOf('state'), bytes: 5 };
-  assert.deepEqual([await link.digest(bytesOf('state')), await link.keep(state.digest)], [state, false]);
+  assert.equal(await link.keep(state.digest), false);
   await assert.rejects(link.fetch(state.digest), { code: 'BlobNotFound' });
   const given = bytesOf('state');
   assert.deepEqual([await link.store(given), await link.keep(state.digest)], [state, true]);
@@ -104,7 +104,7 @@ async function metricsCount({ link }: Welcomed): Promise<void> {
   const found = await link.fetchSamples({ dataDigest: 'data', set: 'train', rows: [3, 0] });
   assert.deepEqual(found, [bytesOf('bytes'), { code: 'SourceNotFound', message: 'gone' }]);
   link.observe({ kind: 'engine', tensors: 11, bytes: 12 });
-  await link.digest(new Uint8Array());
+  await link.keep(digestOf('nothing'));
   const text = await (await fetch(`http://${link.metrics.metricsAddress}/metrics`)).text();
   const served = (name: string) => new RegExp(`^thaw_trainer_${name}{(.*)} (\\d+)$`, 'm').exec(text)?.slice(1);
   const labels = 'finetunejob="tiny",trainer="trainer-0"';

@@ -156,6 +156,10 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
       invariant(options.residency !== null, 'this engine has no device');
       write(values, options.residency.adopt);
     },
+    snapshotWeights(names) {
+      const snapshot = new Map(names.map((name) => [name, tf.keep(shared(value(name)))]));
+      return { apply: () => write(snapshot, shared), dispose: () => tf.dispose([...snapshot.values()]) };
+    },
     dispose() {
       programs.dispose();
       for (const tensor of tensors.values()) tensor.dispose();
@@ -163,6 +167,12 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
     },
   });
   return modelOf(graph, options);
+}
+
+/** Another reference to a tensor's data, which is disposed separately. */
+function shared({ dataId, shape, dtype }: tf.Tensor): tf.Tensor {
+  tf.backend().incRef(dataId);
+  return tf.engine().makeTensorFromTensorInfo({ dataId, shape, dtype });
 }
 
 function readBack(tensor: tf.Tensor): Tensor {

@@ -8,7 +8,6 @@ import type { TestContext } from 'node:test';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { fileNameOf } from '@thaw/common/data/digest.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import { digestInSlices } from '@thaw/common/wire/client/blob-client.ts';
 import { diskBlobStore } from '@thaw/coordinator/adapters/blob-store.ts';
 import { storeArtifacts } from '@thaw/coordinator/store-artifacts.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
@@ -30,7 +29,7 @@ import { followDirectives } from '../train/trainer.ts';
 
 export interface ServedJob {
   readonly welcome: Welcome__Output;
-  readonly blobs: Pick<CommsLink, 'fetch' | 'fetchFile' | 'store' | 'keep' | 'digest'>;
+  readonly blobs: Pick<CommsLink, 'fetch' | 'fetchFile' | 'store' | 'keep'>;
   /** Waits for the states that are being stored. A canceled trainer does not wait for them. */
   settled(): Promise<unknown>;
 }
@@ -57,7 +56,6 @@ export async function servedJob(prepared: PreparedJob, folder: string): Promise<
         return { digest: await write, bytes: bytes.length };
       },
       keep: store.keep,
-      digest: digestInSlices,
     },
   };
 }

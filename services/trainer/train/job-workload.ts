@@ -56,8 +56,7 @@ export function jobWorkload(parts: JobParts): Workload {
     },
     shareFeatures: (assignment) => stages.entered().features.share(assignedRefs(inStage(assignment))),
     evaluate: (work, membership) => evaluate(parts, work, membership),
-    rank: (membership, open) =>
-      stages.withAverages(() => measureBlocks({ ...parts, ...membership, hosted: hostedShards(membership), open })),
+    rank: (membership, open) => measureBlocks({ ...parts, ...membership, hosted: hostedShards(membership), open }),
     featureWork: () => featureWork(parts, written),
   };
 }
@@ -93,15 +92,14 @@ async function evaluate(
   const { prompts } = work;
   const settings = context.job.model.preprocessing as TextSettings;
   const promptOptions = { prompts, seed: context.job.train.seed, settings, self, members: generation.members.length };
-  const test = () =>
-    stages.withAverages(async () => ({
-      evaluated: await evaluateParts(parts),
-      completions: await completePrompts(model, {
-        ...promptOptions,
-        board: link.board,
-        checkCanceled: parts.checkCanceled,
-      }),
-    }));
+  const test = async () => ({
+    evaluated: await evaluateParts(parts),
+    completions: await completePrompts(model, {
+      ...promptOptions,
+      board: link.board,
+      checkCanceled: parts.checkCanceled,
+    }),
+  });
   const isBaseline = set === 'test' && work.restoreDigest === sourceState && work.stage === 0;
   return isBaseline ? baselines({ work, self, members: promptOptions.members }, test) : test();
 }

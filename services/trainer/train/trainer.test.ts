@@ -48,7 +48,7 @@ function epoch(number: number, changes: Partial<Train__Output> = {}): { train: T
 
 function evaluation(split: string, changes: Partial<Evaluate__Output> = {}): { evaluate: Evaluate__Output } {
   const usual = { stage: 0, epoch: 0, partOwners: [0], restoreDigest: '', temperatures: [], prompts: [] };
-  return { evaluate: { ...usual, split, isForThresholds: false, ...changes } };
+  return { evaluate: { ...usual, split, isForThresholds: false, isOfBest: false, ...changes } };
 }
 
 const resultOf = ({ trained }: Report__Output) => [trained?.appliedStep, trained?.stateDigest, trained?.sums];

@@ -3,7 +3,9 @@
 // with each other but not among themselves. All times are seconds on the monotonic clock.
 #include "null-gpu.h"
 #include <errno.h>
+#include <fcntl.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <time.h>
 
 // A launch blocks while QUEUE_DEPTH kernels are pending. Handles up to DEFAULT_STREAM_MAX name the default stream.
@@ -11,13 +13,14 @@ enum { NOT_READY = 600, QUEUE_DEPTH = 1024, DEFAULT_STREAM_MAX = 2 };
 
 struct Timeline { double end; int has_kernels; };
 
-static int is_timed;
+static int is_timed, busy_log;
 static double flops_rate, memory_rate, pinned_rate, pageable_rate;
 static Timeline default_stream, engines[ENGINES], whole_device, queue[QUEUE_DEPTH];
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
 __attribute__((constructor)) static void read_settings(void) {
   is_timed = atoi(setting("NULL_GPU_TIMING", "0"));
+  busy_log = open(setting("NULL_GPU_BUSY_LOG", ""), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   flops_rate = 1e12 * atof(setting("NULL_GPU_TFLOPS", "19.5"));
   memory_rate = 1e9 * atof(setting("NULL_GPU_MEMORY_GBPS", "1555"));
   pinned_rate = 1e9 * atof(setting("NULL_GPU_PINNED_GBPS", "25"));
@@ -48,6 +51,18 @@ static double end_of(Timeline *timeline) {
 
 // Work ---------------------------------------------------------------------------------------------------------------
 
+// Appends a line to the file NULL_GPU_BUSY_LOG about every 10 ms of kernel activity: the Unix time at which a kernel
+// ends, and the seconds of all kernels up to it. Called with the lock held.
+static void log_busy(double end, double seconds) {
+  static double busy, logged_at;
+  busy += seconds;
+  if (busy_log < 0 || end - logged_at < 0.01) return;
+  struct timespec time;
+  clock_gettime(CLOCK_REALTIME, &time);
+  dprintf(busy_log, "%.4f %.6f\n", end - now() + time.tv_sec + time.tv_nsec / 1e9, busy);
+  logged_at = end;
+}
+
 static void enqueue(Timeline *stream, Engine engine, double seconds) {
   static unsigned launched;
   if (engine == KERNELS) resolve(stream)->has_kernels = 1;
@@ -58,7 +73,7 @@ static void enqueue(Timeline *stream, Engine engine, double seconds) {
   double end = later(now(), later(resolve(stream)->end, engines[engine].end)) + seconds;
   resolve(stream)->end = engines[engine].end = end;
   whole_device.end = later(whole_device.end, end);
-  if (slot) slot->end = end;
+  if (slot) slot->end = end, log_busy(end, seconds);
   pthread_mutex_unlock(&lock);
   tally(engine == KERNELS ? "busy ns" : "copying ns", 1e9 * seconds);
 }

@@ -9,6 +9,7 @@ import type { Finish as _thaw_v1_Finish, Finish__Output as _thaw_v1_Finish__Outp
 import type { RankBlocks as _thaw_v1_RankBlocks, RankBlocks__Output as _thaw_v1_RankBlocks__Output } from '../../thaw/v1/RankBlocks.ts';
 import type { Halt as _thaw_v1_Halt, Halt__Output as _thaw_v1_Halt__Output } from '../../thaw/v1/Halt.ts';
 import type { Prepare as _thaw_v1_Prepare, Prepare__Output as _thaw_v1_Prepare__Output } from '../../thaw/v1/Prepare.ts';
+import type { BestEpoch as _thaw_v1_BestEpoch, BestEpoch__Output as _thaw_v1_BestEpoch__Output } from '../../thaw/v1/BestEpoch.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface Directive {
@@ -24,6 +25,7 @@ export interface Directive {
   'rankedBlocks'?: (string)[];
   'halt'?: (_thaw_v1_Halt | null);
   'prepare'?: (_thaw_v1_Prepare | null);
+  'best'?: (_thaw_v1_BestEpoch | null);
   'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rank"|"halt"|"prepare";
 }
 
@@ -40,5 +42,6 @@ export interface Directive__Output {
   'rankedBlocks': (string)[];
   'halt'?: (_thaw_v1_Halt__Output | null);
   'prepare'?: (_thaw_v1_Prepare__Output | null);
+  'best': (_thaw_v1_BestEpoch__Output | null);
   'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rank"|"halt"|"prepare";
 }

@@ -12,6 +12,7 @@ export interface Evaluate {
   'prompts'?: (_thaw_v1_Tokens)[];
   'isForThresholds'?: (boolean);
   'confidenceThreshold'?: (number | string);
+  'isOfBest'?: (boolean);
   '_confidenceThreshold'?: "confidenceThreshold";
 }
 
@@ -25,5 +26,6 @@ export interface Evaluate__Output {
   'prompts': (_thaw_v1_Tokens__Output)[];
   'isForThresholds': (boolean);
   'confidenceThreshold'?: (number);
+  'isOfBest': (boolean);
   '_confidenceThreshold'?: "confidenceThreshold";
 }

@@ -20,6 +20,7 @@ export interface Heartbeat {
   'ownSeconds'?: (number | string);
   'exchangeSeconds'?: (number | string);
   'gradientBytes'?: (number | string | Long);
+  'activitySeconds'?: ({[key: string]: number | string});
 }
 
 export interface Heartbeat__Output {
@@ -40,4 +41,5 @@ export interface Heartbeat__Output {
   'ownSeconds': (number);
   'exchangeSeconds': (number);
   'gradientBytes': (number);
+  'activitySeconds': ({[key: string]: number});
 }

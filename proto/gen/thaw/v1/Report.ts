@@ -25,6 +25,7 @@ export interface Report {
   'prepared'?: (_thaw_v1_Prepared | null);
   'handedOver'?: (_thaw_v1_HandedOver | null);
   'completions'?: (_thaw_v1_Completion)[];
+  'activitySeconds'?: ({[key: string]: number | string});
   'result'?: "trained"|"evaluated"|"stored"|"finished"|"ranked"|"halted"|"prepared"|"handedOver";
 }
 
@@ -41,5 +42,6 @@ export interface Report__Output {
   'prepared'?: (_thaw_v1_Prepared__Output | null);
   'handedOver'?: (_thaw_v1_HandedOver__Output | null);
   'completions': (_thaw_v1_Completion__Output)[];
+  'activitySeconds': ({[key: string]: number});
   'result'?: "trained"|"evaluated"|"stored"|"finished"|"ranked"|"halted"|"prepared"|"handedOver";
 }

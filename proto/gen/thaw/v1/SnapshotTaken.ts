@@ -12,6 +12,7 @@ export interface SnapshotTaken {
   'bytes'?: (number | string | Long);
   'sums'?: (_thaw_v1_EpochSums | null);
   'pauseSeconds'?: (number | string);
+  'stateDigest'?: (string);
 }
 
 export interface SnapshotTaken__Output {
@@ -23,4 +24,5 @@ export interface SnapshotTaken__Output {
   'bytes': (number);
   'sums': (_thaw_v1_EpochSums__Output | null);
   'pauseSeconds': (number);
+  'stateDigest': (string);
 }

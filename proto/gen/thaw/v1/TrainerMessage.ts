@@ -10,6 +10,7 @@ import type { Failure as _thaw_v1_Failure, Failure__Output as _thaw_v1_Failure__
 import type { Goodbye as _thaw_v1_Goodbye, Goodbye__Output as _thaw_v1_Goodbye__Output } from '../../thaw/v1/Goodbye.ts';
 import type { SnapshotTaken as _thaw_v1_SnapshotTaken, SnapshotTaken__Output as _thaw_v1_SnapshotTaken__Output } from '../../thaw/v1/SnapshotTaken.ts';
 import type { Leaving as _thaw_v1_Leaving, Leaving__Output as _thaw_v1_Leaving__Output } from '../../thaw/v1/Leaving.ts';
+import type { BestStored as _thaw_v1_BestStored, BestStored__Output as _thaw_v1_BestStored__Output } from '../../thaw/v1/BestStored.ts';
 
 export interface TrainerMessage {
   'hello'?: (_thaw_v1_Hello | null);
@@ -22,7 +23,8 @@ export interface TrainerMessage {
   'goodbye'?: (_thaw_v1_Goodbye | null);
   'snapshotTaken'?: (_thaw_v1_SnapshotTaken | null);
   'leaving'?: (_thaw_v1_Leaving | null);
-  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"snapshotTaken"|"leaving";
+  'bestStored'?: (_thaw_v1_BestStored | null);
+  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"snapshotTaken"|"leaving"|"bestStored";
 }
 
 export interface TrainerMessage__Output {
@@ -36,5 +38,6 @@ export interface TrainerMessage__Output {
   'goodbye'?: (_thaw_v1_Goodbye__Output | null);
   'snapshotTaken'?: (_thaw_v1_SnapshotTaken__Output | null);
   'leaving'?: (_thaw_v1_Leaving__Output | null);
-  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"snapshotTaken"|"leaving";
+  'bestStored'?: (_thaw_v1_BestStored__Output | null);
+  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"snapshotTaken"|"leaving"|"bestStored";
 }

@@ -157,6 +157,7 @@ function aHeartbeat(changes: Partial<Heartbeat__Output>): Heartbeat__Output {
     generation: 1,
     step: 0,
     phase: 'idle',
+    activitySeconds: {},
     ticks: 0,
     waitingFor: '',
     metrics: {},

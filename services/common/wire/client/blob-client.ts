@@ -88,7 +88,7 @@ function askToKeep(client: BlobsClient, digest: string): Promise<boolean> {
 }
 
 /** Computes a digest in slices, yielding to the event loop between them. */
-export async function digestInSlices(bytes: Uint8Array): Promise<{ readonly digest: Digest; readonly bytes: number }> {
+async function digestInSlices(bytes: Uint8Array): Promise<{ readonly digest: Digest; readonly bytes: number }> {
   const hash = createHash('sha256');
   for (let offset = 0; offset < bytes.length; offset += blobChunkBytes) {
     hash.update(bytes.subarray(offset, offset + blobChunkBytes));

@@ -1,20 +1,23 @@
 // Decides when a checkpoint is taken and when it becomes the restore point. A plan makes all members checkpoint after
 // the same step; they also checkpoint at the end of each epoch. The restore point advances only when all members report
-// the same digest and the checkpoint's metadata file is stored.
+// the same digest, and the state, the best epoch that it refers to and the checkpoint's metadata file are stored.
 
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
+import { noSums } from '@thaw/common/evaluation/step-metrics.ts';
+import { uploadLagMax } from '@thaw/common/wire/upload-lag.ts';
 import type { Plan } from '@thaw/proto/gen/thaw/v1/Plan.ts';
 import type { SnapshotTaken__Output } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
 import { chosenMembers } from '../membership/choose-members.ts';
 import { directedMembers } from '../membership/directive.ts';
 import { fail } from '../membership/failing.ts';
 import { formGeneration } from '../membership/generation.ts';
+import { unstoredBestEpoch } from '../state/best-epoch.ts';
 import { scheduleOf, statesIn } from '../state/checkpoint.ts';
 import { record } from '../state/event-log.ts';
-import type { CoreEvent, Decision } from '../state/events.ts';
+import type { CoreEvent, Decision, Effect } from '../state/events.ts';
 import { followedBy } from '../state/events.ts';
 import { referenced } from '../state/references.ts';
-import type { Checkpoint, RestorePoint, Schedule } from '../state/state.ts';
+import type { Checkpoint, Pending, RestorePoint } from '../state/state.ts';
 import { isTerminal, type JobState } from '../state/state.ts';
 import { describeDivergence } from './divergence.ts';
 
@@ -22,7 +25,7 @@ import { describeDivergence } from './divergence.ts';
 export const restorePointsMax = 2;
 
 /** Number of directives whose schedules are remembered, for checkpoints that are still being stored. */
-export const schedulesKeptMax = 4;
+export const schedulesKeptMax = 2 * uploadLagMax;
 
 /** Asks for a checkpoint after the next step that all members can agree on; only one plan is open at a time. */
 export function openCheckpointPlan(state: JobState): Decision {
@@ -69,48 +72,102 @@ export function withSchedule(state: JobState): JobState {
 }
 
 export function onCheckpointTaken(state: JobState, now: number, from: string, taken: SnapshotTaken__Output): Decision {
-  const members = state.generation?.members ?? [];
-  const isMember = members.some(({ incarnation }) => incarnation === from);
-  const isBeingWritten = state.pending.writing.some(({ step }) => step === taken.step);
-  const schedule = state.pending.schedules.find(({ revision }) => revision === taken.revision)?.schedule;
-  const newest = state.restorePoints[0]?.step ?? 0;
-  if (!isMember || !schedule || isTerminal(state) || taken.step <= newest || isBeingWritten)
-    return { state: withDropped(state, [taken]), effects: [] };
   const { revision, step } = taken;
-  const isSame = (one: { readonly revision: number; readonly step: number }): boolean =>
-    one.revision === revision && one.step === step;
-  const before = state.pending.snapshots.find(isSame)?.answers ?? {};
-  const replies = { ...before, [from]: before[from] ?? taken };
-  const others = state.pending.snapshots.filter((one) => !isSame(one));
-  const all = members.flatMap(({ incarnation }) => replies[incarnation] ?? []);
-  const snapshots = all.length < members.length ? [...others, { revision, step, answers: replies }] : others;
-  const noted: JobState = { ...state, pending: { ...state.pending, snapshots } };
-  return all.length < members.length ? { state: noted, effects: [] } : onAllTaken(noted, now, schedule, all);
+  const { pending } = state;
+  const isMember = state.generation?.members.some(({ incarnation }) => incarnation === from);
+  const isKnown = pending.schedules.some((one) => one.revision === revision);
+  if (!isMember || !isKnown || isTerminal(state) || !isNew(state, step))
+    return { state: withDropped(state, [taken]), effects: [] };
+  const before = pending.snapshots.find((one) => one.revision === revision && one.step === step);
+  const snapshot = { revision, step, answers: { [from]: taken, ...before?.answers } };
+  const snapshots = [...pending.snapshots.filter((one) => one !== before), snapshot];
+  const noted: JobState = { ...state, pending: { ...pending, snapshots } };
+  const all = allReports(noted, snapshot);
+  return all ? onAllTaken(noted, now, all) : { state: noted, effects: [] };
 }
 
-/** Verifies a checkpoint that all members have reported, in member order, and requests that its file be stored. */
-function onAllTaken(state: JobState, now: number, schedule: Schedule, all: readonly SnapshotTaken__Output[]): Decision {
+type Reported = Pending['snapshots'][number];
+type Reports = readonly [SnapshotTaken__Output, ...SnapshotTaken__Output[]];
+
+function isNew({ restorePoints, pending }: JobState, step: number): boolean {
+  return step > (restorePoints[0]?.step ?? 0) && !pending.writing.some((one) => one.step === step);
+}
+
+/** The reports of all members, in member order; null while one is missing. */
+function allReports({ generation }: JobState, { answers }: Reported): Reports | null {
+  const [first, ...others] = generation?.members.map(({ incarnation }) => answers[incarnation]) ?? [];
+  return first && others.every((one) => one !== undefined) ? [first, ...others] : null;
+}
+
+/** Verifies a checkpoint that all members have reported. */
+function onAllTaken(state: JobState, now: number, all: Reports): Decision {
   const names = state.generation?.members.map(({ name }) => name) ?? [];
-  const [{ step, plan, digest, sums }] = all as [SnapshotTaken__Output];
+  const [{ step, plan }] = all;
   const difference = describeDivergence(
     names,
-    all.map((one) => `${one.digest} (${canonicalJson(one.sums)})`),
+    all.map((one) => `${one.stateDigest} (${canonicalJson(one.sums)})`),
   );
   if (difference) {
     const message = `in the checkpoint at step ${step}, ${difference}`;
-    const failed = fail(withDropped(state, all), now, { code: 'StateDiverged', message });
+    const failed = fail(withoutReportsUpTo(state, step), now, { code: 'StateDiverged', message });
     return followedBy(failed, (given) => discardDropped(given, step));
   }
   const isCarriedOut = state.openPlan?.kind === 'snapshot' && plan >= state.openPlan.number;
-  const openPlan = isCarriedOut ? null : state.openPlan;
-  const stored = all.find(({ bytes }) => bytes > 0);
-  if (!stored || !sums) return { state: { ...state, openPlan }, effects: [] };
-  const { jobDigest } = state.plan;
-  const of = { digest: digest as Digest, bytes: stored.bytes };
-  const pauseSeconds = Math.max(...all.map((one) => one.pauseSeconds));
-  const snapshot: Checkpoint = { jobDigest, state: of, step, sums, schedule, pauseSeconds, at: now };
-  const pending = { ...state.pending, writing: [...state.pending.writing, snapshot] };
-  return { state: { ...state, openPlan, pending }, effects: [{ kind: 'keepSnapshot', snapshot }] };
+  return writeCompleteCheckpoints({ ...state, openPlan: isCarriedOut ? null : state.openPlan }, now);
+}
+
+/** Requests the files of the verified checkpoints whose states are all stored. */
+export function writeCompleteCheckpoints(state: JobState, now: number): Decision {
+  let { pending } = state;
+  const effects: Effect[] = [];
+  for (const reported of state.pending.snapshots) {
+    const snapshot = completeCheckpoint({ ...state, pending }, reported, now);
+    if (!snapshot) continue;
+    const snapshots = pending.snapshots.filter((one) => one !== reported);
+    pending = { ...pending, snapshots, writing: [...pending.writing, snapshot] };
+    effects.push({ kind: 'keepSnapshot', snapshot });
+  }
+  return { state: { ...state, pending }, effects };
+}
+
+function completeCheckpoint(state: JobState, reported: Reported, now: number): Checkpoint | null {
+  const all = allReports(state, reported);
+  const stored = all?.find(({ bytes }) => bytes > 0);
+  const position = stored && isNew(state, stored.step) && positionOf(state, stored);
+  if (!all || !stored || !position) return null;
+  return {
+    jobDigest: state.plan.jobDigest,
+    state: { digest: stored.digest as Digest, bytes: stored.bytes },
+    step: stored.step,
+    ...position,
+    pauseSeconds: Math.max(...all.map((one) => one.pauseSeconds)),
+    at: now,
+  };
+}
+
+/**
+ * The schedule and sums with which a checkpoint resumes, or null while that schedule's best epoch is not stored. It
+ * never will be if a better epoch came before its upload. The end of that better epoch is also the start of the next
+ * one, whose schedule refers to no other state.
+ */
+function positionOf({ pending }: JobState, taken: SnapshotTaken__Output): Pick<Checkpoint, 'sums' | 'schedule'> | null {
+  const { revision, step, sums } = taken;
+  const schedule = pending.schedules.find((one) => one.revision === revision)?.schedule;
+  if (!schedule || !sums) return null;
+  if (unstoredBestEpoch(schedule) === null) return { sums, schedule };
+  const { stage, epoch } = schedule.cursor;
+  const next = pending.schedules
+    .map((one) => one.schedule)
+    .find(({ cursor }) => cursor.stage === stage && cursor.epoch === epoch + 1 && cursor.step === step);
+  return next && unstoredBestEpoch(next) === null ? { sums: noSums, schedule: next } : null;
+}
+
+/** Abandons the unfinished checkpoints up to a step. */
+function withoutReportsUpTo(state: JobState, step: number): JobState {
+  const { pending } = state;
+  const replies = pending.snapshots.filter((one) => one.step <= step).flatMap((one) => Object.values(one.answers));
+  const snapshots = pending.snapshots.filter((one) => one.step > step);
+  return withDropped({ ...state, pending: { ...pending, snapshots } }, replies);
 }
 
 /** Drops the open plan and all unfinished checkpoints when their generation ends. Later reports are ignored. */
@@ -121,7 +178,10 @@ export function dropPendingCheckpoints(state: JobState): JobState {
 }
 
 /** Marks the training states that these reports stored as abandoned, for discardDropped() to delete. */
-function withDropped(state: JobState, replies: readonly SnapshotTaken__Output[]): JobState {
+export function withDropped(
+  state: JobState,
+  replies: readonly Pick<SnapshotTaken__Output, 'digest' | 'bytes' | 'step'>[],
+): JobState {
   const stored = replies.filter(({ bytes }) => bytes > 0).map(({ digest, step }) => ({ digest, step }));
   if (stored.length === 0) return state;
   return { ...state, pending: { ...state.pending, dropped: [...state.pending.dropped, ...stored] } };
@@ -160,7 +220,10 @@ export function onCheckpointStored(
   const pending = { ...state.pending, writing, schedules };
   const { bytes } = snapshot.state;
   const position = { stage, epoch, step };
-  const { state: cleaned, effects } = discardDropped({ ...state, restorePoints, pending }, step);
+  const { state: cleaned, effects } = discardDropped(
+    withoutReportsUpTo({ ...state, restorePoints, pending }, step),
+    step,
+  );
   const moved = record(cleaned, now, {
     kind: 'snapshotStored',
     ...position,

@@ -21,11 +21,12 @@ export function onTookOver(state: JobState, now: number): Decision {
 }
 
 /**
- * Whether unrecoverable in-memory data was lost with the previous process: the test metrics after the trainers were
- * released, a checkpoint being loaded because no trainer was left, or the progress in the checkpoint that a run awaits
+ * Whether unrecoverable in-memory data was lost with the previous process: the test's sums, which only the report
+ * needs, a checkpoint being loaded because no trainer was left, or the progress in the checkpoint that a run awaits
  * at its pause point. If so, the job rolls back to the newest checkpoint.
  */
-export function isLostWithProcess({ phase, directive, generation, reuseKnown, stopping }: JobState): boolean {
-  if (phase === 'Exporting' || stopping?.isJudged) return true;
+export function isLostWithProcess(state: JobState): boolean {
+  const { phase, test, directive, generation, reuseKnown, stopping } = state;
+  if (phase === 'Exporting' || (phase === 'Storing' && test !== null) || stopping?.isJudged) return true;
   return directive === null && generation !== null && !reuseKnown;
 }

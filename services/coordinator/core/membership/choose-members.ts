@@ -3,6 +3,7 @@
 // another one holds the state. A new trainer must prepare first if others are training.
 
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import { holdsBest, unstoredBestEpoch } from '../state/best-epoch.ts';
 import type { JobState, Member } from '../state/state.ts';
 import { isPassDue, usableTrainers } from './first-pass.ts';
 import { isReceivingState } from './state-transfer.ts';
@@ -13,7 +14,10 @@ export const { compare: compareNumbered } = new Intl.Collator('en', { numeric: t
 type MembershipState = Pick<
   JobState,
   'members' | 'generation' | 'directive' | 'preparation' | 'wanted' | 'stopping' | 'suspended' | 'isPassOver'
-> & { readonly plan: Pick<JobPlan, 'trainersMin' | 'trainersMax' | 'shards' | 'artifacts'> };
+> &
+  Pick<JobState, 'stages' | 'bestHolders'> & {
+    readonly plan: Pick<JobPlan, 'trainersMin' | 'trainersMax' | 'shards' | 'artifacts'>;
+  };
 
 /** The members that should train now, sorted by incarnation like a generation. */
 export function chosenMembers(state: MembershipState): readonly Member[] {
@@ -22,7 +26,7 @@ export function chosenMembers(state: MembershipState): readonly Member[] {
   if (state.stopping !== null) return sorted(training);
   const staying = stayingMembers(state);
   const wanted = mayJoin(state) ? wantedMembers(state) : staying;
-  const isStateRetained = state.directive === null || staying.some((member) => holdsState(state, member));
+  const isStateRetained = state.directive === null || staying.some((member) => holdsAllStates(state, member));
   // Members that leave stay until others have taken over the state from them.
   const leaving = training.filter((member) => member.leaving !== undefined && holdsState(state, member));
   return sorted(
@@ -39,7 +43,8 @@ export function wantedMembers(state: MembershipState): readonly Member[] {
 function stayingMembers(state: MembershipState): readonly Member[] {
   const training = readyMembers(state).filter((member) => isTraining(state, member));
   const holding = training.filter((member) => holdsState(state, member));
-  return wantedOf(state, [...holding, ...training.filter((member) => !holding.includes(member))]);
+  const holdingAll = holding.filter((member) => holdsAllStates(state, member));
+  return wantedOf(state, [...new Set([...holdingAll, ...holding, ...training])]);
 }
 
 /** Ready trainers that are not training yet, up to the number of free slots. */
@@ -78,6 +83,11 @@ function holdsState({ directive }: MembershipState, { incarnation }: Member): bo
   const work = directive?.work;
   if (!work || !('train' in work)) return true;
   return 'from' in work ? work.from.includes(incarnation) : !isReceivingState(work.train, incarnation);
+}
+
+/** Whether a member also has a copy of the best epoch, unless that is stored. */
+function holdsAllStates(state: MembershipState, member: Member): boolean {
+  return holdsState(state, member) && (unstoredBestEpoch(state) === null || holdsBest(state, member.incarnation));
 }
 
 /** Members to release: they are ready and not wanted, or want to leave and are not needed. */

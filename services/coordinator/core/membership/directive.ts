@@ -3,6 +3,7 @@
 
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Directive } from '@thaw/proto/gen/thaw/v1/Directive.ts';
+import { bestEpochMessage } from '../state/best-epoch.ts';
 import type { Decision } from '../state/events.ts';
 import { rankedNames } from '../state/ranking.ts';
 import type { DirectiveState, JobState, Work } from '../state/state.ts';
@@ -34,11 +35,13 @@ export function directiveFor(state: JobState, incarnation: string): Directive | 
 export function directiveMessage(state: JobState): Directive | null {
   const { term, generation, directive, confidenceThreshold } = state;
   if (!directive) return null;
+  const best = bestEpochMessage(state);
   const head = {
     term,
     revision: directive.revision,
     ...(generation && { generation: generationMessage(generation) }),
     rankedBlocks: rankedNames(state),
+    ...(best && { best }),
   };
   const { work } = directive;
   switch (work.kind) {

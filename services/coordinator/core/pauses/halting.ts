@@ -15,6 +15,7 @@ import { failWith } from '../membership/failing.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
 import { isReceivingState } from '../membership/state-transfer.ts';
 import { directTraining } from '../stages/progression.ts';
+import { unstoredBestEpoch } from '../state/best-epoch.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
 import type { Generation, Interrupted, JobState, Member, Result, TrainWork, Work } from '../state/state.ts';
@@ -199,12 +200,14 @@ function halted(state: JobState, { train, holding, reason }: Continuation): Inte
 export function onHaltStored(
   state: JobState,
   now: number,
-  { train }: Extract<Work, { kind: 'storeHalted' }>,
+  work: Extract<Work, { kind: 'storeHalted' }>,
   { stored }: Result,
 ): Decision {
   invariant(stored != null, 'a member that stores its state must report the digest');
+  // The report of the best epoch was lost with a connection. A new directive makes its member repeat it.
+  if (unstoredBestEpoch(state) !== null) return issueDirective(state, work);
   const { digest, bytes } = stored;
-  return checkpointOfHalt(state, now, { train, stored: { digest: digest as Digest, bytes } });
+  return checkpointOfHalt(state, now, { train: work.train, stored: { digest: digest as Digest, bytes } });
 }
 
 function resumeTraining(

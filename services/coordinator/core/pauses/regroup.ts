@@ -15,6 +15,7 @@ import { usableTrainers } from '../membership/first-pass.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
 import { withoutMember } from '../membership/members.ts';
 import { reissueWork, startTraining } from '../stages/progression.ts';
+import { unstoredBestEpoch } from '../state/best-epoch.ts';
 import { record } from '../state/event-log.ts';
 import { type Decision, type Effect, followedBy } from '../state/events.ts';
 import { isDone, isWaiting, type JobState, type Member, type Work } from '../state/state.ts';
@@ -29,7 +30,17 @@ export function reconcileMembers(before: JobState, decision: Decision, now: numb
   const { state } = decision;
   if (isDone(state)) return decision;
   const released = followedBy(decision, (given) => releaseSurplus(checkpointIfAllLeave(given), now));
-  return followedBy(regrouped(before, released, now), reconcileCacheWarmup);
+  const checked = followedBy(regrouped(before, released, now), (given) => reconcileBestHolders(given, now));
+  return followedBy(checked, reconcileCacheWarmup);
+}
+
+/** Forgets the holders of the best epoch that no longer train, and rolls back if its only copies are gone with them. */
+function reconcileBestHolders(state: JobState, now: number): Decision {
+  if (state.directive === null || isDone(state)) return { state, effects: [] };
+  const { bestHolders: before = [] } = state;
+  const bestHolders = before.filter((incarnation) => isTraining(state, { incarnation }));
+  if (bestHolders.length === 0 && unstoredBestEpoch(state) !== null) return rollBackToCheckpoint(state, now);
+  return { state: bestHolders.length < before.length ? { ...state, bestHolders } : state, effects: [] };
 }
 
 function regrouped(before: JobState, released: Decision, now: number): Decision {

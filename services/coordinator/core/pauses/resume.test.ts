@@ -81,6 +81,7 @@ function playFor(play: JobDriver, disk: Disk, { events, snapshotAt }: { events: 
       play.dispatch({ kind: 'report', from, report });
       if (!store()) return false;
     }
+    play.storeBest();
   }
   return true;
 }

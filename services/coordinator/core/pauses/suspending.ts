@@ -5,6 +5,7 @@ import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import { dropPendingCheckpoints } from '../checkpoints/checkpoints.ts';
 import { isNothingToStore } from '../checkpoints/stopping.ts';
 import { cancel } from '../membership/failing.ts';
+import { unstoredBestEpoch } from '../state/best-epoch.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision } from '../state/events.ts';
 import { isDone, type JobState } from '../state/state.ts';
@@ -103,7 +104,8 @@ export function pauseHere(state: JobState, now: number): Decision {
   const isStored = (restorePoints[0]?.step ?? 0) >= cursor.step;
   // The epoch's schedule is lost after a membership change or failover. The run then resumes from an earlier
   // checkpoint.
-  const isCheckpointExpected = pending.schedules.length > 0 || isBeingStored(state);
+  const { schedule } = pending.schedules.at(-1) ?? {};
+  const isCheckpointExpected = (schedule && unstoredBestEpoch(schedule) === null) || isBeingStored(state);
   if (isStored || !isCheckpointExpected) return onTrainingStopped(stopped, now);
   return { state: { ...stopped, reason: 'saving a checkpoint' }, effects: [] };
 }

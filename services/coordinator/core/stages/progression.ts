@@ -1,4 +1,4 @@
-// The sequence of a job's work: train an epoch, evaluate it, store it if it is the best or the stage's last, continue
+// The sequence of a job's work: train an epoch, evaluate it, store it if it is the stage's last, continue
 // with the next epoch or stage, and finally test the selected weights. Each function takes a state in which all members
 // have reported, and issues the next directive. A language model is also tested before training. A job with retention
 // evaluates the previous task before training and after every epoch. A recurring job tests its served model before the
@@ -19,7 +19,8 @@ import { isPassDue } from '../membership/first-pass.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
 import { isPauseDue } from '../pauses/pause-point.ts';
 import { pauseHere } from '../pauses/suspending.ts';
-import { chosenWeights, entryOf, lastAcceptedStage } from '../state/accepted-stages.ts';
+import { chosenEpoch, chosenWeights, entryOf, lastAcceptedStage } from '../state/accepted-stages.ts';
+import { holdsBest, isBestKeptForTest, unstoredBestEpoch } from '../state/best-epoch.ts';
 import { cacheStage } from '../state/cached-stage.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
@@ -94,7 +95,8 @@ function startStages(state: JobState, now: number): Decision {
   if (current && current.ended === null && state.held)
     return nextEpoch(state, now, { restoreDigest: state.held.digest });
   const isStored = state.stages.length > 0 || state.held !== null;
-  return mayRollBack(state) && !isStored ? storeSource(state) : enterNextStage(state, now);
+  // A rollback of the first stage needs its initial state.
+  return mayRollBack(state) && !isStored ? storeState(state, 'the initial weights') : enterNextStage(state, now);
 }
 
 function mayRollBack({ plan }: JobState): boolean {
@@ -131,7 +133,7 @@ function enterStage(state: JobState, now: number, stage: number): Decision {
     ...((mayRollBack(state) || plan.onWorse) && entry && { entry }),
     best: null,
   };
-  const entered = record({ ...state, stages: [...state.stages, opened] }, now, {
+  const entered = record({ ...state, stages: [...state.stages, opened], bestHolders: [] }, now, {
     kind: 'stageStarted',
     stage,
     name: plan.name,
@@ -241,18 +243,20 @@ interface Evaluation {
   readonly temperatures?: readonly number[];
   readonly isForThresholds?: true;
   readonly isOfServed?: true;
+  readonly isOfBest?: true;
   /** The stage whose model is evaluated; by default the cursor's. */
   readonly stage?: number;
 }
 
 function evaluate(state: JobState, { split, restoreDigest, temperatures = [], ...of }: Evaluation): Decision {
-  const { stage = state.cursor.stage, isForThresholds, isOfServed } = of;
+  const { stage = state.cursor.stage, isForThresholds, isOfServed, isOfBest } = of;
   const { epoch } = state.cursor;
   const partOwners = ownersOf(state, split);
   return issueDirective(state, {
     ...{ kind: 'evaluate', stage, epoch, split, partOwners, restoreDigest, temperatures },
     ...(isForThresholds && { isForThresholds }),
     ...(isOfServed && { isOfServed }),
+    ...(isOfBest && { isOfBest }),
   });
 }
 
@@ -275,18 +279,30 @@ export function reissueWork(state: JobState, work: Exclude<Work, { train: unknow
   }
 }
 
-/** Directs member 0 to store the training state, which is identical on all members. */
-export function storeState(state: JobState, isBest: boolean): Decision {
-  return store(state, { isBest, reason: isBest ? 'a new best epoch' : 'end of a stage' });
+/** Directs member 0 to store the training state, which is identical on all members, and awaits the best epoch's. */
+export function storeState(state: JobState, reason: string): Decision {
+  return issueDirective({ ...state, phase: 'Storing', reason }, { kind: 'store', member: 0 });
 }
 
-/** Stores the first stage's initial state in case of a rollback. */
-function storeSource(state: JobState): Decision {
-  return store(state, { isBest: false, reason: 'the initial weights' });
+/** Continues after an epoch was judged. Only the next stage and a pause wait for stored states. */
+export function afterJudgment(state: JobState, now: number): Decision {
+  if (currentStage(state).ended !== null)
+    return canTestFirst(state)
+      ? leaveStage({ ...state, storesAfterTest: true }, now)
+      : storeState(state, 'end of a stage');
+  // A paused run resumes from the checkpoint of its last epoch, which refers to the best epoch before that one.
+  const mustWait = state.plan.pause !== undefined && unstoredBestEpoch(state) !== null;
+  return mustWait ? storeState(state, 'a new best epoch') : continueAfterEpoch(state, now);
 }
 
-function store(state: JobState, { isBest, reason }: { readonly isBest: boolean; readonly reason: string }): Decision {
-  return issueDirective({ ...state, phase: 'Storing', reason }, { kind: 'store', member: 0, isBest });
+/** Whether the test follows the stage that has just ended, and all members have the weights for it. */
+function canTestFirst(state: JobState): boolean {
+  const { plan, stages, generation } = state;
+  const isTestNext = stages.length === plan.stages.length && !plan.pause && !isWorse(state);
+  if (!isTestNext || plan.artifacts.served !== undefined) return false;
+  return (
+    plan.weights === 'last' || (generation?.members ?? []).every(({ incarnation }) => holdsBest(state, incarnation))
+  );
 }
 
 /** Continues after an epoch was evaluated and stored: with the next epoch, the next stage, or the test. */
@@ -320,6 +336,7 @@ function nextEpoch(state: JobState, now: number, entry: Pick<Entry, 'restoreDige
 function leaveStage(state: JobState, now: number): Decision {
   const closed = closeStage(state, now);
   const next = enterNextStage(closed, now);
+  if (state.storesAfterTest) return next;
   // The stage is cached first, because a job that pauses here deletes every state that it does not need itself.
   return { state: next.state, effects: [cacheStage(closed), ...next.effects] };
 }
@@ -331,7 +348,7 @@ export function rollBackStage(state: JobState, now: number, why: Omit<RolledBack
   const rolledBack: RolledBack = { ...why, toEpoch: entry.epoch === sourceEpoch ? null : entry.epoch };
   const undone: StageRecord = { ...stage, entry, rolledBack, best: best && { ...best, stored: null } };
   const stages = [...state.stages.slice(0, -1), undone];
-  return leaveStage({ ...state, stages, held: entry }, now);
+  return leaveStage({ ...state, stages, held: entry, bestHolders: [] }, now);
 }
 
 function closeStage(state: JobState, now: number): JobState {
@@ -392,9 +409,11 @@ export function test(state: JobState): Decision {
   return evaluate(testing, { split: 'test', ...chosen(state), temperatures });
 }
 
-function chosen(state: JobState): Required<Pick<Evaluation, 'restoreDigest' | 'stage'>> {
-  const { stage, stored } = chosenWeights(state);
-  return { restoreDigest: restoreOf(state, stored), stage };
+function chosen(state: JobState): Pick<Evaluation, 'stage' | 'restoreDigest' | 'isOfBest'> {
+  const { stage, epoch } = chosenEpoch(state);
+  const restoreDigest = state.storesAfterTest ? '' : restoreOf(state, chosenWeights(state).stored);
+  const isOfBest = epoch !== state.cursor.epoch && isBestKeptForTest(state);
+  return { stage, restoreDigest, ...(isOfBest && { isOfBest }) };
 }
 
 /** Releases the trainers and requests the export of the trained model. */

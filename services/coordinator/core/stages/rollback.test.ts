@@ -116,7 +116,7 @@ describe('a stage that costs the previous task more than the job allows', () => 
 
   it('goes back to the source where it is the first, whose state is stored before it', () => {
     const halfway = new JobDriver(aRuledPlan([all, head])).gather(2).reportAll([9]);
-    assert.equal(halfway.work('store').isBest, false);
+    assert.equal(halfway.kind(), 'store');
     assert.equal(halfway.state.stages.length, 0);
     while (halfway.state.stages.length < 2) halfway.reportAll([3]);
     assert.equal(halfway.state.stages[0]?.rolledBack?.toEpoch, null);

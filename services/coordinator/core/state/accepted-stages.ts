@@ -41,6 +41,14 @@ export function chosenWeights({ stages, plan, held }: JobState): ChosenWeights {
   return { stage: last.stage, epoch: stored.epoch, stored };
 }
 
+/** The stage and epoch of chosenWeights(), which are known before these weights are stored. */
+export function chosenEpoch(state: JobState): Omit<ChosenWeights, 'stored'> {
+  const { plan, stages, cursor, storesAfterTest } = state;
+  if (!storesAfterTest) return chosenWeights(state);
+  const best = plan.weights === 'best' ? stages.at(-1)?.best : null;
+  return { stage: cursor.stage, epoch: (best ?? cursor).epoch };
+}
+
 /** Whether the selected weights replace the served model; null until they are tested, and in jobs that do not repeat. */
 export function servingOf({ plan, test, servedTest }: JobState): Serving | null {
   return plan.repeat && test ? decideServing(plan.repeat, metricsIn(test), servedTest) : null;

@@ -5,6 +5,7 @@ import type { Digest } from '@thaw/common/data/digest.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
+import type { BestStored__Output } from '@thaw/proto/gen/thaw/v1/BestStored.ts';
 import type { Failure__Output } from '@thaw/proto/gen/thaw/v1/Failure.ts';
 import type { Hello__Output } from '@thaw/proto/gen/thaw/v1/Hello.ts';
 import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
@@ -54,6 +55,7 @@ export type CoreEvent =
   /** The interval between two checkpoints has passed. */
   | { readonly kind: 'snapshotDue' }
   | { readonly kind: 'snapshotTaken'; readonly from: string; readonly taken: SnapshotTaken__Output }
+  | { readonly kind: 'bestStored'; readonly stored: BestStored__Output }
   /** The file of `keepSnapshot` is stored under this digest. */
   | { readonly kind: 'snapshotKept'; readonly digest: Digest; readonly snapshot: Checkpoint }
   /** The heartbeats show that the exchange takes most of a step. */

@@ -14,6 +14,7 @@ import type {
   RolledBack,
 } from '@thaw/common/evaluation/measurements.ts';
 import type { JobPlan, PausePoint } from '@thaw/common/job/job-plan.ts';
+import type { ActivitySeconds } from '@thaw/common/results/activities.ts';
 import type { LogEntry } from '@thaw/common/results/job-event.ts';
 import { isTerminalPhase, type JobFailure, type Phase } from '@thaw/common/results/phase.ts';
 import type { FeatureCacheReport } from '@thaw/common/results/report.ts';
@@ -72,6 +73,10 @@ export interface JobState {
   readonly stages: readonly StageRecord[];
   /** The newest stored state. Trainers hold the same one if its epoch is the cursor's. */
   readonly held: StoredState | null;
+  /** Incarnations of the members that have a copy of the current stage's best epoch. Absent in older states. */
+  readonly bestHolders?: readonly string[];
+  /** Set while the last stage is over but its final state is not stored, because the test comes first. */
+  readonly storesAfterTest?: true;
   /** Stored checkpoints that the job can continue from, newest first. */
   readonly restorePoints: readonly RestorePoint[];
   readonly openPlan: OpenPlan | null;
@@ -107,6 +112,8 @@ export interface JobState {
   readonly featureGain?: FeatureCacheReport;
   /** Set once the event log has warned of a slow exchange. */
   readonly hasSlowExchangeLogged?: true;
+  /** Wall time by activity, over all runs of the job. The runtime sets it with each write. Absent in older states. */
+  readonly activitySeconds?: ActivitySeconds;
   readonly eventSequence: number;
   /** Events that the event stream has not acknowledged yet. */
   readonly outbox: readonly OutboxEvent[];
@@ -208,8 +215,10 @@ export type Work =
       readonly isForThresholds?: true;
       /** Set if the currently served model is tested instead of this run's. */
       readonly isOfServed?: true;
+      /** Set if members that have a copy of the best epoch evaluate that copy. */
+      readonly isOfBest?: true;
     }
-  | { readonly kind: 'store'; readonly member: number; readonly isBest: boolean }
+  | { readonly kind: 'store'; readonly member: number }
   | { readonly kind: 'rank'; readonly restoreDigest: string }
   | { readonly kind: 'finish'; readonly outcome: string; readonly reason: string };
 
@@ -406,7 +415,7 @@ export interface Pending {
   readonly results: Readonly<Record<string, Result>>;
   /** The schedules that the newest training directives depend on, by revision; at most schedulesKeptMax. */
   readonly schedules: readonly { readonly revision: number; readonly schedule: Schedule }[];
-  /** Checkpoints that not all members have reported yet, with the reports by incarnation. */
+  /** Checkpoints that await a member's report or the best epoch's state, with the reports by incarnation. */
   readonly snapshots: readonly {
     readonly revision: number;
     readonly step: number;

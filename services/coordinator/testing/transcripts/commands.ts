@@ -5,6 +5,7 @@ import type { Report, Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { CoreEvent } from '../../core/state/events.ts';
 import { decodeState, encodeState } from '../../core/state/stored-form.ts';
 import {
+  aBestReport,
   aCheckpointReport,
   aHello,
   aPlan,
@@ -52,6 +53,10 @@ export const commands: Readonly<Record<string, Command>> = {
   },
   snapshotDue: { usage: '', events: () => [{ kind: 'snapshotDue' }] },
   snapshotTaken: { usage: '[TRAINER…] step=STEP digest=DIGEST', events: checkpointsTaken },
+  bestStored: {
+    usage: 'epoch=EPOCH (from 0)',
+    events: ({ options }, { state }) => [{ kind: 'bestStored', stored: aBestReport(state, numberIn(options.epoch)) }],
+  },
   snapshotKept: { usage: '(its file is stored)', events: snapshotKept },
   lost: {
     usage: 'TRAINER…',
@@ -154,7 +159,7 @@ function checkpointsTaken(line: Line, play: JobDriver): readonly CoreEvent[] {
   const { step, digest } = line.options;
   return senders(line, play).map((from) => {
     const member = generation?.members.findIndex(({ incarnation }) => incarnation === from) ?? 0;
-    const changes = { plan: openPlan?.number ?? 0, ...(digest && { digest }) };
+    const changes = { plan: openPlan?.number ?? 0, ...(digest && { stateDigest: digest }) };
     return {
       kind: 'snapshotTaken',
       from,

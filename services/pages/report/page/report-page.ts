@@ -20,6 +20,7 @@ import { reproduceSection } from './section/reproduce.ts';
 import { stagesSection } from './section/stages.ts';
 import { summaryHeader } from './section/summary.ts';
 import { testResultsSection } from './section/test-results.ts';
+import { timeSection } from './section/time.ts';
 
 export function reportPage(data: PageData): string {
   const sections: readonly Section[] = [
@@ -32,6 +33,7 @@ export function reportPage(data: PageData): string {
     ...forgettingSection(data),
     stagesSection(data),
     ...rankingSection(data),
+    timeSection(data),
     featureCacheSection(data),
     ...datasetSection(data),
     nearDuplicatesSection(data),

@@ -49,6 +49,12 @@ export type Compilation = 'exact' | 'optimized' | 'fused';
  */
 const grapplerConfig = '\x52\x04\x52\x02\x20\x01';
 
+/**
+ * Caches stop growing once less than this share of the device's memory is free. Without room for its workspace, cuDNN
+ * silently switches to an algorithm that rounds differently.
+ */
+export const freeShareMin = 0.25;
+
 export class Device {
   readonly library: Library;
   /** Free memory excludes all that TensorFlow's allocator has ever taken, and so the peak of earlier steps. */
@@ -105,6 +111,24 @@ export class Device {
     const pointer = this.#checked((status) => library.TFE_TensorHandleResolve(handle, status));
     try {
       return consume(openTensor(library, pointer, dtype).values);
+    } finally {
+      library.TF_DeleteTensor(pointer);
+    }
+  }
+
+  /**
+   * Downloads a tensor on another thread, and there performs the copies out of its values that `copiesOf` lists. The
+   * tensor and the targets must stay valid until then.
+   */
+  async readInBackground(
+    { handle, dtype }: DeviceTensor,
+    copiesOf: (values: ElementValues) => readonly (readonly [target: ArrayBufferView, source: ArrayBufferView])[],
+  ): Promise<void> {
+    const { library } = this;
+    const pointer = await library.resolveInBackground(handle);
+    try {
+      const copies = copiesOf(openTensor(library, pointer, dtype).values);
+      await Promise.all(copies.map(([target, source]) => library.copyInBackground(target, source)));
     } finally {
       library.TF_DeleteTensor(pointer);
     }

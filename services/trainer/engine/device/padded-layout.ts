@@ -92,8 +92,20 @@ export function pad(layout: PaddedLayout, chunk: Chunk, vectors: HostVectors, pa
 
 /** Copies `padded`, the rows of a chunk, into the host's vectors. */
 export function unpad(layout: PaddedLayout, chunk: Chunk, vectors: HostVectors, padded: ArrayBufferView): void {
-  for (const [rows, values] of overlaps(layout, chunk, vectors, padded))
-    copyBytes(values, rows.subarray(0, values.length));
+  for (const [target, source] of unpaddedParts(layout, chunk, vectors, padded)) copyBytes(target, source);
+}
+
+/** The copies that unpad() consists of. */
+export function unpaddedParts(
+  layout: PaddedLayout,
+  chunk: Chunk,
+  vectors: HostVectors,
+  padded: ArrayBufferView,
+): (readonly [target: Int32Array, source: Int32Array])[] {
+  return Array.from(overlaps(layout, chunk, vectors, padded), ([rows, values]) => [
+    values,
+    rows.subarray(0, values.length),
+  ]);
 }
 
 /** For each entry in a chunk, its rows there and the matching part of its host vector. */

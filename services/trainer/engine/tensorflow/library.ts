@@ -2,6 +2,9 @@
 // and every Node version that koffi supports works.
 
 import { createRequire } from 'node:module';
+import { promisify } from 'node:util';
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { copyBytes } from '@thaw/common/system/copy-bytes.ts';
 import { gpuMemoryError } from '../gpu-memory-error.ts';
 
 /** Address of a TF_Graph, TF_Operation, TF_Tensor and so on. */
@@ -16,6 +19,7 @@ export interface NodeOutput {
 export interface Library {
   TF_Version(): string;
   TF_NewStatus(): Pointer;
+  TF_DeleteStatus(status: Pointer): void;
   TF_GetCode(status: Pointer): number;
   TF_Message(status: Pointer): string;
   TF_AllocateTensor(type: number, shape: BigInt64Array, rank: number, bytes: number): Pointer;
@@ -109,6 +113,10 @@ export interface Library {
   TFE_OpAddInput(operation: Pointer, handle: Pointer, status: Pointer): void;
   TFE_Execute(operation: Pointer, results: BigUint64Array, count: Int32Array, status: Pointer): void;
   TFE_DeleteOp(operation: Pointer): void;
+  /** TFE_TensorHandleResolve on a thread of libuv's pool. Rejects with TensorFlow's error. */
+  resolveInBackground(handle: Pointer): Promise<Pointer>;
+  /** Copies `source` to the start of `target`, on a thread of libuv's pool unless it is small. */
+  copyInBackground(target: ArrayBufferView, source: ArrayBufferView): Promise<void>;
   /** Gives access to the library's own memory, without a copy. */
   memory(address: Pointer, bytes: number): ArrayBuffer;
   /** Returns freed heap memory to the operating system (malloc_trim), for example after a graph was prepared. */
@@ -121,7 +129,8 @@ export interface Library {
   readonly sessionOptions: Pointer;
 }
 
-type Functions = Omit<Library, 'memory' | 'trimHeap' | 'doNothing' | 'status' | 'sessionOptions'>;
+type Background = Pick<Library, 'resolveInBackground' | 'copyInBackground'>;
+type Functions = Omit<Library, keyof Background | 'memory' | 'trimHeap' | 'doNothing' | 'status' | 'sessionOptions'>;
 
 const output = 'output';
 const pointer = 'void *';
@@ -130,6 +139,7 @@ const text = 'const char *';
 const signatures: Readonly<Record<keyof Functions, readonly [string, ...string[]]>> = {
   TF_Version: [text],
   TF_NewStatus: [pointer],
+  TF_DeleteStatus: ['void', pointer],
   TF_GetCode: ['int', pointer],
   TF_Message: [text, pointer],
   TF_AllocateTensor: [pointer, 'int', pointer, 'int', 'size_t'],
@@ -270,6 +280,7 @@ export function loadLibrary(file: string): Library {
   const trim = koffi.load(null).func('malloc_trim', 'int', ['size_t']);
   return {
     ...functions,
+    ...backgroundCalls(koffi, functions),
     TF_SessionRun: (...given) => withoutSignals(() => functions.TF_SessionRun(...given)),
     TFE_Execute: (...given) => withoutSignals(() => functions.TFE_Execute(...given)),
     memory: (address, bytes) => koffi.view(address, bytes),
@@ -280,8 +291,37 @@ export function loadLibrary(file: string): Library {
   };
 }
 
+/** Smaller copies take less time than handing them to another thread. */
+const backgroundBytesMin = 2 ** 20;
+
+function backgroundCalls(koffi: typeof import('koffi'), functions: Functions): Background {
+  type Async<Call> = { readonly async: Call };
+  type Callback<T> = (error: Error | null, result: T) => void;
+  const resolving = functions.TFE_TensorHandleResolve as unknown as Async<
+    (handle: Pointer, status: Pointer, done: Callback<Pointer>) => void
+  >;
+  const copying = koffi.load(null).func('memcpy', pointer, [pointer, pointer, 'size_t']);
+  return {
+    async resolveInBackground(handle) {
+      const status = functions.TF_NewStatus();
+      try {
+        const tensor = await promisify(resolving.async)(handle, status);
+        requireSuccess({ ...functions, status });
+        return tensor;
+      } finally {
+        functions.TF_DeleteStatus(status);
+      }
+    },
+    async copyInBackground(target, source) {
+      if (source.byteLength < backgroundBytesMin) return copyBytes(target, source);
+      invariant(source.byteLength <= target.byteLength, 'a copy exceeds its target');
+      await promisify(copying.async)(koffi.address(target), koffi.address(source), source.byteLength);
+    },
+  };
+}
+
 /** Throws the error that the last call has reported, if any. */
-export function requireSuccess(library: Library): void {
+export function requireSuccess(library: Pick<Library, 'TF_GetCode' | 'TF_Message' | 'status'>): void {
   if (library.TF_GetCode(library.status) === 0) return;
   const message = library.TF_Message(library.status);
   throw gpuMemoryError(message) ?? new Error(`TensorFlow: ${message}`);

@@ -68,11 +68,7 @@ export function deviceMatrix(device: Device, layout: PaddedLayout): DeviceMatrix
   const chunking = deviceKernel(device, 'chunks', (ops, whole) =>
     chunks.map(({ firstRow, rows }) => ops.slice(whole, firstRow, rows)),
   );
-  const slicing = deviceKernel(device, 'pieces', (ops, ...inputs) =>
-    pieces.map(({ chunk, firstRow, rows }) =>
-      ops.slice(inputs[chunk] as (typeof inputs)[number], firstRow - (chunks[chunk]?.firstRow as number), rows),
-    ),
-  );
+  const slicing = slicingKernel(device, layout);
   const joining = deviceKernel(device, 'chunk', (ops, ...parts) => [ops.concat(parts)]);
   const matrix: DeviceMatrix = {
     device,
@@ -105,6 +101,15 @@ export function deviceMatrix(device: Device, layout: PaddedLayout): DeviceMatrix
     dispose: () => disposeAll([chunking, slicing, joining, zeros, ...entries, ...starts]),
   };
   return matrix;
+}
+
+/** Takes the chunks of a matrix, and returns views of its pieces. */
+export function slicingKernel(device: Device, { chunks, pieces }: PaddedLayout): DeviceKernel {
+  return deviceKernel(device, 'pieces', (ops, ...inputs) =>
+    pieces.map(({ chunk, firstRow, rows }) =>
+      ops.slice(inputs[chunk] as (typeof inputs)[number], firstRow - (chunks[chunk]?.firstRow as number), rows),
+    ),
+  );
 }
 
 function passOver(chunks: number, first: DeviceTensor, { kernel, constants, read, replaced = [] }: Pass): DeviceTensor {

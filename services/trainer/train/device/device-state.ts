@@ -5,10 +5,12 @@ import { type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
 import { type DeviceKernel, deviceKernel } from '../../engine/device/device-kernel.ts';
 import { type HostVectors, rowElements } from '../../engine/device/padded-layout.ts';
 import { slotNames } from '../state/optimizers.ts';
-import type { TensorState } from '../state/train-state.ts';
+import { decodeState, encodeState, type StateSnapshot, type TensorState } from '../state/train-state.ts';
 import type { UpdateRule } from '../state/update-rule.ts';
 import type { StepOptions } from '../step/training-step.ts';
+import { deviceChecksums } from './device-checksum.ts';
 import type { Chunks, DeviceMatrix } from './device-matrix.ts';
+import { deviceSnapshots } from './device-snapshot.ts';
 
 export interface DeviceState {
   /** The TrainState's tensors, in layout order. */
@@ -19,6 +21,11 @@ export interface DeviceState {
   count(updates: number): void;
   /** Makes the first of the matrices the model's weights. */
   publish(matrices: Chunks[]): void;
+  /** Makes the averages, if there are any, the model's weights. */
+  useAverages(): void;
+  checksum(): string;
+  /** A snapshot of the whole TrainState with the values that are here. */
+  snapshot(): StateSnapshot;
   /** Copies the values, slots and averages into the TrainState. */
   download(): void;
   dispose(): void;
@@ -29,11 +36,16 @@ export function deviceState(matrix: DeviceMatrix, { model, state, rule }: StepOp
   const tensors = names.map((name) => state.get(name) as TensorState);
   const joining = joiningKernel(matrix);
   const matrices = hostVectors(tensors, rule).map((vectors) => matrix.upload(vectors));
-  const publish = (published: Chunks[]): void => {
-    const views = joining.run(...(published[0] as Chunks));
-    disposeAll(published[0] as Chunks);
-    published[0] = views.slice(names.length);
+  const [checksums, snapshots] = [deviceChecksums(matrix), deviceSnapshots(matrix)];
+  /** Makes a matrix the model's weights, and returns the chunks that replace its own. */
+  const adopt = (chunks: Chunks): Chunks => {
+    const views = joining.run(...chunks);
+    disposeAll(chunks);
     model.adoptWeights(new Map(names.map((name, index) => [name, views[index] as DeviceTensor])));
+    return views.slice(names.length);
+  };
+  const publish = (published: Chunks[]): void => {
+    published[0] = adopt(published[0] as Chunks);
   };
   publish(matrices);
   return {
@@ -47,11 +59,21 @@ export function deviceState(matrix: DeviceMatrix, { model, state, rule }: StepOp
       }
     },
     publish,
+    useAverages() {
+      if (tensors[0]?.average) matrices[matrices.length - 1] = adopt(matrices.at(-1) as Chunks);
+    },
+    checksum: () => checksums.of(matrices),
+    snapshot() {
+      const encoded = encodeState(state, new Set(hostVectors(tensors, rule).flat() as Float32Array[]));
+      const views = decodeState(encoded, 'a snapshot');
+      const targets = names.map((name) => views.get(name) as TensorState);
+      return snapshots.take(matrices, { encoded, vectors: hostVectors(targets, rule) });
+    },
     download() {
       for (const [index, values] of hostVectors(tensors, rule).entries())
         matrix.download(matrices[index] as Chunks, values);
     },
-    dispose: () => disposeAll([joining, ...matrices.flat()]),
+    dispose: () => disposeAll([joining, checksums, snapshots, ...matrices.flat()]),
   };
 }
 

@@ -11,8 +11,9 @@ import { type Partitioning, paddedLayout } from '../../engine/device/padded-layo
 import type { DeviceGradient } from '../../engine/engine.ts';
 import { withTrainingRemedies } from '../../engine/gpu-memory-error.ts';
 import type { Replica } from '../rounds/replica.ts';
-import { type TensorState, valuesOf } from '../state/train-state.ts';
+import { snapshotOf, stateDigest, type TensorState, valuesOf } from '../state/train-state.ts';
 import { type Applied, becameNonFinite } from '../state/update-rule.ts';
+import { averagesOf } from '../state/weight-averages.ts';
 import { emptyShard } from '../step/host-step.ts';
 import type { ComputedShard, StepOptions, TrainingStep } from '../step/training-step.ts';
 import { deviceMatrix } from './device-matrix.ts';
@@ -85,6 +86,21 @@ export function deviceStep(options: DeviceStepOptions): TrainingStep<DeviceShard
         loaded.isAhead = true;
         return withRemedies(deviceReplica(options, { ...loaded, ...loaded.rounds }, round), options.microBatch);
       }),
+    digest: () =>
+      onDevice((loaded) => {
+        loaded.statistics?.download();
+        return stateDigest(options.state, {
+          tensors: new Set(loaded.state.tensors),
+          checksum: loaded.state.checksum(),
+        });
+      }),
+    snapshot() {
+      if (!resident?.isAhead) return snapshotOf(options.state);
+      resident.statistics?.download();
+      return resident.state.snapshot();
+    },
+    useAverages: () =>
+      resident ? onDevice(({ state }) => state.useAverages()) : options.model.writeWeights(averagesOf(options.state)),
     syncState() {
       if (!resident?.isAhead) return;
       resident.state.download();

@@ -4,17 +4,12 @@
 
 import type { FeatureSource } from '../../cache/feature-source.ts';
 import { refKey, type SampleRef } from '../../cache/level.ts';
-import { type Device, type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
+import { type Device, type DeviceTensor, disposeAll, freeShareMin } from '../../engine/device/device.ts';
 import { deviceKernel } from '../../engine/device/device-kernel.ts';
 import type { BatchSource } from '../stage/batch-source.ts';
 
 /** The share of the device's memory that features may take. */
 const memoryShare = 0.25;
-/**
- * No rows are added once less than this share is free. Without room for its workspace, cuDNN silently switches to an
- * algorithm that rounds differently.
- */
-const freeShareMin = 0.25;
 /** A row counts as at least this much, which limits the host memory of the tensor handles. */
 const rowBytesMin = 16 * 1024;
 

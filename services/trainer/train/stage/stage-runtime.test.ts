@@ -26,6 +26,7 @@ import {
 } from '../../testing/small-model.ts';
 import { shardStatistics } from '../state/batch-statistics.ts';
 import { readParts, writeParts } from '../state/state-parts.ts';
+import { encodeState } from '../state/train-state.ts';
 import type { JobContext } from './job-context.ts';
 import { stageFeatures } from './stage-features.ts';
 import { createStages, type StageRuntime, type Stages } from './stage-runtime.ts';
@@ -125,14 +126,14 @@ test('EMA weights are swapped in temporarily, and the next stage starts from the
   // After the updates the values are start + 1 and start + 2, so the average is start + 1.5.
   const near = (wanted: number): void => assert.ok(Math.abs(held() - start - wanted) < 1e-6, `${held()}, ${start}`);
   near(2);
-  await stages.withAverages(async () => near(1.5));
+  await stages.evaluating(null, async () => near(1.5));
   near(2);
   await assert.rejects(
-    stages.withAverages(() => Promise.reject(new Error('superseded'))),
+    stages.evaluating(null, () => Promise.reject(new Error('superseded'))),
     /superseded/,
   );
   near(2);
-  const stored = stages.encode();
+  const stored = encodeState(stages.current());
   const digest = stages.digest();
   stages.enter(1, { resetOptimizer: false, revision: 2 });
   near(1.5);
@@ -142,7 +143,7 @@ test('EMA weights are swapped in temporarily, and the next stage starts from the
   assert.equal(stages.digest(), digest);
   stages.enter(0, { resetOptimizer: false, revision: 3 });
   near(2);
-  await stages.withAverages(async () => near(1.5));
+  await stages.evaluating(null, async () => near(1.5));
   stages.restore(stored, 'stored');
   stages.enter(1, { resetOptimizer: false, revision: 4 });
   near(1.5);
@@ -191,7 +192,7 @@ test('frozen tensors stay unchanged, and a change is detected', async () => {
 test('restoring an earlier state takes later tensors back to the source', async () => {
   const { model, stages } = await theStages();
   apply(stages.enter(0, { resetOptimizer: false, revision: 1 }), 1);
-  const [bytes, digest] = [stages.encode(), stages.digest()];
+  const [bytes, digest] = [encodeState(stages.current()), stages.digest()];
   apply(stages.enter(1, { resetOptimizer: false, revision: 2 }), 1);
   assert.notEqual(stages.digest(), digest);
   stages.restore(bytes, 'the state');
@@ -235,7 +236,7 @@ test('features match the current weights across unfreezing, refreezing and resto
     const taken = takeCounts(counts);
     computed.push([...taken.computed]);
     decoded.push(taken.decoded);
-    held.push(stages.encode());
+    held.push(encodeState(stages.current()));
   };
   for (const index of trained.keys()) await work(index);
   // 1 was stored on the way to 0. 2 starts from what 1 read, as only layers above it were trained. 3 computes no frozen
@@ -322,7 +323,7 @@ test('running statistics are state: in the engine, in the digest, in later stage
   const moved = Math.fround(firstOf(source, mean) * 0.99 + 2 * 0.01);
   assert.equal(engineMean(), moved);
   assert.notEqual(stages.digest(), before);
-  const [held, digest] = [stages.encode(), stages.digest()];
+  const [held, digest] = [encodeState(stages.current()), stages.digest()];
   apply(runtime, 0);
   assert.notEqual(engineMean(), moved);
   apply(stages.enter(1, { resetOptimizer: true, revision: 2 }), 0);
@@ -345,7 +346,7 @@ test('adapted statistics are refolded and invalidate the cached features', async
   await assertFresh(runtime);
   assert.notDeepEqual(runtime.features.rows(refs, refs.length).features, old);
   assert.equal(stages.assertFrozenIntact(), true);
-  const held = stages.encode();
+  const held = encodeState(stages.current());
   await assertFresh(stages.enter(1, { resetOptimizer: false, revision: 2 }));
   assert.equal(firstOf(model.readWeights([frozenMean]), frozenMean), 0.5);
   stages.restore(held, 'the state');
@@ -428,7 +429,7 @@ test('a state that fits the open stage does not keep what an earlier stage has t
 test('every change of the state is counted, and reaches the engine', async () => {
   const { model, stages } = await theStages([aStage('a', ['head/output'])]);
   const runtime = stages.enter(0, entering);
-  const start = stages.encode();
+  const start = encodeState(stages.current());
   const held = () => model.readWeights([bias, 'head/output/kernel']);
   const changes = {
     update: () => apply(runtime, 1),

@@ -21,7 +21,7 @@ import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { LoadBlock } from '../../cache/input-level.ts';
 import { fitText, type StoreFit } from '../../cache/store-fit.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
-import type { EngineModel, StageProgram } from '../../engine/engine.ts';
+import type { EngineModel, StageProgram, WeightsSnapshot } from '../../engine/engine.ts';
 import { deviceStep } from '../device/device-step.ts';
 import { sameBytes } from '../probe/determinism.ts';
 import { updateRunningStatistics } from '../state/batch-statistics.ts';
@@ -30,10 +30,10 @@ import { outlinedState } from '../state/state-parts.ts';
 import {
   decodeState,
   encodedLength,
-  encodeState,
   enterStage,
   holdStatistics,
   isEntered,
+  snapshotOf,
   stateDigest,
   type TrainState,
   valuesOf,
@@ -73,8 +73,6 @@ export interface Stages extends TrainedStages<StageRuntime> {
   standardize(statistics: Weights): void;
   /** Flips one bit of the state, for tests. */
   flipBit(): void;
-  /** Runs `work` with the EMA weights swapped in, if the stage uses EMA. */
-  withAverages<T>(work: () => Promise<T>): Promise<T>;
 }
 
 export interface StagesOptions {
@@ -99,6 +97,7 @@ export function createStages(options: StagesOptions): Stages {
   let revision = 0;
   let stages = context.job.stages;
   let changes = 0;
+  let digested: { readonly changes: number; readonly digest: string } | null = null;
   const checkCanceled = async (): Promise<void> => {
     await new Promise((resolve) => setImmediate(resolve));
     link.check(revision);
@@ -156,6 +155,23 @@ export function createStages(options: StagesOptions): Stages {
     return isEntered(trainState, selectTrainable(context.graph, select).tensors, { optimizer, stage: index });
   };
 
+  const entered = (): StageRuntime => {
+    invariant(current !== null, 'no stage has been entered');
+    return current.runtime;
+  };
+
+  /** Gives the model these weights or else the averages, and returns a function that undoes it. */
+  const swapWeights = (weights: WeightsSnapshot | null): (() => void) => {
+    const before = model.snapshotWeights(weights ? changingNames(entered()) : [...averagesOf(state).keys()]);
+    if (weights) weights.apply();
+    else if (current) current.step.useAverages();
+    else model.writeWeights(averagesOf(state));
+    return () => {
+      before.apply();
+      before.dispose();
+    };
+  };
+
   const replaceState = (restored: TrainState): void => {
     const dropped = [...state.keys()].filter((name) => !restored.has(name));
     close();
@@ -172,10 +188,7 @@ export function createStages(options: StagesOptions): Stages {
       revision = forRevision;
       return current?.index === index && !resetOptimizer ? current.runtime : open(index, resetOptimizer);
     },
-    entered() {
-      invariant(current !== null, 'no stage has been entered');
-      return current.runtime;
-    },
+    entered,
     adapt(pooled) {
       invariant(current !== null, 'statistics are adapted in a stage');
       const { index, runtime } = current;
@@ -206,41 +219,55 @@ export function createStages(options: StagesOptions): Stages {
       return state;
     },
     arrived: publish,
-    encode: () => encodeState(synced()),
+    snapshot: () => current?.step.snapshot() ?? snapshotOf(state),
+    snapshotWeights() {
+      const restore = swapWeights(null);
+      const weights = model.snapshotWeights(changingNames(entered()));
+      restore();
+      return weights;
+    },
+    async evaluating(weights, work) {
+      const restore = swapWeights(weights);
+      try {
+        return await work();
+      } finally {
+        restore();
+      }
+    },
     encodedLength: () => encodedLength(state),
     changes: () => changes,
-    digest: () => stateDigest(synced()),
+    digest() {
+      if (digested?.changes !== changes) digested = { changes, digest: current?.step.digest() ?? stateDigest(state) };
+      return digested.digest;
+    },
     flipBit() {
       flipBit(synced());
       publish();
     },
-    async withAverages(work) {
-      const averages = averagesOf(synced());
-      model.writeWeights(averages);
-      try {
-        return await work();
-      } finally {
-        model.writeWeights(valuesOf(state, averages.keys()));
-      }
-    },
-    // This check runs in every epoch: reading back and comparing the 260 tensors of a MobileNetV2 takes 5 to 20 ms.
-    assertFrozenIntact() {
-      const trained = new Set(current?.runtime.layout.entries.map(({ name }) => name));
-      const layers = [...model.graph.layers, ...(context.oldGraph?.layers ?? [])];
-      const names = new Set(layers.flatMap(({ weights }) => weights.map(({ name }) => name)));
-      const frozen = [...names].filter((name) => !trained.has(name));
-      for (const name of frozen) {
-        const found = model.readWeights([name]).get(name) as Tensor;
-        // Memory-mapped weights are read-only and are returned as the same object.
-        if (found === context.source.get(name)) continue;
-        const expected = synced().get(name)?.value ?? context.source.get(name)?.data;
-        invariant(expected !== undefined, `${name} has no value at the source`);
-        if (!sameBytes(found.data, expected))
-          throw new ThawError('FrozenChanged', `${name} is frozen, but its values changed`);
-      }
-      return true;
-    },
+    assertFrozenIntact: () => assertFrozenIntact(options, state, current?.runtime ?? null),
   };
+}
+
+/** This check runs in every epoch: reading back and comparing the 260 tensors of a MobileNetV2 takes 5 to 20 ms. */
+function assertFrozenIntact({ context, model }: StagesOptions, state: TrainState, stage: StageRuntime | null): true {
+  const changing = new Set(stage ? changingNames(stage) : []);
+  const layers = [...model.graph.layers, ...(context.oldGraph?.layers ?? [])];
+  const names = new Set(layers.flatMap(({ weights }) => weights.map(({ name }) => name)));
+  for (const name of [...names].filter((one) => !changing.has(one))) {
+    const found = model.readWeights([name]).get(name) as Tensor;
+    // Memory-mapped weights are read-only and are returned as the same object.
+    if (found === context.source.get(name)) continue;
+    const expected = state.get(name)?.value ?? context.source.get(name)?.data;
+    invariant(expected !== undefined, `${name} has no value at the source`);
+    if (!sameBytes(found.data, expected))
+      throw new ThawError('FrozenChanged', `${name} is frozen, but its values changed`);
+  }
+  return true;
+}
+
+/** The tensors that a stage's steps change: those that it trains, and running statistics. */
+function changingNames({ layout, statistics }: Pick<StageRuntime, 'layout' | 'statistics'>): string[] {
+  return [...layout.entries.map(({ name }) => name), ...statisticsNames(statistics.moved)];
 }
 
 interface RuntimeParts {
@@ -260,13 +287,12 @@ interface RuntimeParts {
 function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
   const { context, model, stage, statistics, program, oldTask, features, state, changed } = parts;
   const { layout } = program;
-  const { moved } = statistics;
   const hasLocalSteps = localStepsOf(stage) > 1;
   const steps = stepsPerEpoch(
     context.shards.map(({ length }) => length),
     stage.microBatch,
   );
-  const names = [...layout.entries.map(({ name }) => name), ...statisticsNames(moved)];
+  const names = changingNames({ layout, statistics });
   return {
     stage,
     statistics,

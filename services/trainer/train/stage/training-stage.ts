@@ -6,7 +6,8 @@ import type { StageStatistics } from '@thaw/common/model/stages/batch-statistics
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import type { SumBits } from '../../collective/core/scale.ts';
-import type { TrainState } from '../state/train-state.ts';
+import type { WeightsSnapshot } from '../../engine/engine.ts';
+import type { StateSnapshot, TrainState } from '../state/train-state.ts';
 import type { TrainingStep } from '../step/training-step.ts';
 
 export interface TrainingStage extends Pick<TrainingStep, 'backward' | 'collect' | 'apply' | 'beginRound'> {
@@ -45,11 +46,16 @@ export interface TrainedStages<Stage extends TrainingStage = TrainingStage> exte
   restore(bytes: Uint8Array, what: string): void;
   /** Resets to the source weights, as before any training. */
   restoreSource(): void;
-  encode(): Uint8Array<ArrayBuffer>;
-  /** Size of encode()'s result in bytes. */
+  snapshot(): StateSnapshot;
+  /** The weights that the open stage trains, as an evaluation would use them now. They last until the stage closes. */
+  snapshotWeights(): WeightsSnapshot;
+  /** Runs `work` with these weights, or else with the current ones. In a stage with EMA, those are the averages. */
+  evaluating<T>(weights: WeightsSnapshot | null, work: () => Promise<T>): Promise<T>;
+  /** Size of the encoded state in bytes. */
   encodedLength(): number;
   /** A counter that increases with every change of the state. */
   changes(): number;
+  /** A digest for comparing the members' states. */
   digest(): string;
   /** Checks that no frozen tensor has changed. Throws FrozenChanged naming the tensor; returns true for the report. */
   assertFrozenIntact(): true;

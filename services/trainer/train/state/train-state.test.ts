@@ -168,7 +168,7 @@ test('moving averages are stored with their stage, and the digest sees both', ()
   };
   assert.deepEqual(decodeState(encodeState(averaged(2, 3, 4)), 'a state'), averaged(2, 3, 4));
   const states = [trainedKernel(adam), averaged(2, 3, 4), averaged(1, 3, 4), averaged(2, 3, 5)];
-  assert.equal(new Set(states.map(stateDigest)).size, states.length);
+  assert.equal(new Set(states.map((state) => stateDigest(state))).size, states.length);
 });
 
 test('a state has the same bytes and the same digest in whatever order it came about', () => {

@@ -7,6 +7,7 @@ import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { WeightSpec } from '@thaw/common/layers/layer.ts';
 import { standardizationWeights } from '@thaw/common/model/standardization.ts';
 import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
+import { freeBytes } from '@thaw/common/system/free-bytes.ts';
 import {
   floatsOf,
   type NamedTensor,
@@ -41,6 +42,21 @@ export interface TensorState {
 }
 
 export type TrainState = Map<string, TensorState>;
+
+/** A state as it was at one step. Either method consumes it. */
+export interface StateSnapshot {
+  /** Size of encode()'s result. */
+  readonly bytes: number;
+  /** The result of encodeState(). Values on a device are downloaded in the background. */
+  encode(): Promise<Uint8Array<ArrayBuffer>>;
+  dispose(): void;
+}
+
+/** Stands in for the values of tensors that are up to date only on a device. */
+export interface DeviceChecksum {
+  readonly tensors: ReadonlySet<TensorState>;
+  readonly checksum: string;
+}
 
 /**
  * Adds the tensors that a stage trains. Those in the state keep their value and, unless `reset`, their slots and count
@@ -102,11 +118,14 @@ export function holdStatistics(state: TrainState, names: readonly string[], sour
  * A digest for comparing trainers' states: 64 hex digits over names, shapes, counts, values and slots, in byte order of
  * the names. BLAKE2b is twice as fast as sha256 on CPUs without SHA instructions.
  */
-export function stateDigest(state: TrainState): string {
-  const hash = createHash('blake2b512');
+export function stateDigest(state: TrainState, onDevice?: DeviceChecksum): string {
+  const hash = createHash('blake2b512').update(onDevice?.checksum ?? '');
   for (const name of [...state.keys()].sort(compareNames)) {
-    const { shape, value, slots, updates, average } = state.get(name) as TensorState;
-    hash.update(`${name} [${shape}] ${updates}\n`).update(viewBytes(value));
+    const tensor = state.get(name) as TensorState;
+    const { shape, value, slots, updates, average } = tensor;
+    hash.update(`${name} [${shape}] ${updates}\n`);
+    if (onDevice?.tensors.has(tensor)) continue;
+    hash.update(viewBytes(value));
     for (const slot of [...slots.keys()].sort(compareNames)) {
       hash.update(`${slot}\n`).update(viewBytes(slots.get(slot) as Float32Array));
     }
@@ -117,10 +136,16 @@ export function stateDigest(state: TrainState): string {
 
 /**
  * Encodes a state as safetensors: tensors under their names, slots as `slot/SLOT/NAME`, averages as `average/NAME`.
- * Equal states give equal bytes, however they came about.
+ * Equal states give equal bytes, however they came about. The vectors in `blank` are left for the caller to fill.
  */
-export function encodeState(state: TrainState): Uint8Array<ArrayBuffer> {
-  return writeSafetensors(...contentsOf(state));
+export function encodeState(state: TrainState, blank?: ReadonlySet<Float32Array>): Uint8Array<ArrayBuffer> {
+  return writeSafetensors(...contentsOf(state), blank);
+}
+
+/** Copies a state whose values are all in host memory. */
+export function snapshotOf(state: TrainState): StateSnapshot {
+  const encoded = encodeState(state);
+  return { bytes: encoded.length, encode: async () => encoded, dispose: () => freeBytes(encoded) };
 }
 
 /** Size of encodeState()'s result in bytes. */
@@ -128,7 +153,7 @@ export function encodedLength(state: TrainState): number {
   return safetensorsLength(...contentsOf(state));
 }
 
-function contentsOf(state: TrainState): Parameters<typeof writeSafetensors> {
+function contentsOf(state: TrainState): [ReadonlyMap<string, NamedTensor>, Readonly<Record<string, string>>] {
   const tensors = new Map<string, NamedTensor>();
   const updates: Record<string, number> = {};
   const averaged: Record<string, number> = {};

@@ -5,9 +5,9 @@ import type { Logger } from '@thaw/common/system/logger.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
 import type { Collective, Generation, StepResult } from '../../collective/collective.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
+import type { Checkpoints, StepDone } from '../checkpoints/checkpoints.ts';
 import type { TrainingStage } from '../stage/training-stage.ts';
 import type { Applied } from '../state/update-rule.ts';
-import type { Checkpoints, StepDone } from './checkpoints.ts';
 import type { EpochBatches } from './epoch-batches.ts';
 import type { StepGradients } from './step-gradients.ts';
 

@@ -11,8 +11,9 @@ import {
   shardStatistics,
   updateRunningStatistics,
 } from '../state/batch-statistics.ts';
-import { valuesOf } from '../state/train-state.ts';
+import { snapshotOf, stateDigest, valuesOf } from '../state/train-state.ts';
 import { applyUpdate } from '../state/update-rule.ts';
+import { averagesOf } from '../state/weight-averages.ts';
 import type { StepOptions, TrainingStep } from './training-step.ts';
 
 export function hostStep(options: StepOptions): TrainingStep<ShardContribution> {
@@ -47,6 +48,9 @@ export function hostStep(options: StepOptions): TrainingStep<ShardContribution> 
       memory ??= { local: new Map(), words: new Int32Array(layout.length) };
       return hostReplica(options, round, memory);
     },
+    digest: () => stateDigest(state),
+    snapshot: () => snapshotOf(state),
+    useAverages: () => model.writeWeights(averagesOf(state)),
     syncState: () => undefined,
     release() {
       memory = null;

@@ -25,6 +25,7 @@ export async function startEpoch(work: EpochWork): Promise<RunningEpoch> {
   const { directive, runtime, data, link, collective, checkpoints } = work;
   const clock = stepClock(work.now);
   clock.enter('features');
+  link.board.spendOn('features');
   await data.fill();
   clock.lap();
   const shards = hostedShards(work);
@@ -33,6 +34,7 @@ export async function startEpoch(work: EpochWork): Promise<RunningEpoch> {
     clock.enter(part);
     // The board's `features` is the pass over the dataset, and not the reading of a step's features.
     link.board.enter(part === 'features' ? 'compute' : part);
+    if (part === 'features') link.board.spendOn(part);
   };
   return {
     ...work,

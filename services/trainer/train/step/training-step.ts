@@ -6,7 +6,7 @@ import type { StepContribution, StepResult } from '../../collective/collective.t
 import type { EngineModel, ShardWork, StageProgram } from '../../engine/engine.ts';
 import type { Replica, ScheduledRound } from '../rounds/replica.ts';
 import type { StatisticsRule } from '../state/batch-statistics.ts';
-import type { TrainState } from '../state/train-state.ts';
+import type { StateSnapshot, TrainState } from '../state/train-state.ts';
 import type { Applied, UpdateRule } from '../state/update-rule.ts';
 
 export interface TrainingStep<Shard extends ComputedShard = ComputedShard> {
@@ -18,6 +18,11 @@ export interface TrainingStep<Shard extends ComputedShard = ComputedShard> {
   apply(result: StepResult, learningRate: number): Applied;
   /** Starts a round of local steps, which takes the place of the three methods above. */
   beginRound(round: ScheduledRound): Replica;
+  /** A digest of the state that does not depend on how the member came by it. A device downloads no values for it. */
+  digest(): string;
+  snapshot(): StateSnapshot;
+  /** Makes the EMA weights, if there are any, the model's weights. The caller puts the previous ones back. */
+  useAverages(): void;
   /** Brings the values in the TrainState up to date. Call it before reading them. */
   syncState(): void;
   /** Frees the step's own copy of the state, without saving it. The next step starts from the TrainState. */

@@ -16,9 +16,9 @@ import type { Collective, Generation, ShardContribution, StepResult } from '../.
 import type { CommsLink } from '../../../comms/comms-link.ts';
 import { newBoardBuffer, progressBoard } from '../../../comms/progress-board.ts';
 import type { MicroBatch, ShardWork, StageProgram } from '../../../engine/engine.ts';
+import type { StepDone } from '../../checkpoints/checkpoints.ts';
 import type { JobContext } from '../../stage/job-context.ts';
 import type { StageRuntime } from '../../stage/stage-runtime.ts';
-import type { StepDone } from '../checkpoints.ts';
 import { trainEpoch } from '../epoch.ts';
 import { epochData } from '../epoch-data.ts';
 import type { EpochWork } from '../epoch-work.ts';

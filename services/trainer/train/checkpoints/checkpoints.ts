@@ -1,7 +1,7 @@
-// Checkpoints and halts, which all members perform after the same step. The state is copied, and training continues
-// while the comms thread hashes the copy and, on the chosen member, stores it. Every member reports its digest, so a
-// mismatch is detected before the checkpoint is committed. Checkpoints are taken when the coordinator sends a plan, or
-// at the end of an epoch. A plan may also halt training.
+// Checkpoints and halts, which all members perform after the same step. Every member reports its state's digest, so a
+// mismatch is detected before the checkpoint is committed. The chosen member first uploads a copy of the state, while
+// training continues. Checkpoints are taken when the coordinator sends a plan, or at the end of an epoch. A plan may also
+// halt training.
 
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { EpochSums } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
@@ -9,11 +9,13 @@ import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import type { Blob } from '../../comms/messages.ts';
 import type { TrainedStages } from '../stage/training-stage.ts';
+import type { BestEpoch } from './best-epoch.ts';
+import type { StateCopy, Uploads } from './uploads.ts';
 
 export interface Checkpoints {
   /** The number of the highest plan that this member knows, and acknowledges. */
   known(): number;
-  /** Takes a checkpoint if one is due. Waits only if two earlier ones are still being stored. */
+  /** Takes a checkpoint if one is due. It replaces an earlier one whose upload has not started. */
   afterStep(done: StepDone): Promise<void>;
   /** Whether training halts after this step. It is derived from the announcements, so all members agree. */
   isHaltAgreed(done: Pick<StepDone, 'revision' | 'acknowledgedPlan'>): boolean;
@@ -35,41 +37,36 @@ export interface StepDone {
   readonly sums: EpochSums;
 }
 
-/** How many copies of the state may wait to be stored. */
-const inFlightMax = 2;
+export interface CheckpointOptions {
+  readonly link: Pick<CommsLink, 'board' | 'plan' | 'send' | 'observe' | 'fail'>;
+  readonly stages: Pick<TrainedStages, 'digest' | 'encodedLength'>;
+  readonly uploads: Uploads;
+  readonly best: Pick<BestEpoch, 'report'>;
+  /** Monotonic milliseconds. */
+  readonly now: () => number;
+}
 
-/**
- * Creates this member's checkpointing. A failed upload fails the link immediately, because there may be no later
- * checkpoint that could report it. `now`: monotonic milliseconds.
- */
-export function createCheckpoints(
-  link: Pick<CommsLink, 'plan' | 'store' | 'keep' | 'digest' | 'send' | 'observe' | 'fail'>,
-  stages: Pick<TrainedStages, 'encode' | 'changes'>,
-  now: () => number,
-): Checkpoints {
-  const inFlight = new Set<Promise<void>>();
+/** A failed upload fails the link immediately, because there may be no later checkpoint that could report it. */
+export function createCheckpoints({ link, stages, uploads, best, now }: CheckpointOptions): Checkpoints {
   let lastExecutedPlan = 0;
-  let newest: { readonly changes: number; readonly blob: Promise<Blob> } | null = null;
+  let newest: StateCopy | null = null;
 
-  const take = async (done: StepDone, isStoring: boolean): Promise<void> => {
-    const { term, revision, step, sums } = done;
-    const checkpointFields = { term, revision, step, plan: lastExecutedPlan, sums: { ...sums } };
+  const take = async ({ term, revision, step, sums }: StepDone, isStoring: boolean): Promise<void> => {
+    link.board.spendOn('checkpoints');
     const started = now();
-    while (inFlight.size >= inFlightMax) await Promise.race(inFlight);
-    const bytes = stages.encode();
-    const { length } = bytes;
-    const stored = isStoring ? link.store(bytes) : link.digest(bytes);
-    newest = isStoring ? { changes: stages.changes(), blob: stored } : null;
+    const fields = { term, revision, step, plan: lastExecutedPlan, sums: { ...sums }, stateDigest: stages.digest() };
+    if (isStoring) {
+      newest?.release();
+      newest = await uploads.copy();
+    }
     const pauseSeconds = (now() - started) / 1000;
-    link.observe({ kind: 'snapshot', pauseSeconds, bytes: length });
-    const reported = stored
-      .then(
-        ({ digest }) =>
-          link.send({ snapshotTaken: { ...checkpointFields, digest, bytes: isStoring ? length : 0, pauseSeconds } }),
-        (thrown: unknown) => link.fail(toThawError(thrown)),
-      )
-      .finally(() => inFlight.delete(reported));
-    inFlight.add(reported);
+    link.observe({ kind: 'snapshot', pauseSeconds, bytes: stages.encodedLength() });
+    const report = (stored: Blob): void => {
+      best.report();
+      link.send({ snapshotTaken: { ...fields, ...stored, pauseSeconds } });
+    };
+    if (isStoring) newest?.upload().then(report, (thrown: unknown) => link.fail(toThawError(thrown)));
+    else report({ digest: '', bytes: 0 });
   };
 
   return {
@@ -84,8 +81,10 @@ export function createCheckpoints(
     },
     isHaltAgreed: (done) => isHaltAgreed(link.plan(), done),
     async store() {
-      const stored = newest?.changes === stages.changes() ? await newest.blob : null;
-      return stored && (await link.keep(stored.digest)) ? stored : link.store(stages.encode());
+      const copy = await uploads.copy();
+      newest?.release();
+      newest = copy;
+      return copy.upload();
     },
   };
 }

@@ -1,0 +1,109 @@
+// Snapshots of a state on the device. Tensors there are immutable, so a snapshot only keeps references, and costs the
+// memory of a second state after the next update. It is downloaded on another thread once it is uploaded. If the device
+// lacks the memory, it is downloaded at once instead.
+
+import { freeBytes } from '@thaw/common/system/free-bytes.ts';
+import { type Device, type DeviceTensor, disposeAll, freeShareMin } from '../../engine/device/device.ts';
+import {
+  type HostVectors,
+  type PaddedLayout,
+  type Piece,
+  paddedLayout,
+  unpad,
+  unpaddedParts,
+} from '../../engine/device/padded-layout.ts';
+import type { StateSnapshot } from '../state/train-state.ts';
+import { type Chunks, type DeviceMatrix, slicingKernel } from './device-matrix.ts';
+
+export interface DeviceSnapshots {
+  /** The snapshot outlives the matrices and this object. */
+  take(matrices: readonly Chunks[], target: SnapshotTarget): StateSnapshot;
+  dispose(): void;
+}
+
+export interface SnapshotTarget {
+  /** The encoded state, which lacks the values of the matrices. */
+  readonly encoded: Uint8Array<ArrayBuffer>;
+  /** For each matrix, the views of `encoded` that receive its values. */
+  readonly vectors: readonly HostVectors[];
+}
+
+/** 64 MiB. Each download first waits for the queued kernels, which can take as long as a step. */
+const pieceRows = 2 ** 16;
+
+interface Download {
+  readonly tensor: DeviceTensor;
+  readonly piece: Piece;
+  readonly vectors: HostVectors;
+}
+
+export function deviceSnapshots({ device, layout: whole }: DeviceMatrix): DeviceSnapshots {
+  const layout = paddedLayout(whole, { chunkRows: whole.chunks[0]?.rows ?? 1, pieceRows });
+  const slicing = slicingKernel(device, layout);
+  /** The number of snapshots on the device, and the most that there have been. */
+  const count = { now: 0, max: 0 };
+  return {
+    take(matrices, { encoded, vectors }) {
+      const downloads = matrices.flatMap((chunks, matrix) =>
+        slicing.run(...chunks).map((tensor, index) => ({
+          tensor,
+          piece: layout.pieces[index] as Piece,
+          vectors: vectors[matrix] as HostVectors,
+        })),
+      );
+      const { freeBytes: free, totalBytes } = device.memory();
+      // The allocator keeps the memory of earlier snapshots, so it does not count as free.
+      const fits = count.now < count.max || free - encoded.length >= freeShareMin * totalBytes;
+      count.now += 1;
+      if (fits) count.max = Math.max(count.max, count.now);
+      const left = () => void count.now--;
+      const snapshot = pendingSnapshot({ device, layout, encoded, downloads, left });
+      if (!fits) snapshot.evict();
+      return snapshot;
+    },
+    dispose: slicing.dispose,
+  };
+}
+
+interface PendingOptions {
+  readonly device: Device;
+  readonly layout: PaddedLayout;
+  readonly encoded: Uint8Array<ArrayBuffer>;
+  readonly downloads: Download[];
+  /** Called once, when the snapshot has left the device. */
+  readonly left: () => void;
+}
+
+function pendingSnapshot({ device, layout, encoded, downloads, left }: PendingOptions) {
+  const leave = (): void => {
+    disposeAll(downloads.splice(0).map(({ tensor }) => tensor));
+    if (device.evictions.delete(evict)) left();
+  };
+  const evict = (): boolean => {
+    const hasAny = downloads.length > 0;
+    for (const { tensor, piece, vectors } of downloads) {
+      device.read(tensor, (padded) => unpad(layout, piece, vectors, padded));
+      tensor.dispose();
+    }
+    leave();
+    return hasAny;
+  };
+  device.evictions.add(evict);
+  return {
+    bytes: encoded.length,
+    evict,
+    async encode() {
+      for (let next = downloads.shift(); next; next = downloads.shift()) {
+        const { tensor, piece, vectors } = next;
+        await device.readInBackground(tensor, (padded) => unpaddedParts(layout, piece, vectors, padded));
+        tensor.dispose();
+      }
+      leave();
+      return encoded;
+    },
+    dispose() {
+      leave();
+      freeBytes(encoded);
+    },
+  };
+}
