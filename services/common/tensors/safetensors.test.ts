@@ -223,3 +223,13 @@ test('a large 16-bit tensor is written as float32, in a file of the predicted le
   assert.deepEqual(readSafetensors(file, 'the file').tensors.get('large'), { shape: [2], data });
   assert.equal(safetensorsLength(named, { step: '7' }), file.length);
 });
+
+test('a blank tensor keeps its position in the file, and its bytes stay zero', () => {
+  const blank = Float32Array.of(3, 4);
+  const around = (middle: Float32Array) =>
+    new Map([Float32Array.of(1, 2), middle, Float32Array.of(5, 6)].map((data, i) => [`t${i}`, { shape: [2], data }]));
+  assert.deepEqual(
+    writeSafetensors(around(blank), {}, new Set([blank])),
+    writeSafetensors(around(new Float32Array(2))),
+  );
+});

@@ -16,6 +16,7 @@ import {
   someEvaluated,
   someParts,
 } from '../testing/builders.ts';
+import { directiveMessage } from './membership/directive.ts';
 import { encodeState, stateBytesMax } from './state/stored-form.ts';
 
 describe('gathering', () => {
@@ -98,7 +99,7 @@ describe('gathering', () => {
 });
 
 describe('an epoch', () => {
-  it('is trained, evaluated, stored when it is the best, then the next one starts', () => {
+  it('is trained and evaluated, then the next one starts while the best one is stored', () => {
     const play = new JobDriver(aPlan()).gather(2);
     assert.deepEqual(play.work('train').train, {
       stage: 0,
@@ -117,15 +118,13 @@ describe('an epoch', () => {
     play.reportAll();
     assert.deepEqual(play.work('evaluate').partOwners, [0, 0, 1]);
     play.reportAll();
-    assert.equal(play.kind(), 'store');
-    play.reportAll();
     assert.deepEqual([play.work('train').train.epoch, play.work('train').train.firstStep], [1, 5]);
     assert.equal(play.state.stages[0]?.best?.stored?.epoch, 0);
   });
 
   it('is not stored when it is neither better nor the last; equal is not better', () => {
     const play = new JobDriver(aPlan({ stages: [aStage({ steps: 12 })] })).gather(2);
-    play.reportAll().reportAll().reportAll();
+    play.reportAll().reportAll();
     play.reportAll().reportAll([5]);
     assert.deepEqual(play.work('train').train.epoch, 2);
     assert.equal(play.state.stages[0]?.best?.epoch, 0);
@@ -183,7 +182,7 @@ describe('stages', () => {
   });
 
   it('may end with a short epoch', () => {
-    const play = new JobDriver(aPlan({ stages: [aStage({ steps: 6 })] })).gather(2).reportAll().reportAll().reportAll();
+    const play = new JobDriver(aPlan({ stages: [aStage({ steps: 6 })] })).gather(2).reportAll().reportAll();
     assert.deepEqual([play.work('train').train.firstStep, play.work('train').train.lastStep], [5, 6]);
   });
 
@@ -196,6 +195,7 @@ describe('stages', () => {
     play.reportAll();
     const test = play.work('evaluate');
     assert.deepEqual([test.split, test.temperatures, test.restoreDigest], ['test', [2, 1], fit.restoreDigest]);
+    assert.deepEqual([test.stage, test.isOfBest], [fit.stage, fit.isOfBest]);
     assert.deepEqual(play.state.calibration, { temperature: 2, samples: 30 });
     play.reportAll();
     assert.deepEqual(play.kinds().slice(-2), ['calibrated', 'tested']);
@@ -205,8 +205,8 @@ describe('stages', () => {
   it('are followed by the test of the best weights, the export, and success', () => {
     const play = new JobDriver(aPlan({ stages: twoStages.map((stage) => ({ ...stage, steps: 8 })) })).gather(2);
     while (!(play.kind() === 'evaluate' && play.work('evaluate').split === 'test')) play.reportAll([5, 6, 9, 7]);
-    assert.equal(play.work('evaluate').restoreDigest, `sha256:${(2).toString(16).padStart(64, 'e')}`);
-    play.reportAll([8]);
+    assert.deepEqual([play.work('evaluate').isOfBest, directiveMessage(play.state)?.best?.epoch], [true, 2]);
+    play.reportAll([8]).reportAll();
     assert.equal(play.state.phase, 'Exporting');
     assert.ok(play.effects.some(({ kind }) => kind === 'export'));
     assert.equal(play.state.test?.epoch, 2);

@@ -47,10 +47,10 @@ it('a job logs what it starts with', () => {
 it('a job logs the results of its epochs and stages', () => {
   const play = training(1, { stages: [aStage({ steps: 4 }), aStage({ name: 'block' })] }).runToEnd([6, 8, 5]);
   play.dispatch({ kind: 'exported', weightsDigest: 'sha256:w' });
-  // One trainer reports once a second.
+  // Each event takes a second. The previous epoch's upload is reported during the last epoch.
   assert.deepEqual(logged(play, 'epochTrained').at(-1), {
     ...{ kind: 'epochTrained', stage: 1, epoch: 2, step: 12, loss: 0.5, accuracy: 0.6, learningRate: 0.01 },
-    ...{ seconds: 1, reducedBytes: 1000 },
+    ...{ seconds: 2, reducedBytes: 1000 },
     secondsByPart: { data: 0, features: 1, compute: 2, exchange: 0.5, apply: 0.1 },
   });
   for (const kind of ['epochEvaluated', 'stateStored'] as const) {
@@ -70,7 +70,7 @@ it('a job logs the results of its epochs and stages', () => {
     reason: 'all 8 steps are done',
     bestEpoch: 1,
     bestValue: 0.8,
-    seconds: 6,
+    seconds: 5,
   });
   assert.deepEqual(
     logged(play, 'tested').map(({ epoch, test }) => [epoch, test.accuracy]),
@@ -81,7 +81,7 @@ it('a job logs the results of its epochs and stages', () => {
 
 it('a generation is logged with the step that it starts with, and with who has gone or come', () => {
   const play = setSteps(lose(training(3), 1), { 0: 2, 2: 2 }).reportAll();
-  lose(play.reportAll(), 2).reportAll().reportAll();
+  lose(play.reportAll(), 2).reportAll();
   play.dispatch({ kind: 'scale', replicas: 2 });
   setSteps(play.join(1, 5).prepared(), { 0: 6 }).reportAll();
   assert.deepEqual(

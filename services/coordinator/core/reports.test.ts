@@ -104,7 +104,7 @@ it('a language model is tested before and after training, each time with its com
   answer(play, wrote(2, 9), wrote(0, 7, 8));
   assert.deepEqual([play.state.baseline?.completions, play.kind()], [[[7, 8], [], [9]], 'train']);
   assert.deepEqual([play.reportAll().work('evaluate').split, prompts()], ['validation', []]);
-  answer(play.reportAll([9]).reportAll(), wrote(1, 5));
+  answer(play.reportAll([9]), wrote(1, 5));
   assert.deepEqual([play.state.test?.completions, play.state.baseline?.test.accuracy], [[[], [5], []], 0.5]);
   assert.equal(play.kinds().filter((kind) => kind === 'sourceTested').length, 1);
 });
@@ -113,8 +113,8 @@ it('thresholds are chosen on the validation set with the best weights, before th
   const play = new JobDriver(aPlan({ calibrate: 'thresholds' })).gather(2);
   const isChoosing = () => directiveMessage(play.state)?.evaluate?.isForThresholds;
   while (!isChoosing() && play.kind() !== 'finish') play.reportAll([8, 5]);
-  const { split, restoreDigest } = play.work('evaluate');
-  assert.deepEqual([split, restoreDigest], ['validation', play.state.stages[0]?.best?.stored?.digest]);
+  const { split, isOfBest } = play.work('evaluate');
+  assert.deepEqual([split, isOfBest, directiveMessage(play.state)?.best?.epoch], ['validation', true, 0]);
   assert.deepEqual([play.reportAll().work('evaluate').split, isChoosing()], ['test', false]);
   assert.deepEqual([play.state.thresholds, play.state.stages[0]?.epochsDone], [[], 2]);
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { activitySecondsOf } from '@thaw/common/results/activities.ts';
 import { Registry } from 'prom-client';
 import { aHello, aPlan, aStage, JobDriver } from '../testing/builders.ts';
 import { coordinatorMetrics } from './coordinator-metrics.ts';
@@ -168,4 +169,12 @@ test('a slow exchange is served with its remedy, and is otherwise absent', async
   const [[name, share] = []] = await series({ stage: 'all', share: 0.75, localSteps: 16, trainers: 0 });
   assert.match(`${name} ${share}`, /stage="all",remedy=".*localSteps: 16 in that stage"} 0\.75$/);
   assert.deepEqual(await series(null), []);
+});
+
+test('the wall time is served by activity once the state has it', async () => {
+  const play = new JobDriver(aPlan()).gather(2);
+  const [steps, startup] = ['activity_seconds{activity="steps"}', 'activity_seconds{activity="startup"}'];
+  assertServed(await metricsOf(play), { [steps]: undefined });
+  play.state = { ...play.state, activitySeconds: { ...activitySecondsOf(() => 0), steps: 12.5 } };
+  assertServed(await metricsOf(play), { [steps]: 12.5, [startup]: 0 });
 });

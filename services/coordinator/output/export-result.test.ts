@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
+import { activitySecondsOf } from '@thaw/common/results/activities.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
@@ -136,4 +137,13 @@ it('a model that outputs probabilities is exported with the fitted temperature',
   const fitted = { ...state, calibration: { ...state.calibration, temperature: 1.2345 } } as JobState;
   const { files } = await exported(context, fitted, { ...plain, job, graph, weights: tinyWeights(graph) });
   assert.ok((await readFile(files.savedModel)).includes(Buffer.from(Float32Array.of(1.2345).buffer)));
+});
+
+it("the report has the job's time by activity, including the export so far", async (context) => {
+  const activitySeconds = activitySecondsOf(() => 1);
+  const { state } = new JobDriver(aPlan()).gather(2).runToEnd();
+  const times = [2_000_000];
+  const clock = { wall: () => times.shift() ?? 2_003_000 };
+  const { read } = await exported(context, { ...state, activitySeconds }, plain, { clock });
+  assert.deepEqual((await read('report')).secondsByActivity, { ...activitySeconds, export: 4 });
 });

@@ -33,10 +33,10 @@ function aSlowExport(journal: () => string[]) {
   return { exporter, finish };
 }
 
-/** A job whose members are about to report on the test set, and those reports. */
+/** A job whose members are about to report that they have stored the tested state, and those reports. */
 function aJobNearItsEnd(): { readonly state: JobState; readonly last: readonly CoreEvent[] } {
   const play = new JobDriver(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2);
-  while (!(play.kind() === 'evaluate' && play.work('evaluate').split === 'test')) play.reportAll();
+  while (play.state.test === null) play.reportAll();
   const last = [...play.reports()].map(([from, report]) => ({ kind: 'report', from, report }) as const);
   return { state: { ...play.state, outbox: [] }, last };
 }

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
+import { it, type TestContext } from 'node:test';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
-import { type BoardField, newBoardBuffer, phases, progressBoard } from './progress-board.ts';
+import {
+  type BoardField,
+  newBoardBuffer,
+  type Phase,
+  type ProgressBoard,
+  phases,
+  progressBoard,
+} from './progress-board.ts';
 
 it('all time since the first phase is in one of them, also for another thread that reads', (context) => {
   const buffer = newBoardBuffer();
@@ -44,4 +51,39 @@ it('reports the seconds in the current phase, and the total per phase', (context
     now += 1500;
   }
   assertNear([board.phaseSeconds(), board.seconds('compute'), board.seconds('exchange')], [1.5, 3, 1.5]);
+});
+
+/** Runs each action for a second, and returns the activities on which another thread sees time spent. */
+function secondsAfter(context: TestContext, actions: readonly ((board: ProgressBoard) => void)[]) {
+  let now = 0;
+  context.mock.method(performance, 'now', () => now);
+  const buffer = newBoardBuffer();
+  const writer = progressBoard(buffer);
+  for (const act of actions) {
+    act(writer);
+    now += 1000;
+  }
+  const entries = Object.entries(progressBoard(buffer).activitySeconds());
+  return Object.fromEntries(
+    entries.flatMap(([activity, seconds]) => (seconds ? [[activity, Math.round(seconds)]] : [])),
+  );
+}
+
+const enter = (phase: Phase) => (board: ProgressBoard) => board.enter(phase);
+
+it('each phase counts toward its activity, and idle time toward the previous one', (context) => {
+  assert.deepEqual(secondsAfter(context, []), {});
+  const order = ['loading', 'features', 'compute', 'exchange', 'apply', 'evaluate', 'idle'] as const;
+  const expected = { startup: 1, features: 1, steps: 2, exchange: 1, evaluation: 2 };
+  assert.deepEqual(secondsAfter(context, order.map(enter)), expected);
+});
+
+it('spendOn() changes the activity until the next phase', (context) => {
+  const actions = [enter('apply'), (board: ProgressBoard) => board.spendOn('checkpoints'), enter('compute')];
+  assert.deepEqual(secondsAfter(context, actions), { steps: 2, checkpoints: 1 });
+});
+
+it('compilation counts as start-up, and then the interrupted activity continues', (context) => {
+  const compiling = [true, false].map((isCompiling) => (board: ProgressBoard) => board.setCompiling(isCompiling));
+  assert.deepEqual(secondsAfter(context, [enter('evaluate'), ...compiling]), { startup: 1, evaluation: 2 });
 });

@@ -121,7 +121,7 @@ async function heartbeatsTell({ link, hear }: Welcomed): Promise<void> {
   link.board.waited(0.25);
   link.board.set({ ...figures, loss: 0.5, accuracy: 0.75, step: 10 });
   // A heartbeat may have read its first metrics before they were written.
-  const { phaseSeconds, ...told } = await hear(({ heartbeat: beat }) =>
+  const { phaseSeconds, activitySeconds, ...told } = await hear(({ heartbeat: beat }) =>
     beat?.metrics.accuracy === 0.75 && beat.generation === 2 && beat.step === 10 ? beat : null,
   );
   assert.deepEqual(told, {
@@ -129,6 +129,7 @@ async function heartbeatsTell({ link, hear }: Welcomed): Promise<void> {
     ...{ phase: 'features', ticks: 1, done: 30, total: 40, waitedSeconds: 0.25 },
   });
   assert.ok(phaseSeconds > 0);
+  assert.deepEqual([Number(activitySeconds.features) > 0, activitySeconds.steps], [true, 0]);
 }
 
 async function leavingIsHeard({ link, hear }: Welcomed): Promise<void> {

@@ -287,3 +287,22 @@ test('statistics are adapted before the first step of a stage, and before no oth
   // The pass reads all samples to train on. Then their features are computed, with those that validate and test.
   assert.deepEqual([await preparedFor(epoch(0)), await preparedFor(epoch(1))], [24 + 30, 0]);
 });
+
+test('the best epoch is uploaded and tested from its copy, which leaves the last state unchanged', {
+  skip,
+}, async (context) => {
+  const plain = await aTrainer(context);
+  await plain.ask(epoch(0));
+  const [first, firstTest] = [await plain.ask(store), await plain.ask(evaluation('test'))];
+  await plain.ask(epoch(1));
+  const [last, lastTest] = [await plain.ask(store), await plain.ask(evaluation('test'))];
+  assert.notDeepEqual(lastTest.evaluated, firstTest.evaluated);
+
+  const { ask, sent } = await aTrainer(context);
+  const best = { epoch: 0, member: 0, isTested: true };
+  await ask(epoch(0));
+  await ask({ ...epoch(1), best });
+  assert.deepEqual((await ask({ ...evaluation('test', { isOfBest: true }), best })).evaluated, firstTest.evaluated);
+  assert.deepEqual((await ask({ ...store, best })).stored, last.stored);
+  assert.equal(sent.findLast(({ bestStored }) => bestStored)?.bestStored?.digest, first.stored?.digest);
+});

@@ -127,7 +127,7 @@ describe('a checkpoint', () => {
   it("of a finished epoch contains that epoch's schedule", () => {
     const play = new JobDriver(longEpochs).gather(2);
     const taken = [0, 1].map((member) => aCheckpointReport(play.state, { step: 100, member }));
-    play.reportAll().reportAll().reportAll();
+    play.reportAll().reportAll();
     assert.equal(play.state.cursor.epoch, 1);
     const effects = taken.flatMap((one, i) =>
       play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(i), taken: one as SnapshotTaken__Output }),
@@ -142,9 +142,9 @@ describe('a checkpoint', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const late = aCheckpointReport(play.state, { step: 50, member: 0 });
     while (play.state.cursor.stage === 0) play.reportAll();
-    play.reportAll().reportAll().reportAll();
+    takeSnapshot(play, 301);
     assert.deepEqual(play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken: late }), []);
-    assert.ok(digestsDropped(takeSnapshot(play, 320)).includes(late.digest), 'with the next restore point');
+    assert.ok(digestsDropped(takeSnapshot(play, 302)).includes(late.digest), 'with the next restore point');
   });
 
   it('is not asked for while members evaluate', () => {
@@ -154,7 +154,7 @@ describe('a checkpoint', () => {
   it('with a diverging member fails the job, names the member and is not stored', () => {
     const play = new JobDriver(aPlan({ replicas: 3, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(3);
     const effects = [0, 1, 2].flatMap((member) => {
-      const changes = member === 1 ? { digest: `sha256:${'0'.repeat(64)}` } : {};
+      const changes = member === 1 ? { stateDigest: 'other' } : {};
       const taken = aCheckpointReport(play.state, { step: 10, member, ...changes });
       return play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(member), taken });
     });
@@ -176,11 +176,11 @@ describe('a checkpoint', () => {
     assert.deepEqual(new Set(dropped), new Set([fileOf(10), stateOf(10), fileOf(20), stateOf(20)]));
 
     // The best state of epoch 0 is named by the schedule of a checkpoint in epoch 1: a better one must not remove it.
-    play.reportAll([5, 9]).reportAll([5, 9]).reportAll([5, 9]);
+    play.reportAll([5, 9]).reportAll([5, 9]);
     const best = play.state.held?.digest ?? '';
     takeSnapshot(play, 150);
     const effects = play.effects.length;
-    play.reportAll([5, 9]).reportAll([5, 9]).reportAll([5, 9]);
+    play.reportAll([5, 9]).reportAll([5, 9]);
     assert.notEqual(play.state.held?.digest, best);
     assert.ok(!digestsDropped(play.effects.slice(effects)).includes(best));
   });
@@ -202,7 +202,7 @@ describe('a checkpoint that members report', () => {
   });
 
   it('is logged with its position, size and pause, and not written twice', () => {
-    const play = new JobDriver(longEpochs).gather(2).reportAll().reportAll().reportAll();
+    const play = new JobDriver(longEpochs).gather(2).reportAll().reportAll();
     takeSnapshot(play, 120, { pauseSeconds: 3 });
     assert.deepEqual(logged(play, 'snapshotStored'), [
       { kind: 'snapshotStored', stage: 0, epoch: 1, step: 120, digest: fileOf(120), bytes: 10, pauseSeconds: 3 },
@@ -248,16 +248,15 @@ describe('a checkpoint that members report', () => {
 
 describe('the states that a checkpoint names', () => {
   it('are there even if a better epoch came while it was written', () => {
-    const stages = [aStage({ stepsPerEpoch: 100, steps: 900 })];
+    const stages = [aStage({ stepsPerEpoch: 100, steps: 100 * (schedulesKeptMax + 3) })];
     const rising = [1, 2, 3, 4, 5, 6, 7, 8, 9];
     const play = new JobDriver(aPlan({ stages })).gather(2);
-    play.reportAll(rising).reportAll(rising).reportAll(rising);
+    play.reportAll(rising).reportAll(rising);
     const { snapshot } = answerAll(play, 200);
     const best = play.state.held?.digest;
     assert.ok(snapshot && best);
     const seen = play.effects.length;
-    for (let epochs = 0; epochs <= schedulesKeptMax; epochs++)
-      play.reportAll(rising).reportAll(rising).reportAll(rising);
+    for (let epochs = 0; epochs <= schedulesKeptMax; epochs++) play.reportAll(rising).reportAll(rising);
     assert.notEqual(play.state.held?.digest, best);
     play.dispatch({ kind: 'snapshotKept', digest: fileOf(200), snapshot });
     assert.ok(play.state.restorePoints[0]?.states.includes(best));
@@ -266,12 +265,12 @@ describe('the states that a checkpoint names', () => {
 
   it('are there too where its answers come after the better epoch; when it cannot come any more, they are dropped', () => {
     const play = new JobDriver(longEpochs).gather(2);
-    play.reportAll([5, 9]).reportAll([5, 9]).reportAll([5, 9]);
+    play.reportAll([5, 9]).reportAll([5, 9]);
     const best = play.state.held?.digest;
     assert.ok(best);
     const late = [0, 1].map((member) => aCheckpointReport(play.state, { step: 200, member }));
     const seen = play.effects.length;
-    play.reportAll([5, 9]).reportAll([5, 9]).reportAll([5, 9]);
+    play.reportAll([5, 9]).reportAll([5, 9]);
     assert.ok(!digestsDropped(play.effects.slice(seen)).includes(best));
     const [keep] = late.flatMap((taken, i) => play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(i), taken }));
     assert.ok(keep?.kind === 'keepSnapshot');
@@ -288,7 +287,7 @@ describe('the state of a checkpoint that is not complete', () => {
     [schedulesKeptMax, false],
   ] as const) {
     it(`is ${isAwaited ? 'still of use' : 'dropped'} when the last answer comes ${epochs} epochs late`, () => {
-      const play = training(2, { stages: [aStage({ steps: 40 })] });
+      const play = training(2, { stages: [aStage({ steps: 4 * (epochs + 1) })] });
       const first = aCheckpointReport(play.state, { step: 4, member: 0 });
       say(play, first, 0);
       while (play.state.cursor.epoch < epochs) play.reportAll();

@@ -35,7 +35,7 @@ it('members that had to restore a state are directed to do so again after a halt
 });
 
 it('a graceful shutdown stores nothing where no halted member holds the state', () => {
-  const play = training(2).reportAll().reportAll().reportAll();
+  const play = training(2).reportAll().reportAll();
   play.dispatch({ kind: 'stop', reason: 'SIGINT' });
   const { phase, restorePoints } = setSteps(play, { 0: 0, 1: 0 }).reportAll().state;
   assert.deepEqual([phase, restorePoints], ['Cancelled', []]);

@@ -156,8 +156,7 @@ describe('a trainer that is lost at other times', () => {
     lose(play, 2);
     const { partOwners } = play.work('evaluate');
     assert.ok(partOwners.every((owner) => owner < 2));
-    play.reportAll();
-    assert.equal(play.kind(), 'store');
+    assert.equal(play.reportAll().work('train').train.epoch, 1);
   });
 
   it('leaves no checkpoint of an epoch that waits for its answer', () => {
@@ -168,17 +167,18 @@ describe('a trainer that is lost at other times', () => {
     assert.equal(play.kind(), 'evaluate');
     assert.deepEqual(play.state.pending.snapshots, []);
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
-    play.reportAll().reportAll();
-    assert.equal(play.kind(), 'halt');
+    assert.equal(play.reportAll().kind(), 'halt');
     setSteps(play, { 0: 4 }).reportAll();
     assert.equal(play.kind(), 'storeHalted', 'where it stands is stored once more');
   });
 
   it('has the state stored by another', () => {
-    const play = training(2).reportAll().reportAll();
+    const play = training(2, { stages: [aStage({ steps: 4 }), aStage()] })
+      .reportAll()
+      .reportAll();
     assert.equal(play.kind(), 'store');
     lose(play, 0).reportAll();
-    assert.ok(play.state.held);
+    assert.equal(play.state.held?.epoch, 0);
     assert.equal(play.kind(), 'train');
   });
 
@@ -283,7 +283,7 @@ describe('a trainer that joins', () => {
     assert.equal(play.kind(), 'evaluate');
     play.join(1, 5);
     assert.deepEqual([play.kind(), membersOf(play)], ['evaluate', [0]]);
-    play.reportAll().reportAll().prepared();
+    play.reportAll().prepared();
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0, 5]]);
   });
 
@@ -392,7 +392,7 @@ describe('a change that can wait', () => {
     play.dispatch({ kind: 'scale', replicas: 1 });
     play.reportAll();
     assert.deepEqual([play.kind(), membersOf(play), play.state.openPlan], ['evaluate', [0, 1], null]);
-    play.reportAll().reportAll();
+    play.reportAll();
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
   });
 
@@ -446,7 +446,7 @@ describe('another number of trainers', () => {
     const play = training(2).reportAll();
     play.dispatch({ kind: 'scale', replicas: 1 });
     assert.deepEqual([play.kind(), membersOf(play)], ['evaluate', [0, 1]]);
-    play.reportAll().reportAll();
+    play.reportAll();
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
   });
 

@@ -268,7 +268,7 @@ describe('a job that is resumed', () => {
   });
 
   it('after it ended keeps its identity and counters, deletes nothing, and resets the rest', () => {
-    const play = training(1).reportAll().reportAll().reportAll();
+    const play = training(1).reportAll().reportAll();
     play.dispatch({ kind: 'snapshotDue' });
     play.dispatch({ kind: 'scale', replicas: 3 });
     play.dispatch({ kind: 'cancel', reason: 'enough' });
@@ -279,7 +279,7 @@ describe('a job that is resumed', () => {
     const { state, effects, now } = takeUp(play, { runToken });
     assert.deepEqual(state, {
       ...initialState(state.plan, { uid, runToken, reign, term: 2 }),
-      ...{ ...kept, engine, generation, directivesIssued: 5, plansIssued: 1, startedAt: now, reuseKnown: true },
+      ...{ ...kept, engine, generation, directivesIssued: 4, plansIssued: 1, startedAt: now, reuseKnown: true },
       ...{ eventSequence: eventSequence + 1, outbox: state.outbox, resumed: { times: 1, stepsRedone: 4, at: null } },
     });
     assert.deepEqual(effects.slice(seen), [{ kind: 'findStages' }]);

@@ -196,7 +196,7 @@ describe('a trainer that asks to leave', () => {
     ] as const) {
       const play = training(trainers).reportAll();
       for (let index = 0; index < trainers; index++) leave(play, index);
-      assert.match(play.reportAll().reportAll().state.reason, new RegExp(`because ${who},`));
+      assert.match(play.reportAll().state.reason, new RegExp(`because ${who},`));
     }
   });
 

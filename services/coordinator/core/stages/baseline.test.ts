@@ -39,7 +39,7 @@ it('completes each prompt once before and once after training, on any member', (
   writing(play);
   assert.deepEqual(play.state.baseline?.completions, [[0, 0, 0], [1, 1, 0], [0, 2, 0]]); // biome-ignore format: one line
   assert.deepEqual(play.state.test?.completions, [[0, 0, 1], [1, 1, 1], [0, 2, 1]]); // biome-ignore format: one line
-  assert.equal(play.kind(), 'finish');
+  assert.deepEqual([play.kind(), play.reportAll().kind()], ['store', 'finish']);
 });
 
 it('is tested before the stages that others have trained are taken over', () => {

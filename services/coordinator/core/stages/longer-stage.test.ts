@@ -101,9 +101,9 @@ it('an extended stage has its own length, the remaining patience and the time al
   assert.deepEqual(logged(play, 'stageStarted'), [
     { kind: 'stageStarted', stage: 0, name: 'longer', metric: 'accuracy', epochsMax: 4, stepsMax: 16 },
   ]);
-  // The shorter one took six reports of a second each.
+  // The shorter one took five events of a second each: four reports and an upload.
   const { plateau, startedAt } = play.state.stages[0] as StageRecord;
-  assert.deepEqual([plateau, startedAt], [{ best: 0.5, stale: 1 }, play.now - 6000]);
+  assert.deepEqual([plateau, startedAt], [{ best: 0.5, stale: 1 }, play.now - 5000]);
 });
 
 it('a job that watches the previous task looks for no shorter stage', () => {

@@ -25,7 +25,7 @@ describe('the metrics of a status', () => {
   });
 
   it('are those of the last step while an epoch trains, and of the last evaluated epoch', () => {
-    const play = new JobDriver(aPlan()).gather(2).reportAll().reportAll([7]).reportAll();
+    const play = new JobDriver(aPlan()).gather(2).reportAll().reportAll([7]);
     const heartbeat = { step: 6, metrics: { loss: 0.25, accuracy: 0.875 } } as unknown as Heartbeat__Output;
     const { metrics, validationLoss, validationAccuracy } = received(play.state, [heartbeat]);
     const { validationBalancedAccuracy = 0, validationMacroF1 = 0, validationAuc = 0, ...others } = metrics;
@@ -126,7 +126,7 @@ it('the slowest trainer determines the phase and the step time', () => {
 
 it('a heartbeat reports the metrics only of steps that are being trained, and else the last epoch does', () => {
   const validating = training(1).reportAll().state;
-  const { state } = training(1).reportAll().reportAll().reportAll();
+  const { state } = training(1).reportAll().reportAll();
   const live = { step: 4, metrics: { loss: 0.25, accuracy: 0.75 }, learningRate: 0.125, samplesPerSecond: 9 };
   for (const [of, changes, expected] of [
     [state, {}, [0.25, 0.75, 0.125, 9]],

@@ -40,6 +40,11 @@ function play(stages: readonly StagePlan[], epochs: Epochs, options: { kept?: St
   throw new Error('the job does not end');
 }
 
+/** The stages that a job has cached by its end. The last one is cached after the test. */
+function cached(stages: readonly StagePlan[], epochs: Epochs): StageResult[] {
+  return play(stages, epochs).runToEnd().cachedStages();
+}
+
 const stateOf = (epoch: number): string => `sha256:${epoch.toString(16).padStart(64, 'e')}`;
 /** The player names the state before epoch 0 as it names that of epoch 0's end. */
 const sourceState = stateOf(0);
@@ -140,12 +145,11 @@ describe('a stage that costs the previous task more than the job allows', () => 
 
 describe('a stage that was rolled back before', () => {
   const first = play([head, block, all], [...good, ...bad, ...good]);
+  const kept = cached([head, block, all], [...good, ...bad, ...good]);
 
   for (const reused of [1, 2, 3]) {
     it(`is reused like any other: ${reused} of three`, () => {
-      const again = play([head, block, all], [...good, ...bad, ...good], {
-        kept: first.cachedStages().slice(0, reused),
-      });
+      const again = play([head, block, all], [...good, ...bad, ...good], { kept: kept.slice(0, reused) });
       assert.equal(again.kinds().filter((kind) => kind === 'stageReused').length, reused);
       const [one, other] = [first, again].map(({ state }) =>
         state.stages.map(({ key, rolledBack, epochsDone, steps }) => ({ key, rolledBack, epochsDone, steps })),
@@ -158,14 +162,14 @@ describe('a stage that was rolled back before', () => {
   }
 
   it('needs the best state of the last accepted stage as well as the current state', () => {
-    const { held, record } = play([head, all], [...good, ...bad]).cachedStages()[1] as StageResult;
+    const { held, record } = cached([head, all], [...good, ...bad])[1] as StageResult;
     assert.deepEqual([held.digest, record.best?.stored], [stateOf(1), null]);
-    assert.deepEqual(statesAfter(play([head, all], [...good, ...bad]).cachedStages()), [stateOf(1), stateOf(0)]);
-    assert.deepEqual(statesAfter(play([head], good).cachedStages()), [stateOf(1), stateOf(0)]);
+    assert.deepEqual(statesAfter(cached([head, all], [...good, ...bad])), [stateOf(1), stateOf(0)]);
+    assert.deepEqual(statesAfter(cached([head], good)), [stateOf(1), stateOf(0)]);
   });
 
   it('is logged as rolled back in the second run', () => {
-    const again = play([head, block, all], [...good, ...bad, ...good], { kept: first.cachedStages() });
+    const again = play([head, block, all], [...good, ...bad, ...good], { kept });
     const told = again.state.outbox.flatMap(({ entry }) => (entry.kind === 'stageReused' ? [entry.rolledBack] : []));
     assert.deepEqual(told.map((one) => one?.toEpoch), [undefined, 0, undefined]); // biome-ignore format: short
   });
@@ -196,6 +200,6 @@ describe('a stage that is rolled back where it is worse than the one before', ()
 });
 
 it('no source is stored where a reused stage is what training starts with', () => {
-  const again = new JobDriver(aRuledPlan([head, block]), play([head], good).cachedStages()).gather(2).reportAll([9]);
+  const again = new JobDriver(aRuledPlan([head, block]), cached([head], good)).gather(2).reportAll([9]);
   assert.equal(again.work('train').train.restoreDigest, stateOf(0));
 });

@@ -88,7 +88,7 @@ describe('a job whose first stages were trained before', () => {
       bestEpoch: 0,
       bestValue: 0.6,
       validation: fresh.state.stages[0]?.epochs[0]?.validation,
-      seconds: 12,
+      seconds: 11,
     });
     const [stage] = play.state.stages;
     assert.deepEqual(stage?.reused, { job: 'digits', uid: '01TEST' });

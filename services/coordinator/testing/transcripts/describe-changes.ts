@@ -2,6 +2,7 @@
 // the terms of docs/ARCHITECTURE.md.
 
 import { isReceivingState } from '../../core/membership/state-transfer.ts';
+import { holdsBest } from '../../core/state/best-epoch.ts';
 import type { Generation, JobState, Member } from '../../core/state/state.ts';
 import { sameStored } from '../../core/state/stored-form.ts';
 
@@ -39,6 +40,7 @@ function aspects(state: JobState): Readonly<Record<string, string>> {
     step: state.cursor.step > 0 ? `${state.cursor.step}` : none,
     'without the state': listed(namesOf(generation?.members, (one) => train !== null && isReceivingState(train, one))),
     'best epoch': best ? `accuracy ${best.value}${best.stored ? ', stored' : ''}` : none,
+    'copies of the best epoch': listed(namesOf(generation?.members, (one) => holdsBest(state, one))),
     'epochs without improvement': plateau ? `${plateau.stale}` : none,
     checkpoints: listed(state.restorePoints.map(({ step }) => `after step ${step}`)),
   };

@@ -3,6 +3,7 @@
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import { directedMembers } from '../../core/membership/directive.ts';
+import { bestEpochMessage } from '../../core/state/best-epoch.ts';
 import type { Effect } from '../../core/state/events.ts';
 import type { JobState, TrainWork, Work } from '../../core/state/state.ts';
 import { aHello } from '../builders.ts';
@@ -68,8 +69,17 @@ function planText({ openPlan }: JobState): string | null {
 function directiveText(state: JobState, to: readonly string[]): string | null {
   const { directive, preparation } = state;
   const isDirected = to.every((one) => directedMembers(state).includes(one));
-  if (directive && isDirected) return workText(state, directive.work);
+  if (directive && isDirected) return [workText(state, directive.work), ...bestEpochTexts(state)].join('; ');
   return preparation ? 'prepare, by computing the features of your shards' : null;
+}
+
+/** The directive's instructions for the members' copies of the best epoch. Trainers ignore them when they finish. */
+function bestEpochTexts(state: JobState): string[] {
+  const best = bestEpochMessage(state);
+  if (!best || state.directive?.work.kind === 'finish') return [];
+  const uploader = best.member === undefined ? undefined : state.generation?.members[best.member]?.name;
+  const uses = [...(best.isTested ? [' for the test'] : []), ...(uploader ? [`, ${uploader} uploads it`] : [])];
+  return [`keep epoch ${best.epoch}${uses.join('')}`];
 }
 
 function workText(state: JobState, work: Work): string {
@@ -82,7 +92,8 @@ function workText(state: JobState, work: Work): string {
       return 'halt, and report your last applied step';
     case 'evaluate': {
       const restored = work.restoreDigest === '' ? '' : ` with ${stateNamed(state, work.restoreDigest)}`;
-      return `evaluate the ${work.split} set${restored}`;
+      const copy = work.isOfBest ? ` with the copy of the best epoch${restored && ', or else'}` : '';
+      return `evaluate the ${work.split} set${copy}${restored}`;
     }
     case 'store':
     case 'storeHalted':

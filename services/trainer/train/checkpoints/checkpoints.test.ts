@@ -1,56 +1,46 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
 import type { SnapshotTaken } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
 import type { Observation } from '../../comms/messages.ts';
+import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import { createCheckpoints, type StepDone } from './checkpoints.ts';
+import { blobOf, slowUploads } from './testing/slow-uploads.ts';
 
 const sums = { count: 3, stepsSkipped: 0, learningRate: 0.1, totals: { loss: 1, penalty: 2, correct: 4 } };
 
-/** A trainer whose uploads complete when the test releases them. */
-function aTrainer() {
+/** Member 1, whose uploads complete when the test finishes them. Each checkpoint pauses it for 250 ms. */
+function aTrainer(size?: 'small') {
+  const { uploads, state, seen, finish } = slowUploads(size);
   const sent: SnapshotTaken[] = [];
   const failures: ThawError[] = [];
   const observed: Observation[] = [];
-  const storing: { readonly isKept: boolean; finish(): void; fail(error: Error): void }[] = [];
+  const calls: string[] = [];
   let plan: Plan__Output | null = null;
-  let copies = 0;
-  let changes = 0;
-  let isThere = true;
-  const blob = (isKept: boolean) => (bytes: Uint8Array) =>
-    new Promise<{ digest: string; bytes: number }>((resolve, reject) => {
-      const finish = (): void => resolve({ digest: `digest ${bytes[0]}`, bytes: bytes.length });
-      storing.push({ isKept, finish, fail: reject });
-    });
-  const checkpoints = createCheckpoints(
-    {
+  let now = 0;
+  const checkpoints = createCheckpoints({
+    link: {
+      board: { ...progressBoard(newBoardBuffer()), spendOn: (activity) => void calls.push(`spend on ${activity}`) },
       plan: () => plan,
-      store: blob(true),
-      digest: blob(false),
-      keep: async () => isThere,
       observe: (observation) => void observed.push(observation),
       fail: (error) => void failures.push(error),
-      send: ({ snapshotTaken }) => {
+      send({ snapshotTaken }) {
+        calls.push('send');
         if (snapshotTaken) sent.push(snapshotTaken);
       },
     },
-    { encode: () => Uint8Array.of(++copies, 0), changes: () => changes },
-    () => performance.now(),
-  );
+    stages: { digest: () => `state ${state.changes}`, encodedLength: () => 2 },
+    uploads,
+    best: { report: () => void calls.push('report the best epoch') },
+    now: () => 250 * now++,
+  });
   const after = (step: number, more: Partial<StepDone> = {}): Promise<void> => {
+    state.changes = step;
     const acknowledgedPlan = plan?.number ?? 0;
-    changes += 1;
-    return checkpoints.afterStep({
-      term: 1,
-      revision: 5,
-      step,
-      self: 1,
-      acknowledgedPlan,
-      endStoredBy: null,
-      sums,
-      ...more,
-    });
+    const usual = { term: 1, revision: 5, step, self: 1, acknowledgedPlan, endStoredBy: null, sums };
+    return checkpoints.afterStep({ ...usual, ...more });
   };
   const open = (number: number, member: number): void => {
     plan = { term: 1, number, change: 'snapshot', snapshot: { member } };
@@ -58,144 +48,115 @@ function aTrainer() {
   const halt = (number: number, revision: number): void => {
     plan = { term: 1, number, change: 'halt', halt: { revision, nextShards: [] } };
   };
-  const lose = (): void => {
-    isThere = false;
-  };
-  return { checkpoints, after, open, halt, sent, failures, observed, storing, lose, copies: () => copies };
+  return { checkpoints, after, open, halt, finish, state, seen, sent, failures, observed, calls };
 }
 
 test('a plan runs once, after all members acknowledge it, and the chosen member stores the checkpoint', async () => {
-  const { checkpoints, after, open, sent, storing } = aTrainer();
+  const { checkpoints, after, open, finish, sent, seen } = aTrainer();
   await after(1);
   open(7, 1);
   assert.equal(checkpoints.known(), 7);
   await after(2, { acknowledgedPlan: 0 });
-  assert.equal(storing.length, 0);
   await after(3);
   await after(4);
-  assert.deepEqual(
-    storing.map(({ isKept }) => isKept),
-    [true],
-  );
-  storing[0]?.finish();
-  await new Promise(setImmediate);
-  const [{ pauseSeconds = -1, ...taken } = {}] = sent;
-  assert.deepEqual(taken, { term: 1, revision: 5, plan: 7, step: 3, digest: 'digest 1', bytes: 2, sums });
-  assert.ok(Number(pauseSeconds) >= 0);
+  assert.deepEqual([seen.copied, sent], [[3], []]);
+  await finish();
+  const position = { term: 1, revision: 5, plan: 7, step: 3, sums };
+  assert.deepEqual(sent, [{ ...position, ...blobOf(3), stateDigest: 'state 3', pauseSeconds: 0.25 }]);
 });
 
-test('a member that does not store reports only its digest', async () => {
-  const { after, open, sent, storing } = aTrainer();
+test('a member that does not store makes no copy, and reports only its digest', async () => {
+  const { after, open, sent, seen } = aTrainer();
   open(1, 0);
   await after(1);
-  assert.equal(storing[0]?.isKept, false);
-  storing[0]?.finish();
-  await new Promise(setImmediate);
-  assert.deepEqual([sent[0]?.digest, sent[0]?.bytes], ['digest 1', 0]);
+  assert.deepEqual([seen.copied, sent[0]?.stateDigest, sent[0]?.digest, sent[0]?.bytes], [[], 'state 1', '', 0]);
 });
 
 test('the end of an epoch takes one checkpoint, even if a plan also requests one', async () => {
-  const { after, open, storing, sent } = aTrainer();
+  const { after, open, finish, sent } = aTrainer();
   open(2, 0);
   await after(9, { endStoredBy: 1 });
+  await finish();
   assert.deepEqual(
-    storing.map(({ isKept }) => isKept),
-    [true],
+    sent.map(({ plan, digest }) => [plan, digest]),
+    [[2, blobOf(9).digest]],
   );
-  storing[0]?.finish();
-  await new Promise(setImmediate);
-  assert.equal(sent[0]?.plan, 2);
 });
 
-test('training waits only when two copies are not stored yet', async () => {
-  const { after, storing, copies } = aTrainer();
-  await after(1, { endStoredBy: 1 });
-  await after(2, { endStoredBy: 1 });
-  const third = after(3, { endStoredBy: 1 });
-  await new Promise(setImmediate);
-  assert.equal(copies(), 2);
-  storing[0]?.finish();
-  await third;
-  assert.equal(copies(), 3);
+test('a large checkpoint replaces one whose upload has not started, without delaying training', async () => {
+  const { after, finish, sent, seen } = aTrainer();
+  for (const step of [1, 2, 3, 4]) await after(step, { endStoredBy: 1 });
+  for (const _ of [1, 2, 3]) await finish();
+  assert.deepEqual(seen.disposed, [2, 3]);
+  assert.deepEqual(
+    sent.map(({ step }) => step),
+    [1, 4],
+  );
+});
+
+test('training waits only when three small checkpoints are not stored yet', async () => {
+  const { after, finish, seen } = aTrainer('small');
+  for (const step of [1, 2, 3]) await after(step, { endStoredBy: 1 });
+  const fourth = after(4, { endStoredBy: 1 });
+  await turn();
+  assert.deepEqual(seen.copied, [1, 2, 3]);
+  await finish();
+  await fourth;
+  assert.deepEqual(seen.copied, [1, 2, 3, 4]);
 });
 
 test('a failed upload is reported immediately, even if no other follows', async () => {
-  const { after, storing, failures, sent } = aTrainer();
+  const { after, finish, failures, sent } = aTrainer();
+  const full = new ThawError('StorageFailed', 'disk full');
   await after(1, { endStoredBy: 1 });
-  storing[0]?.fail(new ThawError('StorageFailed', 'disk full'));
-  await new Promise(setImmediate);
-  assert.deepEqual(
-    failures.map(({ code, message }) => [code, message]),
-    [['StorageFailed', 'disk full']],
-  );
-  assert.equal(sent.length, 0);
+  await finish(full);
+  assert.deepEqual([failures, sent], [[full], []]);
 });
 
 test('store() uploads the current state, not an earlier checkpoint', async () => {
-  const { checkpoints, after, storing } = aTrainer();
-  const storedNow = async (): Promise<string> => {
-    const stored = checkpoints.store();
-    await new Promise(setImmediate);
-    for (const { finish } of storing) finish();
-    return (await stored).digest;
-  };
+  const { checkpoints, after, finish, seen } = aTrainer();
+  const storedNow = async () => (await Promise.all([checkpoints.store(), finish()]))[0];
   await after(1, { endStoredBy: 1 });
-  assert.equal(await storedNow(), 'digest 1');
+  assert.deepEqual(await storedNow(), blobOf(1));
   await after(2);
-  assert.equal(await storedNow(), 'digest 2');
+  assert.deepEqual(await storedNow(), blobOf(2));
   await after(3, { endStoredBy: 0 });
-  assert.equal(await storedNow(), 'digest 4', 'the checkpoint was the third copy, which another has stored');
+  assert.deepEqual([await storedNow(), seen.started], [blobOf(3), [1, 2, 3]]);
 });
 
-test('a checkpoint upload is reused while the state is unchanged and the store still has it', async () => {
-  const { checkpoints, after, storing, lose } = aTrainer();
-  await after(1, { endStoredBy: 1 });
-  const same = checkpoints.store();
-  assert.equal(storing.length, 1);
-  storing[0]?.finish();
-  assert.deepEqual(await same, { digest: 'digest 1', bytes: 2 });
-  lose();
-  void checkpoints.store();
-  await new Promise(setImmediate);
-  assert.equal(storing.length, 2);
-  await after(2);
-  void checkpoints.store();
-  await after(3, { endStoredBy: 0 });
-  void checkpoints.store();
-  assert.deepEqual(
-    storing.map(({ isKept }) => isKept),
-    [true, true, true, false, true],
-  );
+test('store() shares the queued upload of a checkpoint, and repeats it only if the store has lost it', async () => {
+  const { checkpoints, after, finish, state, seen, sent } = aTrainer();
+  for (const step of [1, 2]) await after(step, { endStoredBy: 1 });
+  const stored = checkpoints.store();
+  for (const _ of [1, 2]) await finish();
+  assert.deepEqual([await stored, await checkpoints.store(), sent.at(-1)?.step], [blobOf(2), blobOf(2), 2]);
+  state.isKept = false;
+  await Promise.all([checkpoints.store(), finish()]);
+  assert.deepEqual(seen.started, [1, 2, 2]);
 });
 
-test('the pause and the size of a copy go to the metrics', async (context) => {
-  const { after, observed } = aTrainer();
-  const times = [1000, 1250];
-  const now = context.mock.method(performance, 'now', () => times.shift());
-  const taken = after(1, { endStoredBy: 0 });
-  now.mock.restore();
-  await taken;
+test("a checkpoint's pause is measured, and its report follows that of the best epoch", async () => {
+  const { after, observed, calls } = aTrainer();
+  await after(1, { endStoredBy: 0 });
   assert.deepEqual(observed, [{ kind: 'snapshot', pauseSeconds: 0.25, bytes: 2 }]);
+  assert.deepEqual(calls, ['spend on checkpoints', 'report the best epoch', 'send']);
 });
 
 test('a halt needs all members to acknowledge it, applies only to its directive, and takes no checkpoint', async () => {
-  const { checkpoints, after, halt, copies } = aTrainer();
+  const { checkpoints, after, halt, seen, sent } = aTrainer();
   halt(3, 5);
   const isAgreed = (revision: number, acknowledgedPlan: number) =>
     checkpoints.isHaltAgreed({ revision, acknowledgedPlan });
   assert.deepEqual([isAgreed(5, 2), isAgreed(5, 3), isAgreed(6, 3)], [false, true, false]);
   await after(1);
-  assert.equal(copies(), 0);
+  assert.deepEqual([seen.copied, sent], [[], []]);
 });
 
 test('a member with a newer plan reports its digest for the acknowledged one, and stores nothing', async () => {
-  const { after, open, halt, storing } = aTrainer();
+  const { after, open, halt, seen, sent } = aTrainer();
   open(2, 1);
   await after(1, { acknowledgedPlan: 1 });
   halt(3, 5);
   await after(2, { acknowledgedPlan: 2 });
-  assert.deepEqual(
-    storing.map(({ isKept }) => isKept),
-    [false, false],
-  );
+  assert.deepEqual([seen.copied, sent.map(({ plan }) => plan)], [[], [1, 2]]);
 });

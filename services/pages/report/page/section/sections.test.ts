@@ -306,10 +306,11 @@ test('what reproduces a run is named: each digest, the engine, the seed and the 
 test('a stage has a card with what it trained and cost, and its time is split by what it was for', () => {
   const words = wordsOf(stagesSection(data()));
   const facts =
-    'trainable head/** optimizer sgd, learning rate 0.1, constant schedule epochs 2, best: epoch 2 steps 8 time 12.0 s';
-  assert.equal(words.split(facts).length - 1, 2);
+    'trainable head/** optimizer sgd, learning rate 0.1, constant schedule epochs 2, best: epoch 2 steps 8 time ';
+  const times = words.split(facts).map((rest) => rest.split(' ')[0]);
+  assert.deepEqual(times.slice(1), ['12.0', '9.0']);
   // Each of two epochs has 1 s for features, 2 s to compute, 0.5 s to exchange and 0.1 s to apply.
-  assert.match(words, / block 0\.0 s 2\.0 s 4\.0 s 1\.0 s 0\.2 s 4\.8 s 12\.0 s$/);
+  assert.match(words, / block 0\.0 s 2\.0 s 4\.0 s 1\.0 s 0\.2 s 1\.8 s 9\.0 s$/);
 });
 
 test('a stage shows a regression and its rollback target, and only its own best epoch', () => {
@@ -330,7 +331,7 @@ test('the header shows correct predictions, time, steps and trainers', () => {
   const words = wordsOf({ id: '', title: '', body: summaryHeader(data({}, { accuracy: 0.57, count: 100 })) });
   assert.match(
     words,
-    / test accuracy 57\.0 % 57 of 100 correct .* time 30\.0 s 24\.0 s of it training steps 16 in 4 epochs trainers 2 cpu /,
+    / test accuracy 57\.0 % 57 of 100 correct .* time 30\.0 s 21\.0 s of it training steps 16 in 4 epochs trainers 2 cpu /,
   );
 });
 

@@ -1,0 +1,10 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { freeBytes } from './free-bytes.ts';
+
+test('freeing a view frees its whole buffer at once', () => {
+  const whole = new Uint8Array(1024);
+  const part = whole.subarray(8, 16);
+  freeBytes(part);
+  assert.deepEqual([part.length, whole.length, whole.buffer.byteLength], [0, 0, 0]);
+});

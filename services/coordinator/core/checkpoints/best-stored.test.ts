@@ -1,0 +1,250 @@
+// The best epoch is stored in the background: the checkpoints that wait for it, and the loss of its copies.
+
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { noSums } from '@thaw/common/evaluation/step-metrics.ts';
+import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import {
+  aBestReport,
+  aCheckpointReport,
+  aStage,
+  incarnationOf,
+  type JobDriver,
+  stateOfEpoch,
+  sumsAfter,
+} from '../../testing/builders.ts';
+import { logged, lose, membersOf, setSteps, training } from '../../testing/driver-actions.ts';
+import { directiveMessage } from '../membership/directive.ts';
+import type { Effect } from '../state/events.ts';
+import type { Checkpoint } from '../state/state.ts';
+import { decodeState, encodeState } from '../state/stored-form.ts';
+import { isLostWithProcess } from './take-over.ts';
+
+const rising = [5, 6, 7, 8];
+
+/** Two trainers in the second of four epochs of four steps. The first epoch is the best, and is not stored. */
+function uploading(changes: Partial<JobPlan> = {}): JobDriver {
+  const play = training(2, { stages: [aStage({ steps: 16 })], ...changes });
+  play.uploadsInstantly = false;
+  return play.reportAll().reportAll();
+}
+
+/** Reports an upload, and returns the checkpoints that it completes. */
+function upload(play: JobDriver, epoch: number): Checkpoint[] {
+  return written(play.dispatch({ kind: 'bestStored', stored: aBestReport(play.state, epoch) }));
+}
+
+/** Lets all members report a checkpoint, and returns it if it is complete. */
+function takeCheckpoint(play: JobDriver, step: number): Checkpoint[] {
+  return membersOf(play).flatMap((trainer, member) => {
+    const taken = aCheckpointReport(play.state, { step, member });
+    return written(play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(trainer), taken }));
+  });
+}
+
+function written(effects: readonly Effect[]): Checkpoint[] {
+  return effects.flatMap((effect) => (effect.kind === 'keepSnapshot' ? [effect.snapshot] : []));
+}
+
+/** Stores a checkpoint's file, and returns the digests of the blobs that are deleted in turn. */
+function commit(play: JobDriver, snapshot: Checkpoint | undefined): string[] {
+  assert.ok(snapshot);
+  const effects = play.dispatch({ kind: 'snapshotKept', digest: `sha256:file-${snapshot.step}`, snapshot });
+  return effects.flatMap((effect) => (effect.kind === 'discard' ? [effect.digest] : []));
+}
+
+/** Resumes from a checkpoint with two new trainers. */
+function resume(play: JobDriver, snapshot: Checkpoint | null): JobDriver {
+  const { plan, runToken, restorePoints } = play.state;
+  const read = { snapshot, restorePoints, badSamples: [], damaged: [] };
+  play.dispatch({ kind: 'resumed', plan, runToken, isSameReign: true, ...read });
+  return play.join(2, 5);
+}
+
+function takeOver(play: JobDriver): JobDriver {
+  play.state = { ...decodeState(encodeState(play.state)), term: 2 };
+  play.dispatch({ kind: 'tookOver' });
+  return play;
+}
+
+/** Trainer 0 has the only copy of the best epoch. Trainer 5 has joined since, and has received the current state. */
+function withOneCopy(): JobDriver {
+  const play = setSteps(lose(uploading(), 1), { 0: 5 }).reportAll();
+  play.join(1, 5).prepared().reportAll().handedOver(5);
+  assert.deepEqual([play.kind(), membersOf(play), play.state.bestHolders], ['train', [0, 5], [incarnationOf(0)]]);
+  return play;
+}
+
+const bestOf = ({ stages }: Pick<Checkpoint['schedule'], 'stages'>) => stages.at(-1)?.best?.stored?.digest;
+const instruction = ({ state }: JobDriver) => directiveMessage(state)?.best;
+
+describe('a new best epoch', () => {
+  it('does not delay training, and every directive asks for its upload until it is stored', () => {
+    const play = uploading();
+    assert.deepEqual([play.work('train').train.epoch, bestOf(play.state)], [1, undefined]);
+    assert.deepEqual(instruction(play), { epoch: 0, member: 0, isTested: true });
+    assert.deepEqual(instruction(play.reportAll().reportAll()), { epoch: 0, member: 0, isTested: true });
+    upload(play, 0);
+    assert.deepEqual([instruction(play), bestOf(play.state)], [{ epoch: 0, isTested: true }, stateOfEpoch(0)]);
+  });
+
+  it('is not kept after its upload unless the test needs it', () => {
+    for (const changes of [{ weights: 'last' as const }, { stages: [aStage(), aStage()] }]) {
+      const play = uploading(changes);
+      assert.deepEqual(instruction(play), { epoch: 0, member: 0, isTested: false });
+      assert.equal(instruction(play.storeBest()), undefined);
+    }
+  });
+
+  it('is logged once and not deleted if its report is repeated', () => {
+    const play = uploading();
+    for (const _ of [1, 2]) upload(play, 0);
+    assert.deepEqual([logged(play, 'stateStored').length, commit(play, takeCheckpoint(play, 6)[0])], [1, []]);
+  });
+
+  it('is awaited at the end of its stage, with another directive if its report was lost', () => {
+    const play = uploading({ stages: [aStage(), aStage()] });
+    const { revision = 0 } = play.reportAll().reportAll().state.directive ?? {};
+    assert.deepEqual([play.reportAll().kind(), play.state.directive?.revision], ['store', revision + 1]);
+    assert.equal(play.storeBest().reportAll().work('train').train.stage, 1);
+    const [head] = play.cachedStages();
+    assert.deepEqual([head?.held.digest, head?.record.best?.stored?.digest], [stateOfEpoch(1), stateOfEpoch(0)]);
+  });
+});
+
+describe('a checkpoint whose best epoch is not stored', () => {
+  it('waits for the upload', () => {
+    const play = uploading();
+    assert.deepEqual(takeCheckpoint(play, 6), []);
+    const [checkpoint] = upload(play, 0);
+    assert.deepEqual([checkpoint?.step, checkpoint?.sums], [6, sumsAfter(6)]);
+    commit(play, checkpoint);
+    assert.ok(play.state.restorePoints[0]?.states.some((digest) => digest === stateOfEpoch(0)));
+  });
+
+  it('is completed by the upload even if a better epoch has followed', () => {
+    const play = uploading();
+    takeCheckpoint(play, 6);
+    const report = aBestReport(play.state, 0);
+    play.reportAll().reportAll(rising);
+    const [checkpoint] = written(play.dispatch({ kind: 'bestStored', stored: report }));
+    assert.equal(checkpoint && bestOf(checkpoint.schedule), stateOfEpoch(0));
+    assert.deepEqual([instruction(play), bestOf(play.state)], [{ epoch: 1, member: 0, isTested: true }, undefined]);
+  });
+
+  it('is deleted with the next restore point if the upload is skipped', () => {
+    const play = uploading();
+    takeCheckpoint(play, 6);
+    assert.deepEqual(upload(play.reportAll().reportAll(rising), 1), []);
+    const abandoned = aCheckpointReport(play.state, { step: 6, member: 0 }).digest;
+    assert.deepEqual([commit(play, takeCheckpoint(play, 10)[0]), play.state.pending.snapshots], [[abandoned], []]);
+  });
+
+  it('resumes at the start of the next epoch if it ends the better epoch', () => {
+    const play = uploading();
+    assert.deepEqual(takeCheckpoint(play, 8), []);
+    const [checkpoint] = upload(play.reportAll().reportAll(rising), 1);
+    assert.ok(checkpoint);
+    const { schedule, sums } = checkpoint;
+    assert.deepEqual([schedule.cursor.epoch, sums, bestOf(schedule)], [2, noSums, stateOfEpoch(1)]);
+    commit(play, checkpoint);
+    const { epoch, firstStep, restoreDigest } = resume(lose(play, 0, 1), checkpoint).work('train').train;
+    assert.deepEqual([epoch, firstStep, restoreDigest], [2, 9, checkpoint.state.digest]);
+    const { stages, test } = play.runToEnd([5, 6, 4]).state;
+    assert.deepEqual([stages[0]?.epochs.map((one) => one.epoch), test?.epoch], [[0, 1, 2, 3], 1]);
+  });
+});
+
+describe('the copies of the best epoch', () => {
+  it('let another member take over the upload', () => {
+    const play = setSteps(lose(uploading(), 0), { 1: 6 }).reportAll();
+    assert.deepEqual([membersOf(play), instruction(play)?.member, play.work('train').train.firstStep], [[1], 0, 7]);
+    assert.equal(bestOf(play.storeBest().state), stateOfEpoch(0));
+  });
+
+  it('roll the job back when the last one is lost before the upload, and not after it', () => {
+    const play = lose(withOneCopy(), 0);
+    assert.deepEqual([play.state.phase, play.effects.at(-1)], ['Gathering', { kind: 'takeUp' }]);
+    assert.equal(lose(withOneCopy().storeBest(), 0).kind(), 'halt');
+  });
+
+  it('keep a leaving member in the job until it has uploaded the last one', () => {
+    const play = withOneCopy();
+    play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
+    assert.deepEqual([play.kind(), membersOf(play), play.state.openPlan], ['train', [0, 5], null]);
+    setSteps(play.storeBest(), { 0: 6, 5: 6 }).reportAll();
+    assert.deepEqual([play.work('train').train.firstStep, membersOf(play)], [7, [5]]);
+  });
+
+  it('are not accepted from before a rollback, which has deleted their blobs', () => {
+    const play = uploading();
+    const stale = aBestReport(play.state, 0);
+    resume(lose(play, 0, 1), null)
+      .reportAll()
+      .reportAll();
+    play.dispatch({ kind: 'bestStored', stored: stale });
+    assert.deepEqual([instruction(play)?.member, bestOf(play.state)], [0, undefined]);
+    assert.equal(bestOf(play.storeBest().state), stateOfEpoch(0));
+  });
+
+  it('are stored before a stop completes', () => {
+    const play = setSteps(uploading(), { 0: 6, 1: 6 });
+    play.dispatch({ kind: 'stop', reason: 'SIGINT' });
+    play.reportAll().reportAll();
+    assert.deepEqual([play.kind(), written(play.effects)], ['storeHalted', []]);
+    const [checkpoint] = written(play.storeBest().reportAll().effects);
+    assert.equal(checkpoint && bestOf(checkpoint.schedule), stateOfEpoch(0));
+    commit(play, checkpoint);
+    assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Cancelled', 6]);
+  });
+
+  it('are known to the next coordinator, whose checkpoints wait for the same upload', () => {
+    const play = takeOver(uploading());
+    assert.deepEqual([instruction(play)?.member, takeCheckpoint(play, 6)], [0, []]);
+    assert.equal(upload(play, 0)[0]?.step, 6);
+  });
+});
+
+describe('the last stage', () => {
+  const untilTest = (play: JobDriver): JobDriver => {
+    while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.reportAll();
+    return play;
+  };
+
+  it("is tested from the members' copies, then stored, and only then cached", () => {
+    const play = untilTest(uploading());
+    const { isOfBest, restoreDigest } = play.work('evaluate');
+    assert.deepEqual([isOfBest, restoreDigest, play.state.held], [true, '', null]);
+    assert.deepEqual([play.reportAll().kind(), play.state.test?.epoch, play.cachedStages()], ['store', 0, []]);
+    assert.equal(play.storeBest().reportAll().state.phase, 'Exporting');
+    const cached = play.cachedStages().map(({ held, record }) => [held.digest, record.best?.stored?.digest]);
+    assert.deepEqual(cached, [[stateOfEpoch(3), stateOfEpoch(0)]]);
+  });
+
+  it('is calibrated from the same copies', () => {
+    const play = uploading({ calibrate: 'temperature' });
+    while (play.kind() !== 'evaluate' || play.work('evaluate').temperatures.length === 0) play.reportAll();
+    const [fit, test] = [play.work('evaluate'), play.reportAll().work('evaluate')];
+    assert.deepEqual([fit.split, fit.isOfBest, test.split, test.isOfBest], ['validation', true, 'test', true]);
+  });
+
+  it('is tested with the current weights if the job exports the last ones', () => {
+    const play = untilTest(uploading({ weights: 'last' }));
+    const { isOfBest, restoreDigest } = play.work('evaluate');
+    assert.deepEqual([isOfBest, restoreDigest, play.reportAll().state.test?.epoch], [undefined, '', 3]);
+  });
+
+  it('is stored first if a member has no copy, so that it can restore the best epoch', () => {
+    const play = untilTest(withOneCopy().storeBest());
+    const { isOfBest, restoreDigest } = play.work('evaluate');
+    assert.deepEqual([isOfBest, restoreDigest, play.cachedStages().length], [true, stateOfEpoch(0), 1]);
+    assert.equal(play.reportAll().state.phase, 'Exporting');
+  });
+
+  it("survives a failover during the test, but not one after it, which loses the test's sums", () => {
+    const play = takeOver(untilTest(uploading().storeBest()));
+    assert.equal(isLostWithProcess(play.state), false);
+    assert.equal(isLostWithProcess(play.reportAll().state), true);
+    assert.deepEqual([play.reportAll().state.phase, play.cachedStages().length], ['Exporting', 1]);
+  });
+});

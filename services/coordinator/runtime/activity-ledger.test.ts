@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { type ActivitySeconds, activitySecondsOf } from '@thaw/common/results/activities.ts';
+import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
+import { incarnationOf } from '../testing/builders.ts';
+import { training } from '../testing/driver-actions.ts';
+import { activityLedger } from './activity-ledger.ts';
+import { aWorld } from './testing/a-world.ts';
+
+const { state } = training(2);
+const [first, second, stranger] = [incarnationOf(0), incarnationOf(1), incarnationOf(9)];
+const only = (seconds: Partial<ActivitySeconds>) => activitySecondsOf((activity) => seconds[activity] ?? 0);
+const aLedger = () => activityLedger({ members: [] }, 1000);
+
+it('an activity takes the mean time of the members, and the rest of the wall time is start-up', () => {
+  const ledger = aLedger();
+  ledger.heard(state, first, { steps: 2 });
+  ledger.heard(state, first, { steps: 6, exchange: 1, startup: 50 });
+  ledger.heard(state, second, { steps: 4, exchange: 3 });
+  assert.deepEqual(ledger.advance(state, 11_000), only({ steps: 5, exchange: 2, startup: 3 }));
+});
+
+it('totals that arrive out of order or are not numbers count nothing twice', () => {
+  const ledger = aLedger();
+  for (const steps of [6, 2, Number.NaN, 8]) ledger.heard(state, first, { steps });
+  assert.equal(ledger.advance(state, 11_000).steps, 4);
+});
+
+it("a trainer's time counts only while it is a member", () => {
+  const ledger = aLedger();
+  ledger.heard(state, stranger, { features: 4 });
+  ledger.heard({ generation: null }, first, { features: 4 });
+  ledger.heard(state, first, { features: 6 });
+  assert.equal(ledger.advance(state, 11_000).features, 1);
+});
+
+it('the export counts, and a suspension or the time after the end does not', () => {
+  const ledger = aLedger();
+  ledger.advance({ phase: 'Gathering' }, 2000);
+  ledger.advance({ phase: 'Suspended' }, 60_000);
+  ledger.advance({ phase: 'Exporting' }, 62_000);
+  assert.deepEqual(ledger.advance({ phase: 'Succeeded' }, 70_000), only({ startup: 1, export: 2 }));
+});
+
+it('start-up is never negative, and the totals match the wall time again once it has caught up', () => {
+  const ledger = aLedger();
+  ledger.heard(state, first, { steps: 6 });
+  assert.deepEqual(ledger.advance(state, 2000), only({ steps: 3 }));
+  assert.deepEqual(ledger.advance(state, 5000), only({ steps: 3, startup: 1 }));
+});
+
+it("the next coordinator continues the totals, without counting its members' earlier time again", () => {
+  const ledger = activityLedger({ ...state, activitySeconds: only({ steps: 100, startup: 5 }) }, 0);
+  for (const steps of [100, 104]) ledger.heard(state, first, { steps });
+  assert.deepEqual(ledger.advance(state, 3000), only({ steps: 102, startup: 6 }));
+});
+
+it('the coordinator stores the totals of heartbeats and reports with the state', async () => {
+  const { coordinator } = aWorld({ ...state, outbox: [] }, { startedAt: -10_000 });
+  const say = (message: object) => coordinator.message(first, message as TrainerMessage__Output);
+  say({ heartbeat: { phase: 'compute', ticks: 1, step: 0, activitySeconds: {} } });
+  say({ heartbeat: { phase: 'compute', ticks: 1, step: 0, activitySeconds: { steps: 4 } } });
+  say({ report: { revision: 0, activitySeconds: { evaluation: 2 } } });
+  coordinator.post({ kind: 'cancel', reason: 'seen enough' });
+  assert.deepEqual((await coordinator.run()).activitySeconds, only({ steps: 2, evaluation: 1, startup: 7 }));
+});

@@ -1,0 +1,119 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { BestEpoch__Output } from '@thaw/proto/gen/thaw/v1/BestEpoch.ts';
+import type { BestStored } from '@thaw/proto/gen/thaw/v1/BestStored.ts';
+import { createBestEpoch } from './best-epoch.ts';
+import { blobOf, slowUploads } from './testing/slow-uploads.ts';
+
+const [self, other] = [1, 0];
+
+/** A member whose epochs have ten steps. Its state after an epoch has that epoch's number of changes. */
+function aMember() {
+  const { uploads, state, seen, finish } = slowUploads();
+  const sent: BestStored[] = [];
+  const failures: ThawError[] = [];
+  const weights = { applied: [] as number[], disposed: [] as number[] };
+  const snapshotWeights = () => {
+    const { changes } = state;
+    return { apply: () => void weights.applied.push(changes), dispose: () => void weights.disposed.push(changes) };
+  };
+  const best = createBestEpoch(
+    {
+      send: ({ bestStored }) => void (bestStored && sent.push(bestStored)),
+      fail: (error) => void failures.push(error),
+    },
+    { changes: () => state.changes, snapshotWeights },
+    uploads,
+  );
+  let revision = 0;
+  const train = (epoch: number): void => {
+    state.changes = epoch;
+    best.trained({ epoch, step: 10 * epoch });
+  };
+  /** Follows the next directive. */
+  const follow = (asked: Partial<BestEpoch__Output> | null): Promise<void> =>
+    best.follow({ revision: ++revision, best: asked && { epoch: 1, isTested: false, ...asked } }, self);
+  train(1);
+  return { best, train, follow, finish, state, seen, sent, failures, weights };
+}
+
+const reportOf = (epoch: number, revision: number) => ({ revision, epoch, step: 10 * epoch, ...blobOf(epoch) });
+
+test('the chosen member uploads the best epoch while training continues', async () => {
+  const { best, train, follow, finish, sent } = aMember();
+  await follow({ member: self });
+  train(2);
+  assert.equal(await Promise.race([best.uploaded(), turn('uploading')]), 'uploading');
+  await finish();
+  await best.uploaded();
+  assert.deepEqual(sent, [reportOf(1, 1)]);
+});
+
+test('the report is repeated with the newest revision until a directive no longer asks for the upload', async () => {
+  const { best, follow, finish, sent, seen } = aMember();
+  await follow({ member: self });
+  await follow({ member: self });
+  await finish();
+  await follow({ member: self });
+  best.report();
+  await follow({ isTested: true });
+  best.report();
+  assert.deepEqual([sent, seen.started], [[2, 3, 3].map((revision) => reportOf(1, revision)), [1]]);
+});
+
+test('another member keeps its copy without uploading it, and can take over later', async () => {
+  const { best, train, follow, finish, sent, seen } = aMember();
+  await follow({ member: other });
+  await best.uploaded();
+  train(2);
+  assert.deepEqual(seen.started, []);
+  await follow({ member: self });
+  await finish();
+  assert.deepEqual(sent, [reportOf(1, 2)]);
+});
+
+test('the state is freed once it is stored, and the weights for the test when no directive names them', async () => {
+  const { best, train, follow, seen, weights } = aMember();
+  await follow({ member: other, isTested: true });
+  train(2);
+  await follow({ isTested: true });
+  best.weights()?.apply();
+  assert.deepEqual([seen.disposed, weights], [[1], { applied: [1], disposed: [] }]);
+  await follow(null);
+  assert.deepEqual([best.weights(), seen.disposed, weights.disposed], [null, [1], [1]]);
+});
+
+test('no weights are kept unless the test needs them', async () => {
+  const { best, follow } = aMember();
+  await follow({ member: other });
+  assert.equal(best.weights(), null);
+});
+
+test('a superseded epoch is still reported if its upload has started, and is skipped otherwise', async () => {
+  const { train, follow, finish, sent } = aMember();
+  for (const epoch of [1, 2, 3]) {
+    train(epoch);
+    await follow({ epoch, member: self });
+  }
+  for (const _ of [1, 2, 3]) await finish();
+  assert.deepEqual(sent, [reportOf(1, 1), reportOf(3, 3)]);
+});
+
+test("a member copies nothing unless its state is that epoch's, and cannot be asked for the upload", async () => {
+  const { best, follow, state, seen } = aMember();
+  await follow({ epoch: 0, member: other, isTested: true });
+  state.changes += 1;
+  await follow({ member: other, isTested: true });
+  assert.deepEqual([seen.copied, best.weights()], [[], null]);
+  await assert.rejects(follow({ member: self }), { code: 'Internal' });
+});
+
+test('a failed upload fails the link', async () => {
+  const { follow, finish, sent, failures } = aMember();
+  const full = new ThawError('StorageFailed', 'disk full');
+  await follow({ member: self });
+  await finish(full);
+  assert.deepEqual([failures, sent], [[full], []]);
+});
