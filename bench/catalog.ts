@@ -149,14 +149,18 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       load: async () => (await import('./engine/profile.ts')).benchProfile,
     },
     gpu: {
-      summary: 'Transfers, launches and memory on a null CUDA driver',
+      summary: 'Busy time, transfers and memory on a null CUDA driver',
+      note: 'Results accumulate.',
       options: {
+        cases: 'resnet50,distilbert,vjepa2 (whole jobs)',
+        folder: 'PATH (keeps the jobs)',
         networks: 'resnet50,distilbert,smollm2,frozen-resnet50,vjepa2,keras',
         members: '1,2',
         tflops: '1 (of the simulated GPU for vjepa2)',
         baseline: 'COMMIT',
       },
       load: async () => (await import('./engine/gpu.ts')).benchGpu,
+      accumulates: true,
     },
     'multi-gpu': {
       summary: 'Several simulated GPUs vs. one',

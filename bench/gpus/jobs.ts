@@ -1,5 +1,5 @@
-// The jobs of the multi-GPU benchmark: real models at realistic batch sizes. The samples are tiny, because the null
-// driver ignores their content.
+// The jobs and the simulated GPU of the timed GPU benchmarks: real models at realistic batch sizes. The samples are tiny,
+// because the null driver ignores their content.
 
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -18,6 +18,22 @@ export interface GpuJob {
   readonly batch: number;
   /** Writes a dataset of this many samples, and returns its path. */
   write(folder: string, samples: number): Promise<string>;
+}
+
+/** An A100's peak rates: TFLOPS with TF32, and GB/s. */
+const a100Rates = {
+  NULL_GPU_TFLOPS: 156,
+  NULL_GPU_MEMORY_GBPS: 1555,
+  NULL_GPU_PINNED_GBPS: 25,
+  NULL_GPU_PAGEABLE_GBPS: 10,
+};
+
+/** The null driver's settings for an A100 whose rates are divided by `slowdown`. */
+export function timedA100(slowdown = 1): NodeJS.ProcessEnv {
+  const rates = Object.entries(a100Rates).map(([name, rate]) => [name, String(rate / slowdown)]);
+  const timing = { NULL_GPU_TIMING: '1', NULL_GPU_MULTIPROCESSORS: '65535', NULL_GPU_WORD: '1' };
+  // Without the recorder, which would slow every call.
+  return { ...timing, ...Object.fromEntries(rates), NODE_OPTIONS: '' };
 }
 
 const vjepa = 'hf:facebook/vjepa2-vitl-fpc64-256';

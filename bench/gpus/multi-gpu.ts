@@ -12,7 +12,7 @@ import type { ThawOptions } from '../../test/support/thaw-process.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { readResults, writeResults } from '../harness/result-file.ts';
 import { runCommand } from '../harness/thaw-run.ts';
-import { type GpuJob, gpuJobs } from './jobs.ts';
+import { type GpuJob, gpuJobs, timedA100 } from './jobs.ts';
 import { type EpochTimes, type Placement, timedEpochs } from './timed-epochs.ts';
 
 interface Case {
@@ -43,13 +43,6 @@ const cases: Readonly<Record<string, Case>> = {
   'resnet50-8': { job: gpuJobs.resnet50, gpus: 8, slowdown: 20 },
 };
 
-/** An A100's peak rates: TFLOPS with TF32, and GB/s. */
-const rates = {
-  NULL_GPU_TFLOPS: 156,
-  NULL_GPU_MEMORY_GBPS: 1555,
-  NULL_GPU_PINNED_GBPS: 25,
-  NULL_GPU_PAGEABLE_GBPS: 10,
-};
 const linkMegabits = 25_000;
 /** The stage is long enough for any advice. A run ends when it has been measured. */
 const stageEpochs = 100;
@@ -70,10 +63,7 @@ export async function benchMultiGpu(options: BenchmarkOptions, print: Print): Pr
 async function measure({ job, gpus, slowdown }: Case, cwd: string, options: BenchmarkOptions, print: Print) {
   const { steps = 64, epochs = slowdown === 1 ? 5 : 2 } = options;
   await mkdir(cwd, { recursive: true });
-  const slowed = Object.entries(rates).map(([name, rate]) => [name, String(rate / slowdown)]);
-  const timing = { NULL_GPU_TIMING: '1', NULL_GPU_MULTIPROCESSORS: '65535', NULL_GPU_WORD: '1' };
-  // Without the recorder, which would slow every call.
-  const { env } = await nullGpu(cwd, { ...timing, ...Object.fromEntries(slowed), NODE_OPTIONS: '' });
+  const { env } = await nullGpu(cwd, timedA100(slowdown));
   const dataset = async (name: string, epochSteps: number): Promise<string> => {
     await mkdir(path.join(cwd, name), { recursive: true });
     return job.write(path.join(cwd, name), Math.floor(((epochSteps - 0.25) * job.batch) / split.train));

@@ -10,6 +10,7 @@ import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { piecesAsStored } from '@thaw/common/tensors/safetensors.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { weightsCacheKey } from '@thaw/common/tensors/weight-digests.ts';
+import { gpuBytesNeeded } from '@thaw/plan/gpu-batches.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { BlobStore } from './adapters/blob-store.ts';
 import { weightBlobs } from './weight-blobs.ts';
@@ -29,6 +30,7 @@ export async function storeArtifacts(prepared: PreparedJob, storing: StoreOption
   for (const values of weightBlobs(graph, weights)) weightsDigests.push(await storeWeights(values, storing));
   return {
     ...plan,
+    ...(job.trainers.gpus > 0 && { stageGpuBytes: prepared.stages.map((stage) => gpuBytesNeeded(prepared, stage)) }),
     artifacts: {
       job: await blobs.put(canonicalJson(job)),
       graph: await blobs.put(canonicalJson(graph)),

@@ -58,7 +58,12 @@ export function withAdvisedShards(prepared: PreparedJob, gpus: number, gpu?: Tar
 
 export function fitsGpu(prepared: PreparedJob, stage: PreparedStage, gpu: TargetGpu = referenceGpu): boolean {
   if (oversizedTensor(prepared.job.task, prepared.graph, stage) !== null) return false;
-  return gpuMemoryBytes(prepared, stage) / estimateShareMin + gpuReserveBytes <= gpu.memoryBytes;
+  return gpuBytesNeeded(prepared, stage) <= gpu.memoryBytes;
+}
+
+/** An upper bound on the GPU memory that training a stage takes. */
+export function gpuBytesNeeded(prepared: PreparedJob, stage: PreparedStage): number {
+  return Math.ceil(gpuMemoryBytes(prepared, stage) / estimateShareMin + gpuReserveBytes);
 }
 
 /** The job with these local steps, one value per stage. As in a job file, they have no effect with one shard. */

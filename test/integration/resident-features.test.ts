@@ -5,33 +5,36 @@ import type { FeatureSource } from '@thaw/trainer/cache/feature-source.ts';
 import { Device, liveDeviceTensors } from '@thaw/trainer/engine/device/device.ts';
 import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorflow.ts';
 import { residentFeatures } from '@thaw/trainer/train/device/resident-features.ts';
-import { batchOf } from '@thaw/trainer/train/stage/batch-source.ts';
+import { batchOf, prepareBatches } from '@thaw/trainer/train/stage/batch-source.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
 const skip = await skipWithoutTensorflow();
 const unreadable = 0;
+const refsOf = (...indices: number[]) => indices.map((index) => ({ set: 'train' as const, index, view: 0 }));
 
 /** A sample's one feature is its index. The device has room for four rows. */
 function aCache() {
   const memory = { freeBytes: 2 ** 18, totalBytes: 2 ** 18 };
   const device = new Device(tensorflowBackend().library, 'CPU', () => memory);
   const read = new Set<number>();
-  const rows: FeatureSource['rows'] = (refs, length) => {
-    for (const { index } of refs) read.add(index);
-    return {
-      features: Float32Array.from({ length }, (_, row) => refs[row]?.index ?? 0),
-      present: refs.map(({ index }) => index !== unreadable),
-    };
+  const isPresent: FeatureSource['isPresent'] = ({ index }) => {
+    read.add(index);
+    return index !== unreadable;
   };
-  const cache = residentFeatures({ rows } as FeatureSource, device, [1, 1]);
+  const rows: FeatureSource['rows'] = (refs, length, features = new Float32Array(length)) => {
+    features.set(Array.from({ length }, (_, row) => refs[row]?.index ?? 0));
+    return { features, present: refs.map(isPresent) };
+  };
+  const prepared: number[][] = [];
+  const prepare: FeatureSource['prepare'] = async (refs, upcoming = []) =>
+    void prepared.push([...refs, ...upcoming].map(({ index }) => index));
+  const hits: number[] = [];
+  const options = { device, shape: [1, 1], countHits: (samples: number) => void hits.push(samples) } as const;
+  const cache = residentFeatures({ rows, isPresent, prepare } as FeatureSource, options);
   /** Checks the batch, and returns the samples that came from the host. */
   const fromHost = (...indices: number[]): number[] => {
     read.clear();
-    const { features, present } = batchOf(
-      cache,
-      indices.map((index) => ({ set: 'train', index, view: 0 })),
-      indices.length + 1,
-    );
+    const { features, present } = batchOf(cache, refsOf(...indices), indices.length + 1);
     const tensor = 'assemble' in features ? features.assemble() : null;
     assert.deepEqual(
       tensor ? device.read(tensor, (values) => values.slice()) : features,
@@ -44,7 +47,7 @@ function aCache() {
     tensor?.dispose();
     return [...read];
   };
-  return { device, memory, cache, fromHost };
+  return { device, memory, cache, fromHost, prepared, hits };
 }
 
 it('keeps rows on the device while they fit', { skip }, () => {
@@ -77,4 +80,30 @@ it('adds no rows once little memory is free', { skip }, () => {
   fromHost(1, 2);
   memory.freeBytes = memory.totalBytes / 5;
   assert.deepEqual([fromHost(1, 2, 3), fromHost(1, 2, 3)], [[3], [3]]);
+});
+
+it('uses the memory that the allocator has taken and the stage does not need', { skip }, () => {
+  const { device, memory, fromHost } = aCache();
+  memory.freeBytes = 0;
+  device.caches.trainingBytes = memory.totalBytes - 2 * 2 ** 14;
+  assert.deepEqual([fromHost(1, 2, 3), fromHost(1, 2, 3)], [[1, 2, 3], [3]]);
+});
+
+it('reads no rows of a batch that is on the device, and keeps them through an eviction', { skip }, async () => {
+  const { device, cache, fromHost, prepared, hits } = aCache();
+  fromHost(1, 2, 3);
+  await prepareBatches(cache, refsOf(3, 4), refsOf(1, 2));
+  await prepareBatches(cache, refsOf(1, 2), refsOf(3, 5));
+  assert.deepEqual(
+    [prepared, hits],
+    [
+      [
+        [3, 4],
+        [3, 5],
+      ],
+      [2],
+    ],
+  );
+  assert.deepEqual([device.caches.evict(), device.caches.evict()], [true, false]);
+  assert.deepEqual(fromHost(1, 2, 3), [3]);
 });

@@ -9,7 +9,7 @@ import { modelOutput } from '@thaw/common/model/model-output.ts';
 import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { labelRulesOf } from '@thaw/common/tasks.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
-import type { SampleInput } from '@thaw/trainer/inference/messages.ts';
+import type { Prediction, SampleInput } from '@thaw/trainer/inference/messages.ts';
 import type { NamedFile } from './list-files.ts';
 import type { TrainedModel } from './open-trained-model.ts';
 import { pretokenizedSettings, tokenizeSequences } from './tokenize-sequences.ts';
@@ -81,36 +81,53 @@ export interface SampleOutputs {
 /** Yields model outputs in sample order. `inputsPerRequest` is the number of inputs per request, one block by default. */
 export async function* computeOutputs(
   samples: readonly InputSample[],
-  inference: Pick<Inference, 'predict'>,
+  inference: Predicting,
   onProgress: (done: number, total: number) => void,
   inputsPerRequest = blockSize,
 ): AsyncGenerator<SampleOutputs> {
   const rows = samples.flatMap((one) => one.rows);
-  const outputs: Float32Array[] = [];
-  let [inputIndex, reason] = [0, ''];
-  let predictions: Awaited<ReturnType<Inference['predict']>> = [];
+  const predictions = predictRows(rows, inference, onProgress, inputsPerRequest);
   for (const sample of samples) {
-    outputs.length = 0;
-    reason = '';
+    const outputs: Float32Array[] = [];
+    let reason = '';
     let cut: CutText | undefined;
     for (const _ of sample.rows) {
-      if (inputIndex % inputsPerRequest === 0) {
-        if (inputIndex > 0) onProgress(inputIndex, rows.length);
-        predictions = await inference.predict(
-          rows.slice(inputIndex, inputIndex + inputsPerRequest),
-          false,
-          (notice) => {
-            if (notice.kind === 'progress') onProgress(notice.done, notice.total);
-          },
-        );
-      }
-      const prediction = predictions[inputIndex++ % inputsPerRequest];
+      const { value: prediction } = await predictions.next();
       if (prediction?.kind === 'predicted') {
         outputs.push(prediction.outputs);
         cut = prediction.cut;
       } else reason = prediction?.reason ?? 'has no prediction';
     }
     yield { sample, outputs: reason === '' ? joined(outputs) : null, reason, cut };
+  }
+}
+
+export type Predicting = Pick<Inference, 'predict'> & Partial<Pick<Inference, 'engineClass'>>;
+
+/** While a GPU computes one request, the samples of the others are decoded. A CPU would gain nothing. */
+const gpuRequestsMax = 4;
+
+/** Yields one value for each row, in order. */
+async function* predictRows(
+  rows: InputSample['rows'],
+  inference: Predicting,
+  onProgress: (done: number, total: number) => void,
+  inputsPerRequest: number,
+): AsyncGenerator<Prediction | undefined, undefined> {
+  // A long video has a request of its own, which reports its progress.
+  const requestsMax = inference.engineClass?.device === 'GPU' && inputsPerRequest > 1 ? gpuRequestsMax : 1;
+  const requests: ReturnType<Inference['predict']>[] = [];
+  for (let [done, sent] = [0, 0]; done < rows.length; done += inputsPerRequest) {
+    if (done > 0) onProgress(done, rows.length);
+    for (; sent < rows.length && requests.length < requestsMax; sent += inputsPerRequest) {
+      const request = inference.predict(rows.slice(sent, sent + inputsPerRequest), false, (notice) => {
+        if (notice.kind === 'progress') onProgress(notice.done, notice.total);
+      });
+      request.catch(() => undefined); // the first failed request in order throws below
+      requests.push(request);
+    }
+    const predictions = await requests.shift();
+    for (let index = 0; index < inputsPerRequest; index++) yield predictions?.[index];
   }
 }
 

@@ -4,15 +4,14 @@ import type { CutText } from '@thaw/common/modalities/modality.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
 import type { FormattedPrediction, PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
 import type { Localizer } from './localizer.ts';
-import { computeOutputs, type InputSample, windowContext } from './model-inputs.ts';
+import { computeOutputs, type InputSample, type Predicting, windowContext } from './model-inputs.ts';
 import type { TrainedModel } from './open-trained-model.ts';
 import { identityPlacement, wordContext } from './word-context.ts';
 
 export interface Answering {
   readonly result: TrainedModel;
-  readonly inference: Pick<Inference, 'predict'>;
+  readonly inference: Predicting;
   /** Maps outputs to image or video coordinates. Null for models with one prediction per sample. */
   readonly regions: Localizer | null;
 }

@@ -36,6 +36,8 @@ export interface JobPlan {
   readonly trainersMin: number;
   readonly trainersMax: number;
   readonly stages: readonly StagePlan[];
+  /** For each stage, the GPU memory that caches must leave to training. Absent in CPU jobs and older plans. */
+  readonly stageGpuBytes?: readonly number[];
   readonly samples: PerSplit<number>;
   /** The windows of long videos; absent if the model processes whole samples. */
   readonly windows?: WindowCounts;

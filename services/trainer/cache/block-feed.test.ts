@@ -73,7 +73,7 @@ test('a corrupt row of a prefetched block is recomputed from its sample', async 
 test('fewer blocks are prefetched if their cached rows are large', async (context) => {
   const { atEarly, store } = (await aMachine(context)).aTrainer(onGpu);
   const { mock } = context.mock.method(store, 'read', never);
-  const route = { from: { ...early, rowBytes: prefetchBytesMax / 8 }, passes: [], run: () => [] };
+  const route = { from: { ...early, rowBytes: prefetchBytesMax / 8 }, passes: [], start: () => () => [] };
   blockFeed(atEarly.options).prefetch(
     range(9).map((index) => ({ route, refs: refs(index) })),
     0,

@@ -22,9 +22,9 @@ function aTrainer(memoryBytes: number) {
     memoryBytes,
     program: {
       partition: { prefix: [], suffix: [], boundary: ['byte'], boundaryFloats: 1 },
-      features(input) {
+      startFeatures(input) {
         work.blocks += 1;
-        return Float32Array.from(input, (byte, position) => byte + position / blockSize);
+        return () => [Float32Array.from(input, (byte, position) => byte + position / blockSize)];
       },
     },
     board: progressBoard(newBoardBuffer()),

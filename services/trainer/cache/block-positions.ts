@@ -60,15 +60,22 @@ export function runAtPositions(
   run: (input: Uint8Array) => readonly ArrayBufferView[],
   block: readonly SampleRef[],
   input: Uint8Array,
-  { blockSize, positionOf }: BlockLayout,
+  layout: BlockLayout,
 ): Uint8Array[] {
-  if (!positionOf) return run(input).map(viewBytes);
-  const [packed, positions] = [[...block.keys()], block.map(positionOf)];
-  const move = (rows: Uint8Array, from: readonly number[], to: readonly number[]): Uint8Array => {
-    const [moved, bytes] = [new Uint8Array(rows.length), rows.length / blockSize];
-    for (const [i, row] of from.entries())
-      moved.set(rows.subarray(row * bytes, (row + 1) * bytes), (to[i] as number) * bytes);
-    return moved;
-  };
-  return run(move(input, packed, positions)).map((output) => move(viewBytes(output), positions, packed));
+  const outputs = run(atPositions(block, input, layout)).map(viewBytes);
+  const { blockSize, positionOf } = layout;
+  return positionOf ? outputs.map((rows) => moved(rows, blockSize, block.map(positionOf), [...block.keys()])) : outputs;
+}
+
+/** Moves the first rows of `input`, which belong to `block`, to their samples' positions. */
+export function atPositions(block: readonly SampleRef[], input: Uint8Array, layout: BlockLayout): Uint8Array {
+  const { blockSize, positionOf } = layout;
+  return positionOf ? moved(input, blockSize, [...block.keys()], block.map(positionOf)) : input;
+}
+
+function moved(rows: Uint8Array, blockSize: number, from: readonly number[], to: readonly number[]): Uint8Array {
+  const [result, bytes] = [new Uint8Array(rows.length), rows.length / blockSize];
+  for (const [i, row] of from.entries())
+    result.set(rows.subarray(row * bytes, (row + 1) * bytes), (to[i] as number) * bytes);
+  return result;
 }

@@ -42,7 +42,7 @@ function aTrainer(root: string, { drift = 0, betweenBlocks = (): void => {} } = 
     blockSize,
     boundaryFloats: 1,
     inputLevel: null,
-    routes: [{ from: null, passes: [], run: (input) => [Float32Array.from(input, (byte) => byte + drift)] }],
+    routes: [{ from: null, passes: [], start: (input) => () => [Float32Array.from(input, (byte) => byte + drift)] }],
     async loadBlock(refs) {
       // Stored rows are only used where computing them takes longer than reading them.
       const started = performance.now();

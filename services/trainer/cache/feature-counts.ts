@@ -1,6 +1,7 @@
 // Feature cache counters: runs of the frozen prefix, hits and misses.
 
-import { type CostsByLevel, type Savings, savingsOf } from './level-costs.ts';
+import type { Level } from './level.ts';
+import { type CostsByLevel, costsOf, type Savings, savingsOf } from './level-costs.ts';
 
 /** The decision to read or recompute a level that another process cached on disk, with per-sample timings. */
 export interface FeatureChoice {
@@ -48,6 +49,11 @@ const none = {
 
 export function noFeatureCounts(): FeatureCounts {
   return { computed: new Map(), ...none, costs: new Map(), reportedSavings: { samples: 0, seconds: 0 } };
+}
+
+export function addMemoryHits(counts: FeatureCounts, level: Level, rows: number): void {
+  counts.memoryHits += rows;
+  costsOf(counts.costs, level).served += rows;
 }
 
 export function addComputed({ computed }: FeatureCounts, from: string, samples: number): void {

@@ -6,7 +6,6 @@ import type { FeatureChoice, FeatureCounts } from './feature-counts.ts';
 import type { FeatureStore } from './feature-store.ts';
 import type { LoadBlock } from './input-level.ts';
 import type { Level, SampleRef } from './level.ts';
-import type { StoredNumbers } from './storage-dtype.ts';
 import type { StoreFit } from './store-fit.ts';
 
 /** A route through the frozen prefix that computes rows of the stage's cache boundary. */
@@ -16,10 +15,10 @@ export interface Route {
   /** Intermediate boundaries on the route that later stages read. */
   readonly passes: readonly Level[];
   /**
-   * Computes rows of the stage's boundary, then of each level in `passes`, each in its level's storage dtype. `input`
-   * is a block of `from`.
+   * Starts to compute a block of `from`. The returned function must be called once. It waits for the rows of the stage's
+   * boundary, then of each level in `passes`.
    */
-  run(input: Uint8Array): StoredNumbers[];
+  start(input: Uint8Array): () => Float32Array[];
 }
 
 export interface FeatureSourceOptions extends BlockLayout {

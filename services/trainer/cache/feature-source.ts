@@ -3,16 +3,16 @@
 // too. The next blocks are prefetched while the current one is computed. Blocks always have the engine's fixed size;
 // short blocks are zero-padded, and the padding rows are discarded.
 
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { prefetchCapacity } from '@thaw/common/modalities/loader-layout.ts';
-import { blockFeed, type LoadedBlock, type PlannedBlock } from './block-feed.ts';
-import { packBlocks, runAtPositions } from './block-positions.ts';
+import { blockFeed, type PlannedBlock } from './block-feed.ts';
+import { packBlocks } from './block-positions.ts';
+import { blockRunner } from './block-runner.ts';
 import { blocksToFill, type FillRequest } from './blocks-to-fill.ts';
 import { discoverRows } from './disk/discover-rows.ts';
-import { addComputed } from './feature-counts.ts';
 import type { FeatureSourceOptions, Route } from './feature-options.ts';
 import type { FeatureStore } from './feature-store.ts';
-import { inputLevelName } from './input-level.ts';
 import { type Entry, type Level, type Row, refKey, type SampleRef } from './level.ts';
 import { addTiming, costsOf, rowSeconds, type Timing } from './level-costs.ts';
 import { floatBytesOf } from './storage-dtype.ts';
@@ -42,8 +42,10 @@ export interface FeatureSource {
    * `refs` of the next call; their first cache misses are prefetched, and with `blocksAhead` also their rows on disk.
    */
   prepare(refs: readonly SampleRef[], upcoming?: readonly SampleRef[]): Promise<void>;
-  /** Copies the features of prepared `refs` into a batch, zero-padded to `rows` rows. */
-  rows(refs: readonly SampleRef[], rows: number): FeatureRows;
+  /** Copies the features of prepared `refs` into a batch, zero-padded to `rows` rows. `into` is overwritten with it. */
+  rows(refs: readonly SampleRef[], rows: number, into?: Float32Array): FeatureRows;
+  /** Whether a prepared sample could be read. */
+  isPresent(ref: SampleRef): boolean;
 }
 
 /** Bytes copied between two cancellation checks. */
@@ -62,6 +64,12 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
 
   const isCached = (ref: SampleRef): boolean => level !== null && store.tierOf(level, ref) !== null;
 
+  const preparedRow = (ref: SampleRef): Row => {
+    const row = transient.get(refKey(ref)) ?? (level ? store.inMemory(level, ref) : undefined);
+    invariant(row !== undefined, `the features of ${refKey(ref)} were not prepared`);
+    return row;
+  };
+
   /** Returns the samples that are not cached. Counts the hits per tier and reads the rows that are on disk. */
   const absentOf = async (refs: readonly SampleRef[]): Promise<readonly SampleRef[]> => {
     if (!level || !costs) return refs;
@@ -79,17 +87,6 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
     return absent;
   };
 
-  /** Computes one block along a route. Returns the boundary's rows and caches the rows for later stages. */
-  const runBlock = (route: Route, { refs: block, input, present }: LoadedBlock): Entry[] => {
-    const [boundaryEntries, ...intermediateEntries] = runAtPositions(route.run, block, input, options).map((features) =>
-      entriesOf(block, present, features, blockSize),
-    );
-    for (const [i, entries] of intermediateEntries.entries()) store.write(route.passes[i] as Level, entries);
-    if (level) addComputed(counts, route.from?.name ?? inputLevelName, present.filter(Boolean).length);
-    options.board.tick(block.length);
-    return boundaryEntries as Entry[];
-  };
-
   /** Runs the prefix over refs block by block; the block after the last one is the first of `upcoming`. */
   const compute: Compute = async (refs, keep, upcoming = []) => {
     const damaged: SampleRef[] = [];
@@ -99,14 +96,20 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
       ...plannedBlocks(upcoming, options).filter(({ route }) => blocksAhead || !route.from),
     ];
     if (blocksAhead && blocksToRun.length === 0) feed.prefetch(plan, 0);
-    for (const [index, { route, refs: wanted }] of blocksToRun.entries()) {
-      const started = performance.now();
-      const loaded = await feed.take(plan, index);
-      damaged.push(...loaded.lost);
-      if (loaded.refs.length > 0) keep(runBlock(route, loaded));
-      recordTime(route, { seconds: (performance.now() - started) / 1000, rows: wanted.length }, options);
-      await store.shared?.throttle();
-      await options.checkCanceled();
+    const runner = blockRunner(options, keep);
+    try {
+      for (const [index, { route, refs: wanted }] of blocksToRun.entries()) {
+        const started = performance.now();
+        const loaded = await feed.take(plan, index);
+        damaged.push(...loaded.lost);
+        if (loaded.refs.length > 0) runner.run(route, loaded);
+        if (index === blocksToRun.length - 1) runner.flush();
+        recordTime(route, { seconds: (performance.now() - started) / 1000, rows: wanted.length }, options);
+        await store.shared?.throttle();
+        await options.checkCanceled();
+      }
+    } finally {
+      runner.flush();
     }
     if (damaged.length > 0) await compute(damaged, keep);
   };
@@ -171,17 +174,19 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
         upcoming.filter((ref) => !isCached(ref)),
       );
     },
-    rows(refs, rows) {
-      const features = new Float32Array(rows * floats);
-      const bytes = new Uint8Array(features.buffer);
+    rows(refs, rows, into) {
+      const features = into ?? new Float32Array(rows * floats);
       const present = refs.map((ref, position) => {
-        const row = transient.get(refKey(ref)) ?? (level ? store.inMemory(level, ref) : undefined);
-        invariant(row !== undefined, `the features of ${refKey(ref)} were not prepared`);
-        if (row !== 'bad') bytes.set(floatBytesOf(row, level), position * floats * Float32Array.BYTES_PER_ELEMENT);
+        const row = preparedRow(ref);
+        const target = features.subarray(position * floats, (position + 1) * floats);
+        if (row === 'bad') target.fill(0);
+        else viewBytes(target).set(floatBytesOf(row, level));
         return row !== 'bad';
       });
+      into?.fill(0, refs.length * floats);
       return { features, present };
     },
+    isPresent: (ref) => preparedRow(ref) !== 'bad',
   };
 }
 
@@ -279,17 +284,4 @@ async function readFromDisk(level: Level, refs: readonly SampleRef[], store: Fea
   const onDisk = refs.filter((ref) => store.tierOf(level, ref) === 'disk');
   const rows = onDisk.length > 0 ? await store.read(level, onDisk) : [];
   return new Map(onDisk.flatMap((ref, i) => (rows[i] === undefined ? [] : [[refKey(ref), rows[i]] as const])));
-}
-
-function entriesOf(
-  block: readonly SampleRef[],
-  present: readonly boolean[],
-  bytes: Uint8Array,
-  blockSize: number,
-): Entry[] {
-  const rowBytes = bytes.length / blockSize;
-  return block.map((ref, position) => [
-    ref,
-    present[position] ? bytes.subarray(position * rowBytes, (position + 1) * rowBytes) : ('bad' as const),
-  ]);
 }

@@ -32,8 +32,8 @@ function aTrainer(root: string) {
   };
   const source = featureSource({
     ...{ level: null, boundaryFloats: 1, inputLevel: level, store, counts, blockSize },
-    routes: [{ from: null, passes: [], run: (input) => [Float32Array.from(input)] }],
-    loadBlock: cachedInput({ level, store, counts, blockSize, loadBlock: decode }),
+    routes: [{ from: null, passes: [], start: (input) => () => [Float32Array.from(input)] }],
+    loadBlock: cachedInput({ level, store, counts, blockSize, loadBlock: decode }).loadBlock,
     board: progressBoard(newBoardBuffer()),
     checkCanceled: async () => {},
   });
@@ -76,7 +76,7 @@ test('cached samples are not announced as following, so they are not prefetched'
     named.push(following);
     return { input: new Uint8Array(blockSize), present: [true] };
   };
-  const load = cachedInput({ level, store, counts: noFeatureCounts(), blockSize, loadBlock });
+  const load = cachedInput({ level, store, counts: noFeatureCounts(), blockSize, loadBlock }).loadBlock;
   await load(refs(0));
   await load(refs(1), refs(2, 0, 3));
   assert.deepEqual(named, [[], refs(2, 3)]);

@@ -4,7 +4,7 @@
 
 import type { FeatureCounts } from './feature-counts.ts';
 import type { FeatureStore } from './feature-store.ts';
-import type { Entry, Level, SampleRef } from './level.ts';
+import type { Entry, Level, Row, SampleRef } from './level.ts';
 
 /** The level's name in metrics and logs. */
 export const inputLevelName = 'pixels';
@@ -34,8 +34,14 @@ export interface InputLevelOptions {
   readonly loadBlock: LoadBlock;
 }
 
+export interface CachedInput {
+  readonly loadBlock: LoadBlock;
+  /** Reads the rows of a block without joining them. The caller must not change them. */
+  loadRows(refs: readonly SampleRef[]): Promise<readonly Row[]>;
+}
+
 /** Wraps a LoadBlock with a read-through cache. */
-export function cachedInput({ level, store, counts, blockSize, loadBlock }: InputLevelOptions): LoadBlock {
+export function cachedInput({ level, store, counts, blockSize, loadBlock }: InputLevelOptions): CachedInput {
   const { rowBytes } = level;
   const isAbsent = (ref: SampleRef): boolean => store.tierOf(level, ref) === null;
   const decode = async (refs: readonly SampleRef[], following: readonly SampleRef[]) => {
@@ -48,24 +54,32 @@ export function cachedInput({ level, store, counts, blockSize, loadBlock }: Inpu
     store.write(level, entries);
     return { block, entries };
   };
-  return async (refs, following = []) => {
+  /** `whole` is the decoded block, if none of its rows was cached. */
+  const load = async (refs: readonly SampleRef[], following: readonly SampleRef[]) => {
     // Decoding must not wait for the disk, because the caller may block this thread before the rows arrive.
     const [cached, { block, entries }] = await Promise.all([
       store.read(level, refs),
       decode(refs.filter(isAbsent), following),
     ]);
-    if (block && entries.length === refs.length) return block;
+    if (block && entries.length === refs.length) return { whole: block, rows: entries.map(([, row]) => row) };
     const decoded = new Map(entries);
     const corrupt = refs.filter((ref, row) => cached[row] === undefined && !decoded.has(ref));
     for (const [ref, row] of (await decode(corrupt, following)).entries) decoded.set(ref, row);
     counts.inputHits += refs.length - entries.length - corrupt.length;
-    return blockOf(refs.map((ref, row) => decoded.get(ref) ?? cached[row]));
+    return { whole: null, rows: refs.map((ref, row) => decoded.get(ref) ?? cached[row] ?? 'bad') };
+  };
+  return {
+    async loadBlock(refs, following = []) {
+      const { whole, rows } = await load(refs, following);
+      return whole ?? blockOf(rows);
+    },
+    loadRows: async (refs) => (await load(refs, [])).rows,
   };
 
-  function blockOf(cached: readonly (Uint8Array | 'bad' | undefined)[]): InputBlock {
+  function blockOf(cached: readonly Row[]): InputBlock {
     const input = new Uint8Array(blockSize * level.rowBytes);
     const present = cached.map((row, position) => {
-      if (row === undefined || row === 'bad') return false;
+      if (row === 'bad') return false;
       input.set(row, position * level.rowBytes);
       return true;
     });

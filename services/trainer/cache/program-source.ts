@@ -13,7 +13,7 @@ import { memoryRows } from './memory-rows.ts';
 import type { StoreFit } from './store-fit.ts';
 
 export interface ProgramSourceOptions extends BlockLayout {
-  readonly program: Pick<StageProgram, 'partition' | 'features'>;
+  readonly program: Pick<StageProgram, 'partition' | 'startFeatures'>;
   readonly memoryBytes: number;
   readonly loadBlock: LoadBlock;
   readonly blocksAhead?: number | undefined;
@@ -31,7 +31,7 @@ export function programSource({ program, memoryBytes, counts, ...options }: Prog
     ...options,
     level,
     boundaryFloats,
-    routes: [{ from: null, passes: [], run: (input) => [program.features(input)] }],
+    routes: [{ from: null, passes: [], start: program.startFeatures }],
     inputLevel: null,
     store: featureStore(memoryRows(memoryBytes)),
     counts: counts ?? noFeatureCounts(),

@@ -36,6 +36,7 @@ test('each window is computed once, and a sample has those that it lacks as zero
       features: Float32Array.from(refs.flatMap(({ window, index }) => [100 * index + (window?.number ?? 0), 1])),
       present: refs.map(({ window }) => window?.number !== 1),
     }),
+    isPresent: ({ window }) => window?.number !== 1,
   };
   const source = featuresOfWindows(ofWindows, windows);
   await source.fill([0, 1, 2].map(sample));

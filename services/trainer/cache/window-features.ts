@@ -12,23 +12,24 @@ export function featuresOfWindows(source: FeatureSource, { of: windowsOf, count 
     for (const window of samples.flatMap((sample) => windowsOf(sample))) found.set(refKey(window), window);
     return [...found.values()];
   };
+  const isPresent = (sample: SampleRef): boolean => windowsOf(sample).some(source.isPresent);
   return {
     fill: (samples, later = []) => source.fill(allOf(samples), allOf(later)),
     share: (samples) => source.share(allOf(samples)),
     prepare: (samples, upcoming = []) => source.prepare(allOf(samples), allOf(upcoming)),
-    rows(samples, rows) {
+    rows(samples, rows, into) {
       const windows = samples.map((sample) => windowsOf(sample));
       const all = windows.flat();
       const found = source.rows(all, all.length);
       const floats = found.features.length / Math.max(1, all.length);
-      const features = new Float32Array(rows * count * floats);
+      const features = into?.fill(0) ?? new Float32Array(rows * count * floats);
       let at = 0;
-      const present = windows.map(({ length }, row) => {
+      for (const [row, { length }] of windows.entries()) {
         features.set(found.features.subarray(at * floats, (at + length) * floats), row * count * floats);
         at += length;
-        return found.present.slice(at - length, at).some(Boolean);
-      });
-      return { features, present };
+      }
+      return { features, present: samples.map(isPresent) };
     },
+    isPresent,
   };
 }

@@ -15,6 +15,7 @@ import type { TensorFunction } from './tensor-function.ts';
 export interface StagePrefix {
   /** See StageProgram.features. */
   features(samples: Uint8Array): Float32Array;
+  start(samples: Uint8Array): () => Float32Array[];
   /** Returns the features of `rows` samples as a tensor, [rows x windows, boundaryFloats]. */
   tensorOf(features: Features, rows: number): tf.Tensor;
   dispose(): void;
@@ -42,6 +43,7 @@ export function compilePrefix(program: Program): StagePrefix {
   };
   return {
     features: (samples) => passFor(samples).run(samples)[0] as Float32Array,
+    start: (samples) => passFor(samples).start(samples),
     tensorOf(features, rows) {
       if (features instanceof Float32Array)
         return tf.tensor2d(features, [rows * windowsOfSample(graph), partition.boundaryFloats]);

@@ -49,6 +49,8 @@ export type Build<Argument> = (
 export interface TensorFunction<Argument> {
   /** Runs the computation and returns the output values. `into` supplies buffers for the first outputs. */
   run(argument: Argument, into?: readonly Float32Array[]): Float32Array[];
+  /** Like run(), without waiting for a device. The returned function must be called once, and returns the values. */
+  start(argument: Argument): () => Float32Array[];
   /** Runs the computation and leaves its outputs in the engine. The caller disposes them. */
   call(argument: Argument): tf.Tensor[];
   dispose(): void;
@@ -61,9 +63,8 @@ export type Upload = (tensor: Tensor) => tf.Tensor;
 export type Compile = <Argument>(build: Build<Argument>) => TensorFunction<Argument>;
 
 /** Runs a computation eagerly, operation by operation. */
-export const runEagerly: Compile = (build) => ({
-  call: (argument) => callEagerly(build, argument),
-  run(argument, into = []) {
+export const runEagerly: Compile = <Argument>(build: Build<Argument>): TensorFunction<Argument> => {
+  const run: TensorFunction<Argument>['run'] = (argument, into = []) => {
     const outputs = callEagerly(build, argument);
     const values = outputs.map((output, index) => {
       const read = output.dataSync() as Float32Array;
@@ -72,9 +73,17 @@ export const runEagerly: Compile = (build) => ({
     });
     tf.dispose(outputs);
     return values;
-  },
-  dispose: () => undefined,
-});
+  };
+  return {
+    call: (argument) => callEagerly(build, argument),
+    run,
+    start(argument) {
+      const values = run(argument);
+      return () => values;
+    },
+    dispose: () => undefined,
+  };
+};
 
 function callEagerly<Argument>(build: Build<Argument>, argument: Argument): tf.Tensor[] {
   return tf.tidy(() => [...build((make) => make(argument), allRowsAtOnce, null)]);

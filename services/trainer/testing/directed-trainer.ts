@@ -43,7 +43,16 @@ export async function servedJob(prepared: PreparedJob, folder: string): Promise<
   return {
     settled: () => Promise.allSettled(writes),
     welcome: {
-      ...{ uid: '01TEST', name: 'tiny', term: 1, runToken: 'ab'.repeat(8), natsUrl: '', dataRoot, sharedFolder: '' },
+      ...{
+        uid: '01TEST',
+        name: 'tiny',
+        term: 1,
+        runToken: 'ab'.repeat(8),
+        natsUrl: '',
+        dataRoot,
+        stageGpuBytes: [],
+        sharedFolder: '',
+      },
       ...{ jobDigest: job, graphDigest: graph, manifestDigest: manifest, oldGraphDigest: oldGraph },
       weightsDigests: [...weights],
     },

@@ -18,7 +18,7 @@ import { labelsOf } from '../data/labels.ts';
 import type { Engine, EngineModel } from '../engine/engine.ts';
 import { completePrompts } from '../generation/complete-prompts.ts';
 import type { JobContext } from './stage/job-context.ts';
-import { previousTaskOf, type Stages } from './stage/stage-runtime.ts';
+import { previousTaskOf, type StageRuntime, type Stages } from './stage/stage-runtime.ts';
 import type { BaselineCache } from './step/baseline-cache.ts';
 import { beginStage } from './step/begin-stage.ts';
 import { epochData, fillFeatures } from './step/epoch-data.ts';
@@ -75,6 +75,7 @@ async function evaluate(
   invariant(all.length === work.partOwners.length, `${all.length} evaluation parts, ${work.partOwners.length} owners`);
   // The temperature and thresholds are fitted with the same test-time views that inference uses.
   const usesTestViews = set === 'test' || work.temperatures.length > 0 || work.isForThresholds;
+  const views = usesTestViews ? context.job.data.testViews : undefined;
   const parts = {
     set,
     parts: partsOwnedBy(self, work.partOwners, all),
@@ -82,8 +83,9 @@ async function evaluate(
     samples: ids.length,
     videos,
     ...requestedBy(work, context.job.task),
-    views: usesTestViews ? context.job.data.testViews : undefined,
-    blockSize,
+    views,
+    blockSize:
+      model.device && !views && !videos && set !== 'retention' ? deviceBatchSize(all, blockSize, runtime) : blockSize,
     program,
     features,
     board: link.board,
@@ -102,6 +104,16 @@ async function evaluate(
   });
   const isBaseline = set === 'test' && work.restoreDigest === sourceState && work.stage === 0;
   return isBaseline ? baselines({ work, self, members: promptOptions.members }, test) : test();
+}
+
+/**
+ * A GPU computes a block faster than the host launches it, so it evaluates a part's blocks together, up to the size of
+ * a micro-batch. Batches never span parts, and so do not depend on the trainers.
+ */
+function deviceBatchSize(parts: readonly (readonly number[])[], blockSize: number, { stage }: StageRuntime): number {
+  const partBlocks = Math.ceil(Math.max(1, ...parts.map(({ length }) => length)) / blockSize);
+  const batches = Math.ceil(partBlocks / Math.max(1, Math.floor(stage.microBatch / blockSize)));
+  return blockSize * Math.ceil(partBlocks / batches);
 }
 
 /** Cancellation point: yields to the event loop for messages and decoded samples, then checks for a newer directive. */

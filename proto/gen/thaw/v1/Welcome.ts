@@ -15,6 +15,7 @@ export interface Welcome {
   'oldGraphDigest'?: (string);
   'name'?: (string);
   'sharedFolder'?: (string);
+  'stageGpuBytes'?: (number | string | Long)[];
 }
 
 export interface Welcome__Output {
@@ -30,4 +31,5 @@ export interface Welcome__Output {
   'oldGraphDigest': (string);
   'name': (string);
   'sharedFolder': (string);
+  'stageGpuBytes': (number)[];
 }

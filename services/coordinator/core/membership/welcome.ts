@@ -18,5 +18,6 @@ export function welcomeMessage({ uid, term, runToken, plan }: JobState, natsUrl:
     weightsDigests: [...artifacts.weights],
     dataRoot: artifacts.dataRoot,
     sharedFolder: artifacts.sharedFolder ?? '',
+    stageGpuBytes: [...(plan.stageGpuBytes ?? [])],
   };
 }

@@ -1,10 +1,10 @@
 // Discovers rows cached by other processes before a fill, and verifies them before use.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import type { FeatureSourceOptions } from '../feature-options.ts';
+import type { FeatureSourceOptions, Route } from '../feature-options.ts';
 import type { DiskRows } from '../feature-store.ts';
 import type { Level, SampleRef } from '../level.ts';
-import type { StoredNumbers } from '../storage-dtype.ts';
+import { asStored, type StoredNumbers } from '../storage-dtype.ts';
 import { identity, verifyInput, verifyLevel } from './verify-rows.ts';
 
 /** Rescans the cache folders and verifies rows from other processes, starting with the nearest folder. */
@@ -22,20 +22,22 @@ async function verifyFolder(
   const report = options.onChoice ?? (() => {});
   const missing = (): readonly SampleRef[] => refs.filter((ref) => !level || store.tierOf(level, ref) === null);
   const routeFromSamples = routes.at(-1);
+  const run = ({ start }: Route, input: Uint8Array): StoredNumbers[] =>
+    start(input)().map((rows, index) => (index === 0 ? asStored(rows, level) : rows));
   if (level && routeFromSamples) {
     const verifying = {
       ...options,
       folder,
       boundary: level,
-      fromInput: routeFromSamples.run,
+      fromInput: (input: Uint8Array) => run(routeFromSamples, input),
       passes: routeFromSamples.passes,
       report,
     };
     await verifyLevel(level, missing(), { ...verifying, fromLevel: identity });
-    for (const { from, run } of routes) {
-      if (from === null) continue;
-      const fromLevel = (rows: Uint8Array) => viewBytes(run(rows)[0] as StoredNumbers);
-      await verifyLevel(from, missing(), { ...verifying, fromLevel });
+    for (const route of routes) {
+      if (route.from === null) continue;
+      const fromLevel = (rows: Uint8Array) => viewBytes(run(route, rows)[0] as StoredNumbers);
+      await verifyLevel(route.from, missing(), { ...verifying, fromLevel });
     }
   }
   if (inputLevel) await verifyInput(inputLevel, missing(), { ...options, folder, report });

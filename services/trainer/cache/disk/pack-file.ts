@@ -5,7 +5,7 @@
 // or zeros at the end; the preceding blocks remain valid. pack-folder.ts describes the folder layout.
 
 import { createHash } from 'node:crypto';
-import { readSync, writeSync } from 'node:fs';
+import { readSync, writeSync, writevSync } from 'node:fs';
 import { sampleKeyBytes } from '../sample-key.ts';
 
 const packVersion = 1;
@@ -94,7 +94,10 @@ export function writePackBlock(
 ): ReadonlyMap<string, PackLocation> {
   const { index, places: locations } = packBlock(start, rows);
   // The index is written last, so a concurrent reader sees either no block or a complete one.
-  writeFully(file, Buffer.concat(rows.map(({ row }) => row)), start + index.length);
+  const parts = rows.map(({ row }) => row);
+  const written = writevSync(file, parts, start + index.length);
+  if (written < parts.reduce((sum, { length }) => sum + length, 0))
+    writeFully(file, Buffer.concat(parts).subarray(written), start + index.length + written);
   writeFully(file, index, start);
   return locations;
 }

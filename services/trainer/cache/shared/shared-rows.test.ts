@@ -296,7 +296,7 @@ function aTrainer(root: string, cache: string, memoryBytes = 1e6, readBefore: re
   };
   const source = featureSource({
     ...{ level, boundaryFloats: 16, inputLevel: null, store, counts, blockSize, readBefore },
-    routes: [{ from: null, passes: [], run: computing }],
+    routes: [{ from: null, passes: [], start: (input) => () => computing(input) }],
     loadBlock: async (wanted) => {
       loaded.push(...wanted.map(({ index }) => index));
       const input = new Uint8Array(blockSize);

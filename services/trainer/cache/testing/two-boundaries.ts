@@ -99,14 +99,14 @@ function aTrainer({ context, root, clock }: Machine, setup: TrainerSetup) {
     aStage({ checkCanceled: async () => {}, ...usual, level, routes, ...changes });
   return {
     ...{ store, disk, claims, counts, board, loaded, announced },
-    atEarly: stage(early, [{ from: null, passes: [], run: (input) => [toEarly(input)] }]),
+    atEarly: stage(early, [{ from: null, passes: [], start: (input) => () => [toEarly(input)] }]),
     atLate: stage(late, [
-      { from: early, passes: [], run: (rows) => [toLate(new Float32Array(rows.buffer))] },
-      { from: null, passes: [early], run: (input) => [toLate(toEarly(input)), toEarly(input)] },
+      { from: early, passes: [], start: (rows) => () => [toLate(new Float32Array(rows.buffer))] },
+      { from: null, passes: [early], start: (input) => () => [toLate(toEarly(input)), toEarly(input)] },
     ]),
-    atPixels: stage(null, [{ from: null, passes: [], run: (input) => [Float32Array.from(input)] }], {
+    atPixels: stage(null, [{ from: null, passes: [], start: (input) => () => [Float32Array.from(input)] }], {
       inputLevel: pixels,
-      loadBlock: cachedInput({ ...usual, level: pixels }),
+      loadBlock: cachedInput({ ...usual, level: pixels }).loadBlock,
     }),
   };
 }

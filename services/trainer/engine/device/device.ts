@@ -6,7 +6,7 @@ import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { gpuElementsMax } from '@thaw/common/tensors/gpu-limits.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { GraphBuilder, Node } from '../tensorflow/graph.ts';
-import { type Library, type Pointer, requireSuccess } from '../tensorflow/library.ts';
+import { type Copy, type Library, type Pointer, requireSuccess } from '../tensorflow/library.ts';
 import {
   allocateTensor,
   type Constant,
@@ -16,6 +16,7 @@ import {
   specOf,
   type TensorSpec,
 } from '../tensorflow/tensor-memory.ts';
+import { DeviceCaches, type DeviceMemory } from './device-caches.ts';
 
 /** An immutable tensor on the device. Its memory is freed when it and all views of it are disposed. */
 export interface DeviceTensor extends TensorSpec {
@@ -49,18 +50,10 @@ export type Compilation = 'exact' | 'optimized' | 'fused';
  */
 const grapplerConfig = '\x52\x04\x52\x02\x20\x01';
 
-/**
- * Caches stop growing once less than this share of the device's memory is free. Without room for its workspace, cuDNN
- * silently switches to an algorithm that rounds differently.
- */
-export const freeShareMin = 0.25;
-
 export class Device {
   readonly library: Library;
-  /** Free memory excludes all that TensorFlow's allocator has ever taken, and so the peak of earlier steps. */
-  readonly memory: () => { readonly freeBytes: number; readonly totalBytes: number };
-  /** Caches that give up their memory when the device is full. Each returns whether it freed any. */
-  readonly evictions = new Set<() => boolean>();
+  readonly memory: () => DeviceMemory;
+  readonly caches: DeviceCaches;
   /** Called before and after a function's first run, in which TensorFlow and the driver compile its kernels. */
   onCompiling: (isCompiling: boolean) => void = () => undefined;
   readonly #context: Pointer;
@@ -72,6 +65,7 @@ export class Device {
     this.memory = memory;
     this.#name = `/job:localhost/replica:0/task:0/device:${type}:0`;
     this.#context = this.#checked((status) => library.TFE_NewContext(library.TFE_NewContextOptions(), status));
+    this.caches = new DeviceCaches(memory);
   }
 
   upload(constant: Constant): DeviceTensor {
@@ -122,13 +116,13 @@ export class Device {
    */
   async readInBackground(
     { handle, dtype }: DeviceTensor,
-    copiesOf: (values: ElementValues) => readonly (readonly [target: ArrayBufferView, source: ArrayBufferView])[],
+    copiesOf: (values: ElementValues) => readonly Copy[],
   ): Promise<void> {
     const { library } = this;
     const pointer = await library.resolveInBackground(handle);
     try {
       const copies = copiesOf(openTensor(library, pointer, dtype).values);
-      await Promise.all(copies.map(([target, source]) => library.copyInBackground(target, source)));
+      await library.copyInBackground(copies);
     } finally {
       library.TF_DeleteTensor(pointer);
     }
@@ -196,7 +190,7 @@ export class Device {
       return call();
     } catch (thrown) {
       const isFull = thrown instanceof ThawError && thrown.code === 'GpuOutOfMemory';
-      if (isFull && [...this.evictions].some((evict) => evict())) return this.#evictingIfFull(call);
+      if (isFull && this.caches.evict()) return this.#evictingIfFull(call);
       throw thrown;
     }
   }

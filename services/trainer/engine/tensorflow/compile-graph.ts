@@ -44,15 +44,20 @@ export function compileGraphs(
       if (isFirst) library.trimHeap();
       return outputs;
     };
+    const read = (outputs: readonly tf.Tensor[], into: readonly Float32Array[] = []): Float32Array[] =>
+      outputs.map((tensor, index) => {
+        const output = into[index] ?? new Float32Array(tensor.size);
+        backend.view(tensor.dataId, (values) => output.set(values));
+        tensor.dispose();
+        return output;
+      });
     return {
       call,
-      run: (argument, into = []) =>
-        call(argument).map((tensor, index) => {
-          const output = into[index] ?? new Float32Array(tensor.size);
-          backend.view(tensor.dataId, (values) => output.set(values));
-          tensor.dispose();
-          return output;
-        }),
+      run: (argument, into) => read(call(argument), into),
+      start(argument) {
+        const outputs = call(argument);
+        return () => read(outputs);
+      },
       dispose() {
         program?.dispose();
         program = null;

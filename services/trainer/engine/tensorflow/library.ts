@@ -16,6 +16,8 @@ export interface NodeOutput {
   readonly index: number;
 }
 
+export type Copy = readonly [target: ArrayBufferView, source: ArrayBufferView];
+
 export interface Library {
   TF_Version(): string;
   TF_NewStatus(): Pointer;
@@ -115,8 +117,8 @@ export interface Library {
   TFE_DeleteOp(operation: Pointer): void;
   /** TFE_TensorHandleResolve on a thread of libuv's pool. Rejects with TensorFlow's error. */
   resolveInBackground(handle: Pointer): Promise<Pointer>;
-  /** Copies `source` to the start of `target`, on a thread of libuv's pool unless it is small. */
-  copyInBackground(target: ArrayBufferView, source: ArrayBufferView): Promise<void>;
+  /** Copies each source to the start of its target, on threads of libuv's pool unless it is small. */
+  copyInBackground(copies: readonly Copy[]): Promise<void>;
   /** Gives access to the library's own memory, without a copy. */
   memory(address: Pointer, bytes: number): ArrayBuffer;
   /** Returns freed heap memory to the operating system (malloc_trim), for example after a graph was prepared. */
@@ -291,8 +293,8 @@ export function loadLibrary(file: string): Library {
   };
 }
 
-/** Smaller copies take less time than handing them to another thread. */
-const backgroundBytesMin = 2 ** 20;
+/** koffi runs at most 256 calls at once, and a download has at most 64 MiB. */
+const backgroundBytesMin = 2 ** 19;
 
 function backgroundCalls(koffi: typeof import('koffi'), functions: Functions): Background {
   type Async<Call> = { readonly async: Call };
@@ -312,10 +314,16 @@ function backgroundCalls(koffi: typeof import('koffi'), functions: Functions): B
         functions.TF_DeleteStatus(status);
       }
     },
-    async copyInBackground(target, source) {
-      if (source.byteLength < backgroundBytesMin) return copyBytes(target, source);
-      invariant(source.byteLength <= target.byteLength, 'a copy exceeds its target');
-      await promisify(copying.async)(koffi.address(target), koffi.address(source), source.byteLength);
+    async copyInBackground(copies) {
+      const isLarge = ([, source]: Copy): boolean => source.byteLength >= backgroundBytesMin;
+      await Promise.all(
+        copies.filter(isLarge).map(([target, source]) => {
+          invariant(source.byteLength <= target.byteLength, 'a copy exceeds its target');
+          return promisify(copying.async)(koffi.address(target), koffi.address(source), source.byteLength);
+        }),
+      );
+      // By now the other threads have taken most of the targets' page faults.
+      for (const copy of copies) if (!isLarge(copy)) copyBytes(...copy);
     },
   };
 }

@@ -3,7 +3,7 @@
 // lacks the memory, it is downloaded at once instead.
 
 import { freeBytes } from '@thaw/common/system/free-bytes.ts';
-import { type Device, type DeviceTensor, disposeAll, freeShareMin } from '../../engine/device/device.ts';
+import { type Device, type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
 import {
   type HostVectors,
   type PaddedLayout,
@@ -40,8 +40,6 @@ interface Download {
 export function deviceSnapshots({ device, layout: whole }: DeviceMatrix): DeviceSnapshots {
   const layout = paddedLayout(whole, { chunkRows: whole.chunks[0]?.rows ?? 1, pieceRows });
   const slicing = slicingKernel(device, layout);
-  /** The number of snapshots on the device, and the most that there have been. */
-  const count = { now: 0, max: 0 };
   return {
     take(matrices, { encoded, vectors }) {
       const downloads = matrices.flatMap((chunks, matrix) =>
@@ -51,13 +49,8 @@ export function deviceSnapshots({ device, layout: whole }: DeviceMatrix): Device
           vectors: vectors[matrix] as HostVectors,
         })),
       );
-      const { freeBytes: free, totalBytes } = device.memory();
-      // The allocator keeps the memory of earlier snapshots, so it does not count as free.
-      const fits = count.now < count.max || free - encoded.length >= freeShareMin * totalBytes;
-      count.now += 1;
-      if (fits) count.max = Math.max(count.max, count.now);
-      const left = () => void count.now--;
-      const snapshot = pendingSnapshot({ device, layout, encoded, downloads, left });
+      const fits = encoded.length <= device.caches.room();
+      const snapshot = pendingSnapshot({ device, layout, encoded, downloads });
       if (!fits) snapshot.evict();
       return snapshot;
     },
@@ -70,14 +63,12 @@ interface PendingOptions {
   readonly layout: PaddedLayout;
   readonly encoded: Uint8Array<ArrayBuffer>;
   readonly downloads: Download[];
-  /** Called once, when the snapshot has left the device. */
-  readonly left: () => void;
 }
 
-function pendingSnapshot({ device, layout, encoded, downloads, left }: PendingOptions) {
+function pendingSnapshot({ device, layout, encoded, downloads }: PendingOptions) {
   const leave = (): void => {
     disposeAll(downloads.splice(0).map(({ tensor }) => tensor));
-    if (device.evictions.delete(evict)) left();
+    device.caches.delete(cache);
   };
   const evict = (): boolean => {
     const hasAny = downloads.length > 0;
@@ -88,7 +79,8 @@ function pendingSnapshot({ device, layout, encoded, downloads, left }: PendingOp
     leave();
     return hasAny;
   };
-  device.evictions.add(evict);
+  const cache = { bytes: () => encoded.length, evict };
+  device.caches.add(cache);
   return {
     bytes: encoded.length,
     evict,

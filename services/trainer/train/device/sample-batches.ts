@@ -5,12 +5,15 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { FeatureSourceOptions } from '../../cache/feature-options.ts';
 import type { FeatureSource } from '../../cache/feature-source.ts';
+import type { CachedInput } from '../../cache/input-level.ts';
 import { type Row, refKey, type SampleRef } from '../../cache/level.ts';
 import type { StageProgram } from '../../engine/engine.ts';
-import type { BatchSource } from '../stage/batch-source.ts';
+import { type BatchSource, reusedBuffer } from '../stage/batch-source.ts';
 import { featuresOfSamples } from '../step/mixed-input.ts';
 
-export interface SampleBatchOptions extends Pick<FeatureSourceOptions, 'loadBlock' | 'blockSize' | 'board'> {
+export interface SampleBatchOptions
+  extends Pick<FeatureSourceOptions, 'blockSize' | 'board'>,
+    Pick<CachedInput, 'loadRows'> {
   readonly program: StageProgram;
   readonly rowBytes: number;
 }
@@ -23,12 +26,14 @@ export function sampleBatches(source: FeatureSource, options: SampleBatchOptions
   const keyOf = (refs: readonly SampleRef[]): string => refs.map(refKey).join();
   let prepared: Rows = new Map();
   let next: { readonly key: string; readonly rows: Promise<Rows> } | null = null;
-  const batch = (refs: readonly SampleRef[], rows: number) => {
-    const samples = new Uint8Array(rows * rowBytes);
+  const batchBuffer = reusedBuffer(Uint8Array);
+  const join = (refs: readonly SampleRef[], samples: Uint8Array) => {
+    samples.fill(0, refs.length * rowBytes);
     const present = refs.map((ref, position) => {
       const row = prepared.get(refKey(ref));
       invariant(row !== undefined, `the sample ${refKey(ref)} was not prepared`);
-      if (row !== 'bad') samples.set(row, position * rowBytes);
+      if (row === 'bad') samples.fill(0, position * rowBytes, (position + 1) * rowBytes);
+      else samples.set(row, position * rowBytes);
       return row !== 'bad';
     });
     return { features: { samples }, present };
@@ -44,25 +49,20 @@ export function sampleBatches(source: FeatureSource, options: SampleBatchOptions
       // Computing blocks this thread, so yield to the event loop first to let the reads start.
       await turn();
     },
-    batch,
+    batch: (refs, rows) => join(refs, batchBuffer(rows * rowBytes)),
+    isPresent: (ref) => prepared.get(refKey(ref)) !== 'bad',
     rows(refs, rows) {
-      const { features, present } = batch(refs, refs.length);
+      const { features, present } = join(refs, new Uint8Array(refs.length * rowBytes));
       return { features: featuresOfSamples(options, { input: features.samples, present }, rows), present };
     },
   };
 }
 
-async function readRows(
-  refs: readonly SampleRef[],
-  { loadBlock, blockSize, rowBytes, board }: SampleBatchOptions,
-): Promise<Rows> {
+async function readRows(refs: readonly SampleRef[], { loadRows, blockSize, board }: SampleBatchOptions): Promise<Rows> {
   const rows = new Map<string, Row>();
   const blocks = Array.from({ length: Math.ceil(refs.length / blockSize) }, async (_, index) => {
     const block = refs.slice(index * blockSize, (index + 1) * blockSize);
-    const { input, present } = await loadBlock(block);
-    for (const [row, ref] of block.entries()) {
-      rows.set(refKey(ref), present[row] ? input.subarray(row * rowBytes, (row + 1) * rowBytes) : 'bad');
-    }
+    for (const [at, row] of (await loadRows(block)).entries()) rows.set(refKey(block[at] as SampleRef), row);
     board.tick();
   });
   await Promise.all(blocks);

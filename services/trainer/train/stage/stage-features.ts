@@ -23,7 +23,7 @@ import type { Logger } from '@thaw/common/system/logger.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { hasFixedPositions, samplePositions } from '../../cache/block-positions.ts';
 import { choiceText } from '../../cache/disk/verify-rows.ts';
-import type { FeatureCounts } from '../../cache/feature-counts.ts';
+import { addMemoryHits, type FeatureCounts } from '../../cache/feature-counts.ts';
 import type { FeatureSourceOptions, Route } from '../../cache/feature-options.ts';
 import { type FeatureSource, featureSource } from '../../cache/feature-source.ts';
 import type { FeatureStore } from '../../cache/feature-store.ts';
@@ -31,7 +31,6 @@ import { cachedInput, inputLevelName, type LoadBlock } from '../../cache/input-l
 import type { Level } from '../../cache/level.ts';
 import { inputKey, prefixKey, weightDigests } from '../../cache/prefix-key.ts';
 import { windowsIn } from '../../cache/sample-windows.ts';
-import { asStored } from '../../cache/storage-dtype.ts';
 import { featuresOfWindows } from '../../cache/window-features.ts';
 import type { ProgressBoard } from '../../comms/progress-board.ts';
 import { disposeAll } from '../../engine/device/device.ts';
@@ -108,7 +107,7 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
   const positionOf = hasFixedPositions(engineClass)
     ? samplePositions({ manifest: context.manifest, data: job.data, seed: job.train.seed }, blockSize)
     : undefined;
-  const loadBlock = cachedInput({ ...options, level: input, blockSize });
+  const { loadBlock, loadRows } = cachedInput({ ...options, level: input, blockSize });
   const readBefore = probeSamples(context);
 
   /** Returns a level for each boundary, keyed by the current weights. */
@@ -178,15 +177,16 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
           loadBlock,
           level: previousTaskLevel?.level ?? null,
           boundaryFloats: one.partition.boundaryFloats,
-          routes: [{ from: null, passes: [], run: (input) => [one.features(input)] }],
+          routes: [{ from: null, passes: [], start: one.startFeatures }],
           inputLevel: null,
         });
       const onHost = windows ? featuresOfWindows(source, windows) : source;
       const { device } = model;
-      const resident =
-        device && level && residentFeatures(onHost, device, [windowsOfSample(graph), program.partition.boundaryFloats]);
+      const shape = [windowsOfSample(graph), program.partition.boundaryFloats] as const;
+      const countHits = (samples: number): void => addMemoryHits(options.counts, level as Level, samples * shape[0]);
+      const resident = device && level && residentFeatures(onHost, { device, shape, countHits });
       const takesSamples = Boolean(device) && !level && !windows;
-      const sampleOptions = { ...options, program, loadBlock, blockSize, rowBytes: reader.rowBytes };
+      const sampleOptions = { ...options, program, loadRows, blockSize, rowBytes: reader.rowBytes };
       return {
         source: takesSamples ? sampleBatches(source, sampleOptions) : (resident ?? onHost),
         takesSamples,
@@ -218,7 +218,6 @@ function routesTo(program: StageProgram, { model, levels, toCome }: RouteOptions
   const intermediate = levels
     .filter((other) => !sameBoundary(other.partition, partition) && isPrefixOf(other.partition, partition))
     .sort((a, b) => b.partition.prefix.length - a.partition.prefix.length);
-  const own = levels.find((other) => sameBoundary(other.partition, partition))?.level ?? null;
   const opened: PrefixProgram[] = [];
   const route = (from: LevelOf | null): Route | null => {
     const passed = levels.filter(
@@ -226,7 +225,7 @@ function routesTo(program: StageProgram, { model, levels, toCome }: RouteOptions
         toCome.some((wanted) => sameBoundary(wanted, other.partition)) &&
         (from === null || (from !== other && isPrefixOf(from.partition, other.partition))),
     );
-    return openRoute({ program, model, own, from, passed, opened });
+    return openRoute({ program, model, from, passed, opened });
   };
   const routes = [...intermediate, null].map(route).filter((found) => found !== null);
   return {
@@ -240,8 +239,6 @@ function routesTo(program: StageProgram, { model, levels, toCome }: RouteOptions
 interface RouteParts {
   readonly program: StageProgram;
   readonly model: EngineModel;
-  /** The level of the program's boundary; null where its prefix computes nothing. */
-  readonly own: Level | null;
   /** The cached boundary that the route starts from; null starts from the samples. */
   readonly from: LevelOf | null;
   /** Other boundaries to output and cache in the same forward pass, where possible. */
@@ -254,7 +251,7 @@ interface RouteParts {
  * Opens one route. It outputs only those intermediate boundaries that are bitwise identical to their own stage's
  * output. Returns null if the final boundary would not be.
  */
-function openRoute({ program, model, own, from, passed, opened }: RouteParts): Route | null {
+function openRoute({ program, model, from, passed, opened }: RouteParts): Route | null {
   const { partition } = program;
   const start = from?.partition ?? null;
   const leadsTo = (...targets: Partition[]): boolean => model.canPass({ from: start, targets });
@@ -268,14 +265,13 @@ function openRoute({ program, model, own, from, passed, opened }: RouteParts): R
   return {
     from: from?.level ?? null,
     passes: passes.map(({ level }) => level),
-    run(input) {
-      if (start === null && passes.length === 0) return [asStored(program.features(input), own)];
+    start(input) {
+      if (start === null && passes.length === 0) return program.startFeatures(input);
       if (!pass) {
         pass = model.prefixProgram({ from: start, targets, blockSize: blockSizeOf(model.graph) });
         opened.push(pass);
       }
-      const [features, ...others] = pass.run(input);
-      return [asStored(features as Float32Array, own), ...others];
+      return pass.start(input);
     },
   };
 }

@@ -125,6 +125,7 @@ export function createStages(options: StagesOptions): Stages {
     synced();
     close();
     changes += 1;
+    if (model.device) model.device.caches.trainingBytes = context.stageGpuBytes?.[index] ?? Number.POSITIVE_INFINITY;
     const stage = stageAt(stages, index);
     const { tensors } = selectTrainable(context.graph, stage.select);
     model.writeWeights(settleAverages(state, index));

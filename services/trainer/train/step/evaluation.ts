@@ -1,4 +1,4 @@
-// Evaluates this member's share of a split's fixed, numbered parts. Each part is computed at the fixed block shape and
+// Evaluates this member's share of a split's fixed, numbered parts. Each part is computed in batches of a fixed shape and
 // summed separately in fixed point, so its result does not depend on the trainer. A part's owner computes all test-time
 // views of its samples and scores their mean prediction.
 
@@ -18,7 +18,7 @@ import { framedRef, type SampleRef } from '../../cache/level.ts';
 import type { ProgressBoard } from '../../comms/progress-board.ts';
 import type { Evaluated, StageProgram } from '../../engine/engine.ts';
 import { predictWindows } from '../../engine/sliding-windows.ts';
-import { type BatchSource, batchOf } from '../stage/batch-source.ts';
+import { type BatchSource, batchOf, prepareBatches } from '../stage/batch-source.ts';
 
 /**
  * Maximum loss of one sample. A larger loss indicates divergence, and could not be summed exactly over a large split.
@@ -167,7 +167,7 @@ async function evaluateBlock(
   const viewOutputs: Float32Array[] = [];
   let present = refs.map(() => true);
   for (const [view, block] of blocks.entries()) {
-    await source.prepare(block, blocks[view + 1] ?? following);
+    await prepareBatches(source, block, blocks[view + 1] ?? following);
     const rows = batchOf(source, block, blockSize);
     if (!views) return { ...program.evaluate(rows.features, truths), present: rows.present };
     viewOutputs.push(program.answers(rows.features));

@@ -25,7 +25,7 @@ export function timeSection({ report: { secondsByActivity: seconds } }: PageData
     columns: [
       { title: 'activity', cell: (activity) => activityTitles[activity] },
       { title: 'time', isNumber: true, cell: (activity) => durationWithUnits(seconds[activity]) },
-      { title: 'share', isNumber: true, cell: (activity) => shareText(seconds[activity] / total) },
+      { title: 'share', isNumber: true, cell: (activity) => shareText(seconds[activity] / (total || 1)) },
       { title: 'includes', cell: (activity) => descriptions[activity] },
     ],
   });

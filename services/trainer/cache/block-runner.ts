@@ -1,0 +1,74 @@
+// Runs blocks through the frozen layers and caches their rows. A GPU computes a block while the host caches the block
+// before it and loads the one after it.
+
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
+import type { LoadedBlock } from './block-feed.ts';
+import { atPositions } from './block-positions.ts';
+import { addComputed } from './feature-counts.ts';
+import type { FeatureSourceOptions, Route } from './feature-options.ts';
+import { inputLevelName } from './input-level.ts';
+import type { Entry, Level } from './level.ts';
+import { asStored } from './storage-dtype.ts';
+
+export interface BlockRunner {
+  /** On a GPU, the block's rows are kept only during the next call. */
+  run(route: Route, block: LoadedBlock): void;
+  /** Keeps the rows of the block that is still running, if any. */
+  flush(): void;
+}
+
+type RunnerOptions = Pick<
+  FeatureSourceOptions,
+  'level' | 'store' | 'counts' | 'board' | 'blockSize' | 'positionOf' | 'blocksAhead'
+>;
+
+interface Started {
+  readonly route: Route;
+  readonly block: LoadedBlock;
+  readonly read: ReturnType<Route['start']>;
+}
+
+/** `keep` receives the rows of the stage's boundary. Those for later stages go to the store. */
+export function blockRunner(options: RunnerOptions, keep: (entries: readonly Entry[]) => void): BlockRunner {
+  const { level, store, counts, board, blocksAhead } = options;
+  let running: Started | null = null;
+
+  /** Waits for the running block, and returns the host's remaining work on it. */
+  const download = (): (() => void) => {
+    if (!running) return () => undefined;
+    const { route, block, read } = running;
+    running = null;
+    const [boundary, ...intermediate] = read();
+    return () => {
+      for (const [i, rows] of intermediate.entries())
+        store.write(route.passes[i] as Level, entriesOf(block, rows, options));
+      if (level) addComputed(counts, route.from?.name ?? inputLevelName, block.present.filter(Boolean).length);
+      board.tick(block.refs.length);
+      keep(entriesOf(block, asStored(boundary as Float32Array, level), options));
+    };
+  };
+  const flush = (): void => download()();
+  return {
+    run(route, block) {
+      const input = atPositions(block.refs, block.input, options);
+      const keepPrevious = download();
+      try {
+        running = { route, block, read: route.start(input) };
+      } finally {
+        keepPrevious();
+      }
+      if (!blocksAhead) flush();
+    },
+    flush,
+  };
+}
+
+/** The rows of a block's samples, as views of its output. */
+function entriesOf({ refs, present }: LoadedBlock, output: ArrayBufferView, layout: RunnerOptions): Entry[] {
+  const bytes = viewBytes(output);
+  const rowBytes = bytes.length / layout.blockSize;
+  return refs.map((ref, index) => {
+    const start = (layout.positionOf?.(ref) ?? index) * rowBytes;
+    return [ref, present[index] ? bytes.subarray(start, start + rowBytes) : 'bad'];
+  });
+}
