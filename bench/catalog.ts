@@ -15,6 +15,9 @@ export interface Entry {
   readonly accumulates?: boolean;
 }
 
+const measuresGpuSteps = ({ networks, members, tflops, baseline }: BenchmarkOptions): boolean =>
+  [networks, members, tflops, baseline].some((option) => option !== undefined);
+
 export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> = {
   Quality: {
     quality: {
@@ -149,18 +152,21 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       load: async () => (await import('./engine/profile.ts')).benchProfile,
     },
     gpu: {
-      summary: 'Busy time, transfers and memory on a null CUDA driver',
-      note: 'Results accumulate.',
+      summary: 'Whole jobs or single steps on a null CUDA driver',
+      note: 'Whole jobs need 16 GB of disk. The options after --folder measure steps.',
       options: {
-        cases: 'resnet50,distilbert,vjepa2 (whole jobs)',
+        cases: 'resnet50,distilbert,vjepa2',
         folder: 'PATH (keeps the jobs)',
         networks: 'resnet50,distilbert,smollm2,frozen-resnet50,vjepa2,keras',
         members: '1,2',
         tflops: '1 (of the simulated GPU for vjepa2)',
         baseline: 'COMMIT',
       },
-      load: async () => (await import('./engine/gpu.ts')).benchGpu,
-      accumulates: true,
+      load: async (options) =>
+        measuresGpuSteps(options)
+          ? (await import('./engine/gpu.ts')).benchGpu
+          : (await import('./gpus/whole-jobs.ts')).benchWholeJobs,
+      fileSuffix: (options) => (measuresGpuSteps(options) ? '' : '-jobs'),
     },
     'multi-gpu': {
       summary: 'Several simulated GPUs vs. one',

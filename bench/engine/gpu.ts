@@ -1,6 +1,5 @@
-// Real jobs under the null driver (test/gpu/README.md): the GPU's busy time in whole jobs, and the bus traffic, kernel
-// launches, host time and memory of a step. Nothing runs on a GPU:
-// counts and host times are measured, and device times are estimated from the counts.
+// Bus traffic, kernel launches, host time and memory of real jobs under the null driver (test/gpu/README.md). Nothing
+// runs on a GPU: counts and host times are measured, and device times are estimated from the counts.
 
 import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
@@ -14,16 +13,13 @@ import { logsPeaks, peakBytes } from '../../test/gpu/train-workload.ts';
 import { writeWorkload } from '../../test/gpu/workloads.ts';
 import { pythonWith } from '../../test/support/python.ts';
 import { eventsOf, killAll, startThaw, until } from '../../test/support/thaw-process.ts';
-import { wholeJobs } from '../gpus/whole-job-cases.ts';
-import { measureWholeJob, type WholeJobResult, wholeJobLine } from '../gpus/whole-jobs.ts';
-import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { type Checkout, checkOut } from '../harness/checkout.ts';
 import { requirePython } from '../harness/peer.ts';
-import { readResults } from '../harness/result-file.ts';
 import { spreadOf } from '../harness/statistics.ts';
 import { type GpuCase, gpuCases, shards } from './gpu-cases.ts';
 
-export type GpuResult = WholeJobResult | UnitResult | BusyResult | KerasResult;
+export type GpuResult = UnitResult | BusyResult | KerasResult;
 
 /** Medians over the steady steps, blocks or tokens of one trainer. */
 export interface UnitResult extends Cost {
@@ -59,33 +55,24 @@ const threadPerElement = { NULL_GPU_MULTIPROCESSORS: '65535' };
 /** FLOPs (TF32), bytes and launches per millisecond. */
 const a100 = { flops: 156e9, memory: 1555e6, pinned: 25e6, pageable: 10e6, launches: 200 };
 
-/** With `--cases` or `--networks`, only those run, and the recorded results of the others are kept. */
 export async function benchGpu(options: BenchmarkOptions, print: Print): Promise<GpuResult[]> {
   const known = [...Object.keys(gpuCases), 'keras'];
-  const { networks = options.cases ? [] : known, members = [1, 2] } = options;
-  const { cases = options.networks ? [] : Object.keys(wholeJobs) } = options;
+  const { networks = known, members = [1, 2] } = options;
   const unknown = networks.filter((name) => !known.includes(name));
   if (unknown.length > 0) throw new Error(`no case for ${unknown.join(', ')}; expected some of: ${known.join(', ')}`);
   if (members.some((count) => shards % count !== 0)) throw new Error(`--members must divide the ${shards} shards`);
-  const results = new Map((await readResults<GpuResult>('gpu')).map((result) => [keyOf(result), result]));
+  const results: GpuResult[] = [];
   await inFolder(async (folder) => {
-    for await (const result of measureAll(folder, { ...options, cases, networks, members })) {
-      results.set(keyOf(result), result);
+    for await (const result of measureAll(folder, { ...options, networks, members })) {
+      results.push(result);
       print(lineOf(result));
     }
-  }, options.folder);
-  return [...results.values()];
-}
-
-function keyOf(result: GpuResult): string {
-  const { kind, name, version, trainers } = result as Partial<UnitResult>;
-  return [kind, name, version, trainers].join();
+  });
+  return results;
 }
 
 async function* measureAll(folder: string, options: BenchmarkOptions): AsyncGenerator<GpuResult> {
   const { networks = [], members = [], baseline, tflops = 1 } = options;
-  for (const [name, job] of namedCases(wholeJobs, options.cases))
-    yield await measureWholeJob(path.join(folder, `whole-${name}`), name, job);
   const checkouts: Checkout[] = [{ version: 'current', root: repositoryRoot }];
   if (baseline) checkouts.unshift(await checkOut(baseline, folder));
   for (const [name, one] of Object.entries<GpuCase>(gpuCases)) {
@@ -191,7 +178,6 @@ async function measureKeras(folder: string): Promise<KerasResult> {
 
 function lineOf(result: GpuResult): string {
   const [mb, ms] = [(bytes: number) => `${(bytes / 1e6).toFixed(3)} MB`, (time: number) => `${time.toFixed(1)} ms`];
-  if (result.kind === 'job') return wholeJobLine(result);
   if (result.kind === 'busy') {
     const { version, tflops, busyMs, wallMs } = result;
     const share = `${((100 * busyMs) / wallMs).toFixed(1)} %`;

@@ -10,12 +10,12 @@ import { withHostPeak } from '../../test/gpu/host-memory.ts';
 import { nullGpu } from '../../test/gpu/null-gpu.ts';
 import { reportIn } from '../../test/support/determinism.ts';
 import { eventsOf } from '../../test/support/thaw-process.ts';
+import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { runCommand, timedCommand } from '../harness/thaw-run.ts';
 import { timedA100 } from './jobs.ts';
-import type { WholeJob } from './whole-job-cases.ts';
+import { type WholeJob, wholeJobs } from './whole-job-cases.ts';
 
 export interface WholeJobResult {
-  readonly kind: 'job';
   readonly name: string;
   readonly title: string;
   /** From the command to its exit, and the CPU time of all its processes. */
@@ -33,10 +33,20 @@ interface Interval {
   readonly busySeconds: number;
 }
 
-/** The feature cache's default size in a pod. A laptop's depends on its memory. */
-const podCacheMemory = '2Gi';
+/** A pod's default memory, and enough disk for these jobs. A laptop's defaults depend on what it has free. */
+const cache = { memory: '2Gi', disk: '16Gi' };
 
-export async function measureWholeJob(cwd: string, name: string, job: WholeJob): Promise<WholeJobResult> {
+export async function benchWholeJobs(options: BenchmarkOptions, print: Print): Promise<WholeJobResult[]> {
+  const results: WholeJobResult[] = [];
+  for (const [name, job] of namedCases(wholeJobs, options.cases)) {
+    const result = await inFolder((folder) => measureWholeJob(path.join(folder, name), name, job), options.folder);
+    print(lineOf(result));
+    results.push(result);
+  }
+  return results;
+}
+
+async function measureWholeJob(cwd: string, name: string, job: WholeJob): Promise<WholeJobResult> {
   const [out, busyLog] = [path.join(cwd, 'out'), path.join(cwd, 'busy.log')];
   await rm(cwd, { recursive: true, force: true });
   await mkdir(cwd, { recursive: true });
@@ -51,7 +61,7 @@ export async function measureWholeJob(cwd: string, name: string, job: WholeJob):
     model: job.model,
     data,
     train,
-    trainers: { gpus: 1, replicas: 1, cache: { memory: podCacheMemory } },
+    trainers: { gpus: 1, replicas: 1, cache },
   };
   await writeFile(path.join(cwd, 'job.yaml'), JSON.stringify(spec));
   const { env } = await nullGpu(cwd, { ...timedA100(), NULL_GPU_BUSY_LOG: busyLog });
@@ -61,7 +71,6 @@ export async function measureWholeJob(cwd: string, name: string, job: WholeJob):
   const busyUntil = busyTimeline(await readFile(busyLog, 'utf8'));
   const [first, last] = trainingSpan(await readFile(resultFiles(out).events, 'utf8'));
   return {
-    kind: 'job',
     name,
     title: job.title,
     whole: { seconds, busySeconds: busyUntil(Number.POSITIVE_INFINITY), cpuSeconds: processorSeconds },
@@ -89,7 +98,7 @@ function trainingSpan(log: string): [first: number, last: number] {
   return [timeOf(trained) - Object.values(parts).reduce((sum, part) => sum + part, 0), timeOf(tested)];
 }
 
-export function wholeJobLine({ title, whole, training, secondsByActivity, hostBytes }: WholeJobResult): string {
+function lineOf({ title, whole, training, secondsByActivity, hostBytes }: WholeJobResult): string {
   const share = ({ seconds, busySeconds }: Interval): string =>
     `${((100 * busySeconds) / seconds).toFixed(1)} % of ${seconds.toFixed(1)} s`;
   const parts = Object.entries(secondsByActivity).map(([activity, seconds]) => `${activity} ${seconds.toFixed(1)} s`);

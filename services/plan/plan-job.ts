@@ -58,7 +58,7 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
     ...counts,
     ...estimateTimes({ job, graph, weights: source.weights, stages, ...counts }),
     ...(manifest.classes.length > 0 && { classSizes: classSizes(classCounts(manifest)) }),
-    parts: partCounts(samples, { blockSize: blockSizeOf(graph), previousTask }),
+    parts: partCounts(samples, { blockSize: blockSizeOf(graph), previousTask }, job),
     ...(previousTask && { retention: previousTask.plan }),
     ...(prompts && { prompts }),
     maxBadSamples: job.data.maxBadSamples,
@@ -80,10 +80,11 @@ export const handOverBytes = 4 * 1024 * 1024;
 function partCounts(
   { validation, test }: JobPlan['samples'],
   { blockSize, previousTask }: { readonly blockSize: number; readonly previousTask: PreviousTask | null },
+  job: ResolvedJob,
 ): JobPlan['parts'] {
   return {
-    validation: evaluationPartCount(validation, blockSize),
-    test: evaluationPartCount(test, blockSize),
+    validation: evaluationPartCount(validation, blockSize, job),
+    test: evaluationPartCount(test, blockSize, job),
     ...(previousTask && { retention: evaluationPartCount(previousTask.columns.ids.length, blockSize) }),
   };
 }

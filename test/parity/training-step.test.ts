@@ -5,7 +5,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { liveDeviceTensors } from '@thaw/trainer/engine/device/device.ts';
 import { invalidStatistics } from '@thaw/trainer/train/state/batch-statistics.ts';
-import { stateDigest, valuesOf } from '@thaw/trainer/train/state/train-state.ts';
+import { encodeState, stateDigest, valuesOf } from '@thaw/trainer/train/state/train-state.ts';
+import { averagesOf } from '@thaw/trainer/train/state/weight-averages.ts';
 import { type Case, microBatch, optimizers, stateDistances, using } from '../support/opened-step.ts';
 import { relativeDistance } from '../support/tensor-distance.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
@@ -36,6 +37,44 @@ for (const path of ['host', 'device'] as const) {
       });
       assert.equal(liveDeviceTensors(), before);
     });
+
+    it('encodes a snapshot as the state was, while later steps change it', () =>
+      using(path, { ...everything, isSplit: true }, async ({ train, exchange, step, state }) => {
+        await train(1);
+        step.apply(await exchange(), 0.01);
+        const [snapshot, dropped] = [step.snapshot(), step.snapshot()];
+        step.syncState();
+        const expected = encodeState(state);
+        const encoding = snapshot.encode();
+        await train(2);
+        dropped.dispose();
+        assert.deepEqual(await encoding, expected);
+        assert.notDeepEqual(encodeState(state), expected);
+      }));
+
+    it('has a digest that depends on every part of the state, and not on how it got there', () =>
+      using(path, { ...everything, isSplit: true }, async ({ train, step, state }) => {
+        await train(2);
+        const trained = step.digest();
+        step.release();
+        assert.equal(step.digest(), trained);
+        const { value, slots, average } = state.get('backbone/block3_conv/kernel') ?? assert.fail();
+        const { value: mean } = state.get('backbone/block1_bn/moving_mean') ?? assert.fail();
+        const digests = [value, ...slots.values(), average?.values ?? assert.fail(), mean].map((vector) => {
+          step.release();
+          vector.set(vector.slice(-2).reverse(), vector.length - 2);
+          return step.digest();
+        });
+        assert.equal(new Set([trained, ...digests]).size, 6);
+      }));
+
+    it('gives the model the averages', () =>
+      using(path, everything, async ({ train, step, model, state }) => {
+        await train(2);
+        step.useAverages();
+        const averages = averagesOf(state);
+        assert.deepEqual(model.readWeights([...averages.keys()]), averages);
+      }));
 
     it('reports NaN in a gradient and in batch statistics', () =>
       using(path, { batchNorm: 'train' }, async ({ exchange, layout, running }) => {
@@ -98,6 +137,21 @@ describe('the device step beside the host step', { skip }, () => {
         assert.equal(stateDigest(state), alone.digest);
       });
     });
+  }
+
+  for (const when of ['the device has no room', 'an allocation fails']) {
+    it(`moves a snapshot to the host if ${when}`, (context) =>
+      using('device', {}, async ({ exchange, step, state, model }) => {
+        const { caches } = model.device ?? assert.fail();
+        step.apply(await exchange(), 0.01);
+        const before = liveDeviceTensors();
+        if (when === 'the device has no room') context.mock.method(caches, 'room', () => 0);
+        const snapshot = step.snapshot();
+        assert.equal(caches.evict(), when === 'an allocation fails');
+        assert.equal(liveDeviceTensors(), before);
+        step.syncState();
+        assert.deepEqual(await snapshot.encode(), encodeState(state));
+      }));
   }
 
   it('sends nothing of a discarded step', () =>

@@ -62,6 +62,7 @@ export class ModelState implements TrainedStages {
       apply: () => {
         for (const [name, values] of weights) this.#weights.set(name, values);
       },
+      moveToHost: () => undefined,
       dispose: () => weights.clear(),
     };
   }

@@ -27,7 +27,7 @@ import type { ClipsResult } from '../../../bench/video/clips.ts';
 import type { DecodingResult } from '../../../bench/video/decoding.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
 import { comparisonTables } from './comparison-tables.ts';
-import { gpuTables } from './gpu-tables.ts';
+import { gpuJobTables, gpuTables } from './gpu-tables.ts';
 import { localStepsTable, multiGpuTable } from './local-steps-tables.ts';
 import { networkTables } from './network-tables.ts';
 import { qualityTables } from './quality-tables.ts';
@@ -281,6 +281,7 @@ const tables = {
 
 const severalTables: Readonly<Record<string, (results: readonly never[]) => string>> = {
   gpu: gpuTables,
+  'gpu-jobs': gpuJobTables,
   'multi-gpu': multiGpuTable,
   'local-steps': localStepsTable,
   quality: qualityTables,
@@ -296,7 +297,7 @@ export async function benchmarkTables(root: string): Promise<[string, string][]>
       const { benchmark, machine, options, results } = await readResults(root, name);
       const key = path.basename(name, '.json');
       const table = tables[key as keyof typeof tables] as Table<never>;
-      const text = severalTables[benchmark]?.(results) ?? tableOf(table.header, table.rows(results));
+      const text = severalTables[key]?.(results) ?? tableOf(table.header, table.rows(results));
       const command = ['npm run bench --', benchmark, ...Object.entries(options).map(optionText)].join(' ');
       return [
         `benchmark ${key}`,

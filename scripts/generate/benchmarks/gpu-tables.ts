@@ -1,6 +1,8 @@
 // Formats the results of the GPU benchmark. A cell shows the baseline's value, if there is one, and the current one.
 
+import { activities } from '@thaw/common/results/activities.ts';
 import type { GpuResult, UnitResult } from '../../../bench/engine/gpu.ts';
+import type { WholeJobResult } from '../../../bench/gpus/whole-jobs.ts';
 import { tableOf } from '../markdown-table.ts';
 
 type Columns = Readonly<Record<string, (result: UnitResult) => string>>;
@@ -28,6 +30,32 @@ const costs: Columns = {
   'peak device memory, MB': ({ peakBytes }) => megabytes(peakBytes),
   'estimated A100 time, ms': ({ estimatedA100Ms }) => number(estimatedA100Ms),
 };
+
+/** The share of time for which the benchmark reports the necessary CPU cores. */
+const busyShare = 0.85;
+
+export function gpuJobTables(results: readonly WholeJobResult[]): string {
+  const share = ({ seconds, busySeconds }: WholeJobResult['training']): string =>
+    `${((100 * busySeconds) / seconds).toFixed(0)}% of ${seconds.toFixed(0)} s`;
+  const busy = results.map(({ title, whole, training, hostBytes }) => [
+    title,
+    share(whole),
+    share(training),
+    Math.ceil((busyShare * whole.cpuSeconds) / whole.busySeconds),
+    `${(hostBytes.peak / 1e9).toFixed(1)} / ${(hostBytes.requested / 1e9).toFixed(1)}`,
+  ]);
+  const parts = results.map(({ title, secondsByActivity }) => [
+    title,
+    ...activities.map((activity) => secondsByActivity[activity].toFixed(1)),
+  ]);
+  const titles = [
+    'GPU busy, whole command',
+    'first step to end of test',
+    'cores for 85%',
+    'host memory, peak / request, GB',
+  ];
+  return [tableOf(['job', ...titles], busy), tableOf(['seconds', ...activities], parts)].join('\n');
+}
 
 export function gpuTables(results: readonly GpuResult[]): string {
   const units = results.filter((result) => result.kind === 'unit');

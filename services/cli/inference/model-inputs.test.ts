@@ -140,3 +140,23 @@ test('truncation is reported for the truncated text only', async () => {
     cuts.push(one.cut);
   assert.deepEqual(cuts, [cut, undefined]);
 });
+
+test('a GPU gets further requests while it computes one, and a CPU does not', async () => {
+  const samples = Array.from({ length: 12 }, (_, index) => ({ name: '', file: '', rows: [String(index)] }));
+  for (const [device, expected] of [
+    ['GPU', 4],
+    ['CPU', 1],
+  ] as const) {
+    let [open, openMax] = [0, 0];
+    const predict: Inference['predict'] = async (rows) => {
+      openMax = Math.max(openMax, ++open);
+      await new Promise(setImmediate);
+      open -= 1;
+      return rows.map((row) => ({ kind: 'predicted', outputs: Float32Array.of(Number(row)) }));
+    };
+    const inference = { predict, engineClass: { device } as Inference['engineClass'] };
+    const found: unknown[] = [];
+    for await (const { outputs } of computeOutputs(samples, inference, () => undefined, 2)) found.push(outputs?.[0]);
+    assert.deepEqual([found, openMax], [[...samples.keys()], expected]);
+  }
+});

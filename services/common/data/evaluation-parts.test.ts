@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assignParts, evaluationParts, partsOwnedBy } from './evaluation-parts.ts';
+import { assignParts, evaluationPartCount, evaluationParts, partsOwnedBy } from './evaluation-parts.ts';
 
 test('parts cover every row once and start at whole blocks', () => {
   for (const samples of [0, 1, 31, 32, 33, 300, 5000, 70_001]) {
@@ -32,4 +32,17 @@ test('a split has one part per block up to 64, after which later parts are longe
   const sizes = (samples: number) => evaluationParts(samples, 2).map(({ length }) => length);
   assert.deepEqual(sizes(5), [2, 2, 1]);
   assert.deepEqual(sizes(130), [...Array(63).fill(2), 4]);
+});
+
+test('a GPU job has parts of up to 128 samples, as many for each shard', () => {
+  const count = (samples: number, shards: number, gpus = 1) =>
+    evaluationPartCount(samples, 8, { trainers: { gpus }, data: { shards } });
+  assert.deepEqual(
+    [count(2000, 2), count(2000, 3), count(100, 4), count(20, 4), count(0, 4), count(1e5, 2), count(2000, 2, 0)],
+    [16, 18, 4, 3, 0, 64, 64],
+  );
+  assert.deepEqual(
+    evaluationParts(40, 8, 2).map(({ length }) => length),
+    [16, 24],
+  );
 });

@@ -3,13 +3,28 @@
 
 const partsMax = 64;
 
-export function evaluationPartCount(samples: number, blockSize: number): number {
-  return Math.min(partsMax, Math.ceil(samples / blockSize));
+/** A GPU evaluates a part in one batch if it can, and needs about this many samples to outlast the host's launches. */
+const gpuPartSamples = 128;
+
+interface PartitionedJob {
+  readonly trainers: { readonly gpus: number };
+  readonly data: { readonly shards: number };
+}
+
+/** GPU jobs have fewer and larger parts, but at least one for each shard. */
+export function evaluationPartCount(samples: number, blockSize: number, job?: PartitionedJob): number {
+  const parts = Math.min(partsMax, Math.ceil(samples / blockSize));
+  if (!job?.trainers.gpus) return parts;
+  const { shards } = job.data;
+  return Math.min(parts, shards * Math.ceil(samples / gpuPartSamples / shards));
 }
 
 /** The sample indices of each part, in order. */
-export function evaluationParts(samples: number, blockSize: number): number[][] {
-  const parts = evaluationPartCount(samples, blockSize);
+export function evaluationParts(
+  samples: number,
+  blockSize: number,
+  parts = evaluationPartCount(samples, blockSize),
+): number[][] {
   const blocks = Math.ceil(samples / blockSize);
   const start = (part: number): number => Math.min(samples, Math.floor((blocks * part) / parts) * blockSize);
   return Array.from({ length: parts }, (_, part) =>

@@ -158,7 +158,16 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
     },
     snapshotWeights(names) {
       const snapshot = new Map(names.map((name) => [name, tf.keep(shared(value(name)))]));
-      return { apply: () => write(snapshot, shared), dispose: () => tf.dispose([...snapshot.values()]) };
+      return {
+        apply: () => write(snapshot, shared),
+        moveToHost() {
+          for (const [name, tensor] of snapshot) {
+            snapshot.set(name, tf.keep(options.upload(readBack(tensor))));
+            tensor.dispose();
+          }
+        },
+        dispose: () => tf.dispose([...snapshot.values()]),
+      };
     },
     dispose() {
       programs.dispose();

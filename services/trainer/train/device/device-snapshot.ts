@@ -4,6 +4,7 @@
 
 import { freeBytes } from '@thaw/common/system/free-bytes.ts';
 import { type Device, type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
+import type { DeviceCache } from '../../engine/device/device-caches.ts';
 import {
   type HostVectors,
   type PaddedLayout,
@@ -12,6 +13,7 @@ import {
   unpad,
   unpaddedParts,
 } from '../../engine/device/padded-layout.ts';
+import type { WeightsSnapshot } from '../../engine/engine.ts';
 import type { StateSnapshot } from '../state/train-state.ts';
 import { type Chunks, type DeviceMatrix, slicingKernel } from './device-matrix.ts';
 
@@ -55,6 +57,27 @@ export function deviceSnapshots({ device, layout: whole }: DeviceMatrix): Device
       return snapshot;
     },
     dispose: slicing.dispose,
+  };
+}
+
+/** Keeps a snapshot of weights on the device only while there is room for it. */
+export function evictableWeights({ caches }: Device, weights: WeightsSnapshot, bytes: number): WeightsSnapshot {
+  const cache: DeviceCache = {
+    bytes: () => bytes,
+    evict() {
+      caches.delete(cache);
+      weights.moveToHost();
+      return true;
+    },
+  };
+  if (bytes <= caches.room()) caches.add(cache);
+  else weights.moveToHost();
+  return {
+    ...weights,
+    dispose() {
+      caches.delete(cache);
+      weights.dispose();
+    },
   };
 }
 

@@ -22,6 +22,7 @@ import type { LoadBlock } from '../../cache/input-level.ts';
 import { fitText, type StoreFit } from '../../cache/store-fit.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import type { EngineModel, StageProgram, WeightsSnapshot } from '../../engine/engine.ts';
+import { evictableWeights } from '../device/device-snapshot.ts';
 import { deviceStep } from '../device/device-step.ts';
 import { sameBytes } from '../probe/determinism.ts';
 import { updateRunningStatistics } from '../state/batch-statistics.ts';
@@ -225,7 +226,8 @@ export function createStages(options: StagesOptions): Stages {
       const restore = swapWeights(null);
       const weights = model.snapshotWeights(changingNames(entered()));
       restore();
-      return weights;
+      const bytes = entered().layout.length * Float32Array.BYTES_PER_ELEMENT;
+      return model.device ? evictableWeights(model.device, weights, bytes) : weights;
     },
     async evaluating(weights, work) {
       const restore = swapWeights(weights);

@@ -1,7 +1,7 @@
 // The data of a member's epoch. The feature cache is filled before training, as a phase of its own.
 
 import { viewOf } from '@thaw/common/data/epoch-order.ts';
-import { assignParts, evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
+import { assignParts, evaluationPartCount, evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import type { JobContext } from '../stage/job-context.ts';
@@ -39,7 +39,8 @@ export async function fillFeatures(work: FillWork): Promise<void> {
 
 /** The samples of a split that this member will evaluate, unless the membership changes first. */
 function evaluatedRefs({ context, generation, self }: FillWork, set: 'validation' | 'test'): SampleRef[] {
-  const parts = evaluationParts(context.manifest.sets[set].ids.length, blockSizeOf(context.graph));
+  const [samples, blockSize] = [context.manifest.sets[set].ids.length, blockSizeOf(context.graph)];
+  const parts = evaluationParts(samples, blockSize, evaluationPartCount(samples, blockSize, context.job));
   const owned = partsOwnedBy(self, assignParts(parts.length, generation.members.length), parts);
   return [...owned.values()].flat().map((index) => ({ set, index, view: 0 }));
 }

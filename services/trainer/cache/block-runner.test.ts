@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
+import { blockRunner } from './block-runner.ts';
+import { noFeatureCounts } from './feature-counts.ts';
+import type { Route } from './feature-options.ts';
+import { featureStore } from './feature-store.ts';
+import { memoryRows } from './memory-rows.ts';
+
+/** Runs blocks of one sample, whose feature is its byte. The block with byte 0 fails to start. */
+function journalOf(bytes: readonly number[], blocksAhead: number | undefined): string[] {
+  const journal: string[] = [];
+  const route: Route = {
+    from: null,
+    passes: [],
+    start([byte = 0]) {
+      if (byte === 0) throw new Error('full');
+      journal.push(`start ${byte}`);
+      return () => {
+        journal.push(`read ${byte}`);
+        return [Float32Array.of(byte)];
+      };
+    },
+  };
+  const [store, counts, board] = [featureStore(memoryRows(0)), noFeatureCounts(), progressBoard(newBoardBuffer())];
+  const runner = blockRunner({ level: null, store, counts, board, blockSize: 1, blocksAhead }, (entries) => {
+    for (const [, row] of entries) journal.push(`keep ${row === 'bad' ? row : new Float32Array(row.slice().buffer)}`);
+  });
+  try {
+    for (const index of bytes) {
+      const refs = [{ set: 'train' as const, index, view: 0 }];
+      runner.run(route, { refs, input: Uint8Array.of(index), present: [true], lost: [] });
+    }
+  } catch {
+    journal.push('failed');
+  }
+  runner.flush();
+  return journal;
+}
+
+it('keeps the rows of a block while a GPU computes the next', () => {
+  assert.deepEqual(journalOf([1, 2], 4), ['start 1', 'read 1', 'start 2', 'keep 1', 'read 2', 'keep 2']);
+});
+
+it('keeps the rows of a block at once on a CPU', () => {
+  assert.deepEqual(journalOf([1, 2], undefined), ['start 1', 'read 1', 'keep 1', 'start 2', 'read 2', 'keep 2']);
+});
+
+it('keeps the rows of a block when the next one fails', () => {
+  assert.deepEqual(journalOf([1, 0], 4), ['start 1', 'read 1', 'keep 1', 'failed']);
+});
