@@ -2,28 +2,28 @@
 // the command to the exported model.
 
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cpus } from 'node:os';
 import path from 'node:path';
 import type { ActivitySeconds } from '@thaw/common/results/activities.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import type { PlanSummary } from '@thaw/coordinator/plan-summary.ts';
-import { withHostPeak } from '../../test/gpu/host-memory.ts';
+import { hostEstimateFor, withHostPeak } from '../../test/gpu/host-memory.ts';
 import { nullGpu } from '../../test/gpu/null-gpu.ts';
 import { reportIn } from '../../test/support/determinism.ts';
 import { eventsOf } from '../../test/support/thaw-process.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
-import { runCommand, timedCommand } from '../harness/thaw-run.ts';
+import { runCommand } from '../harness/thaw-run.ts';
 import { timedA100 } from './jobs.ts';
 import { type WholeJob, wholeJobs } from './whole-job-cases.ts';
 
 export interface WholeJobResult {
   readonly name: string;
   readonly title: string;
-  /** From the command to its exit, and the CPU time of all its processes. */
+  /** From the command to its exit, and the machine's CPU time meanwhile. */
   readonly whole: Interval & { readonly cpuSeconds: number };
   /** From the first step to the end of the test. */
   readonly training: Interval;
   readonly secondsByActivity: ActivitySeconds;
-  /** The trainer's peak, and what its pod would request. */
+  /** The trainer's peak, and what its pod would request on a node of this size. */
   readonly hostBytes: { readonly peak: number; readonly requested: number };
 }
 
@@ -61,23 +61,28 @@ async function measureWholeJob(cwd: string, name: string, job: WholeJob): Promis
     model: job.model,
     data,
     train,
-    trainers: { gpus: 1, replicas: 1, cache },
+    trainers: { gpus: 1, replicas: 1, max: 1, cache },
   };
   await writeFile(path.join(cwd, 'job.yaml'), JSON.stringify(spec));
   const { env } = await nullGpu(cwd, { ...timedA100(), NULL_GPU_BUSY_LOG: busyLog });
-  const running = timedCommand(['run', 'job.yaml', '--out', out], { cwd, env });
-  const [{ seconds, processorSeconds }, peak] = await withHostPeak(out, running);
-  const plan = JSON.parse((await runCommand(['plan', 'job.yaml', '--json'], { cwd, env })).stdout) as PlanSummary;
+  const cpuBefore = machineCpuSeconds();
+  const [{ seconds }, peak] = await withHostPeak(out, runCommand(['run', 'job.yaml', '--out', out], { cwd, env }));
+  const cpuSeconds = machineCpuSeconds() - cpuBefore;
   const busyUntil = busyTimeline(await readFile(busyLog, 'utf8'));
   const [first, last] = trainingSpan(await readFile(resultFiles(out).events, 'utf8'));
   return {
     name,
     title: job.title,
-    whole: { seconds, busySeconds: busyUntil(Number.POSITIVE_INFINITY), cpuSeconds: processorSeconds },
+    whole: { seconds, busySeconds: busyUntil(Number.POSITIVE_INFINITY), cpuSeconds },
     training: { seconds: last - first, busySeconds: busyUntil(last) - busyUntil(first) },
     secondsByActivity: (await reportIn(out)).secondsByActivity as ActivitySeconds,
-    hostBytes: { peak, requested: plan.trainer.memoryBytes },
+    hostBytes: { peak, requested: await hostEstimateFor(cwd, env) },
   };
+}
+
+/** Unlike the times of a process's children, this includes decoders that nobody waits for. */
+function machineCpuSeconds(): number {
+  return cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys, 0) / 1000;
 }
 
 /** Returns the GPU's busy seconds up to a Unix time. */

@@ -50,11 +50,11 @@ export function gpuFeeding(prepared: PreparedJob): GpuFeeding {
   return { referenceGpu: referenceGpu.name, decodeSeconds, gpuSeconds, cores, requestedCores, cappedBy };
 }
 
-/** Memory of the data loader on a large node: a pod without a CPU limit uses all cores, whatever it requests. */
-export function loaderBytes(prepared: PreparedJob): number {
+/** Memory of the data loader. A pod without a CPU limit uses all cores of its node, whatever it requests. */
+export function loaderBytes(prepared: PreparedJob, cores = loaderCoresMax): number {
   const modality = modalityOf(prepared.job.task);
   const [blockSize, rowBytes] = [blockSizeOf(prepared.graph), inputValues(prepared)];
-  const { threads, decoders, blocksAhead } = loaderLayout({ modality, cores: loaderCoresMax, blockSize, rowBytes });
+  const { threads, decoders, blocksAhead } = loaderLayout({ modality, cores, blockSize, rowBytes });
   const samples = Math.min(blocksAhead * blockSize, (prepared.plan.windows ?? prepared.plan.samples).train);
   const processes = modality.opensFiles ? Math.min(samples, threads * decoders) : 0;
   const downloaded = Math.min(downloadedBytesMax, samples * meanFileBytes(prepared));

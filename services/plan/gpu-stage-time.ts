@@ -44,7 +44,7 @@ export interface GpuStageTime extends StepTime {
   readonly steps: number;
   /** Decoding the samples and filling the feature cache. */
   readonly featureSeconds: number;
-  /** Validating one epoch and storing its state. */
+  /** Validating one epoch. Its state is stored in the background. */
   readonly epochEndSeconds: number;
   /** The whole stage. */
   readonly seconds: number;
@@ -69,7 +69,11 @@ export function gpuStageTime(prepared: PreparedJob, index: number, group: GpuGro
     ...step,
     featureSeconds,
     epochEndSeconds,
-    seconds: featureSeconds + steps * step.stepSeconds + Math.ceil(steps / plan.stepsPerEpoch) * epochEndSeconds,
+    seconds:
+      featureSeconds +
+      steps * step.stepSeconds +
+      Math.ceil(steps / plan.stepsPerEpoch) * epochEndSeconds +
+      stageEndSecondsOf(planned),
   };
 }
 
@@ -123,9 +127,13 @@ function featureSecondsOf(prepared: PreparedJob, index: number, { gpus, topology
 }
 
 function epochEndSecondsOf(prepared: PreparedJob, planned: PreparedStage, { gpus }: GpuGroup): number {
-  const parameters = planned.trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
-  const stateBytes = 4 * parameters * (1 + stateVectors(planned));
   const samples = prepared.plan.samples.validation / Math.min(gpus, prepared.job.data.shards);
   const validationSeconds = samples * gpuInferenceSeconds(prepared, planned.partition.suffix);
-  return validationSeconds + jobCosts.epochEndSeconds + stateBytes * jobCosts.epochEndSecondsPerStateByte;
+  return validationSeconds + jobCosts.epochEndSeconds;
+}
+
+/** The job waits for a stage's last state to be stored. */
+function stageEndSecondsOf(planned: PreparedStage): number {
+  const parameters = planned.trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
+  return 4 * parameters * (1 + stateVectors(planned)) * jobCosts.storeSecondsPerStateByte;
 }

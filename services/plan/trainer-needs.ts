@@ -7,6 +7,7 @@ import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
 import { diskCacheBytesDefault } from '@thaw/common/job/resolved-job.ts';
 import type { WeightSpec } from '@thaw/common/layers/layer.ts';
+import { loaderCoresMax } from '@thaw/common/modalities/loader-layout.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { needsInputAgain, prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
@@ -16,10 +17,13 @@ import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
 import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { largestLive, outputsOf, withLossPositions } from './activation-sizes.ts';
 import { gpuFeeding, loaderBytes } from './gpu-feeding.ts';
+import { gpuHostBytes } from './gpu-host-memory.ts';
+import { inputValues } from './gpu-times.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { totalTestViews } from './total-test-views.ts';
@@ -41,8 +45,6 @@ const fedCopies = 3;
 const engineVectors = 4;
 /** Number of gradient-sized vectors that the all-reduce keeps, including the parts and sums of two steps. */
 const exchangeVectors = 5;
-/** A GPU holds the activations. In their place, the host gets at most this much for input batches and CUDA's libraries. */
-const gpuHostBytesMax = 2e9;
 /** Default limit of the in-memory feature cache of a trainer on a cluster. */
 const featureBytesMax = 2 * 2 ** 30;
 /** Disk space for what the engine unpacks, for logs, and for a video that is being decoded. */
@@ -69,7 +71,8 @@ export function trainerSlotsIn(
   return Math.max(1, Math.min(processors, Math.floor((memoryBytes - overheadBytes) / needs.memoryBytes)));
 }
 
-export function trainerNeeds(prepared: PreparedJob): TrainerNeeds {
+/** `cores` is the number of CPU cores on which a GPU's data loader runs. By default, it is as large as it can be. */
+export function trainerNeeds(prepared: PreparedJob, cores = loaderCoresMax): TrainerNeeds {
   const { job, graph } = prepared;
   const stages = prepared.stages.map((stage) => stageBytes(prepared, stage));
   const weights = floatBytes * parametersOf(graph.layers);
@@ -80,7 +83,8 @@ export function trainerNeeds(prepared: PreparedJob): TrainerNeeds {
   const hasGpu = job.trainers.gpus > 0;
   return {
     processors: hasGpu ? gpuFeeding(prepared).requestedCores : job.trainers.threads,
-    memoryBytes: Math.max(...stages.map(({ memoryBytes }) => memoryBytes)) + (hasGpu ? loaderBytes(prepared) : 0),
+    memoryBytes:
+      Math.max(...stages.map(({ memoryBytes }) => memoryBytes)) + (hasGpu ? loaderBytes(prepared, cores) : 0),
     featureBytes: Math.max(...stages.map(({ featureBytes }) => featureBytes)),
     // Downloaded weights, and states waiting for upload to the coordinator.
     scratchBytes: temporaryBytes + 4 * weights + cachedBytes,
@@ -93,13 +97,20 @@ export function trainerNeeds(prepared: PreparedJob): TrainerNeeds {
  */
 export function stageBytes(
   prepared: PreparedJob,
-  { stage, partition, plan }: PreparedStage,
+  planned: PreparedStage,
 ): { readonly memoryBytes: number; readonly featureBytes: number } {
+  const { stage, partition, plan } = planned;
   const { job } = prepared;
   const graph = withLossPositions(prepared);
   // Ranking the blocks takes the gradients of all of them.
   const gradientTensors = selectTrainable(graph, withEveryBlock(stage, graph).select).tensors;
   const gradientBytes = gradientTensors.reduce((sum, { shape }) => sum + elementsOf(shape), 0) * floatBytes;
+  const levelBytes = cachedSamples(prepared, viewsUsed(prepared, plan)) * cachedSampleBytes(prepared, partition);
+  const featureBytes = Math.min(levelBytes, job.trainers.cache?.memoryBytes ?? featureBytesMax);
+  if (job.trainers.gpus > 0) {
+    const sampleBytes = cachedSampleBytes(prepared, partition);
+    return { memoryBytes: gpuHostBytes(prepared, planned, { gradientBytes, featureBytes, sampleBytes }), featureBytes };
+  }
   const hostedShards = Math.ceil(job.data.shards / job.trainers.min);
   const optimizerSlots = 2;
   const emaCopies = stage.emaDecay === null ? 0 : 1;
@@ -111,13 +122,18 @@ export function stageBytes(
   const prefix = block * largestLive(graph, partition.prefix);
   const evaluation = block * largestLive(graph, partition.suffix);
   const step = 2 * stage.microBatch * floatBytes * outputsOf(graph, partition.suffix) + engineVectors * gradientBytes;
-  const working = Math.min(Math.max(prefix, evaluation, step), job.trainers.gpus > 0 ? gpuHostBytesMax : Infinity);
-  const levelBytes = cachedSamples(prepared, viewsUsed(prepared, plan)) * sampleBytesAt(graph, partition);
-  const featureBytes = Math.min(levelBytes, job.trainers.cache?.memoryBytes ?? featureBytesMax);
+  const working = Math.max(prefix, evaluation, step);
   return {
     memoryBytes: processBytes + weightBytes(prepared, gradientTensors) + state + exchange + working + featureBytes,
     featureBytes,
   };
+}
+
+/** The bytes of a sample in the memory cache. A GPU reads pixels as bytes in a stage without frozen layers. */
+function cachedSampleBytes(prepared: PreparedJob, partition: PreparedStage['partition']): number {
+  const { trainers, task } = prepared.job;
+  const isDecoded = trainers.gpus > 0 && !prefixComputes(partition) && !modalityOf(task).canBeInline;
+  return isDecoded ? inputValues(prepared) : sampleBytesAt(prepared.graph, partition);
 }
 
 /** Memory of all weights in all their copies. `trained`: the tensors that the stage trains. */

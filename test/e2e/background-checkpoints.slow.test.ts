@@ -1,4 +1,4 @@
-// Kills a trainer or the coordinator while a checkpoint is being uploaded, on the device path. Epochs are shorter than
+// Kills a trainer, the coordinator or the whole run while a checkpoint is being uploaded, on the device path. Epochs are shorter than
 // an upload and each is the best so far, so uploads run back to back and some are skipped. KILLS sets the number of runs.
 
 import assert from 'node:assert/strict';
@@ -23,6 +23,7 @@ const [improvingEpochs, epochs] = [24, 30];
 const spec = {
   model: { head: [{ globalAveragePooling: {} }, dense, dense] },
   data: { shards: 2 },
+  trainers: { max: 2 },
   train: {
     microBatch: 32,
     optimizer: { adam: { learningRate: 1e-3 } },
@@ -42,6 +43,7 @@ const spec = {
 const cases = [
   { role: 'trainer', trainers: 2 },
   { role: 'coordinator', trainers: 2 },
+  { role: 'all', trainers: 1 },
   { role: 'trainer', trainers: 1 },
   { role: 'coordinator', trainers: 1 },
 ] as const;
@@ -72,18 +74,15 @@ it('ends with the same weights and metrics after kill -9 during an upload', {
     const out = path.join(cwd, `killed-${index}`);
     const thaw = await startThaw(run(out, trainers), { cwd, env });
     await until(thaw, () => thaw.stdout().includes('epochTrained'));
-    const victim = random.pick((await thaw.family()).filter((one) => one.role === role));
+    const victims = (await thaw.family()).filter((one) => one.role === role);
     const epoch = await duringUpload(thaw, out, random.between(1, improvingEpochs - 4));
-    process.kill(victim.pid, 'SIGKILL');
-    let ended = await thaw.ended;
-    if (ended.status !== 0) {
-      await killAll(thaw);
-      ended = await runThaw(['run', '--resume', out, '--json'], { cwd, env });
-    }
+    if (role === 'all') await killAll(thaw);
+    else process.kill(random.pick(victims).pid, 'SIGKILL');
+    const ended = await (role === 'all' ? runThaw(['run', '--resume', out, '--json'], { cwd, env }) : thaw.ended);
     assert.equal(ended.status, 0, ended.said);
     const report = await reportIn(out);
     context.diagnostic(`${role} of ${trainers} killed after ${epoch} epochs: ${JSON.stringify(report.resumes ?? {})}`);
-    assert.ok(report.generations > 1, 'the kill interrupted training');
+    assert.ok(report.generations > 1 || ended.stdout.includes('coordinatorReplaced'), 'the kill had no effect');
     assertBitwiseIdentical(report, expected);
   }
 });

@@ -1,7 +1,12 @@
 // Measures the host memory of a run's first trainer, as a pod would be charged for it.
 
 import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
+import { prepareJob } from '@thaw/plan/prepare-job.ts';
+import { trainerNeeds } from '@thaw/plan/trainer-needs.ts';
 import { eventsOf } from '../support/thaw-process.ts';
 
 const pollMilliseconds = 200;
@@ -14,6 +19,18 @@ export async function withHostPeak<T>(out: string, running: Promise<T>): Promise
     peakBytes = Math.max(peakBytes, statusBytes(pid, 'VmHWM'), treeBytes(pid));
   }, pollMilliseconds);
   return [await running.finally(() => clearInterval(timer)), peakBytes];
+}
+
+/** The host memory that `thaw plan` estimates for the folder's job, with the data loader of this machine. */
+export async function hostEstimateFor(folder: string, env: NodeJS.ProcessEnv): Promise<number> {
+  const jobText = readFileSync(path.join(folder, 'job.yaml'), 'utf8');
+  const prepared = await prepareJob({
+    jobText,
+    fileName: 'job.yaml',
+    baseDir: folder,
+    cacheDirectory: cacheDirectory(env),
+  });
+  return trainerNeeds(prepared, usableCpuCores()).memoryBytes;
 }
 
 function treeBytes(pid: number): number {

@@ -6,20 +6,27 @@ import { it } from 'node:test';
 import type { PlanSummary } from '@thaw/coordinator/plan-summary.ts';
 import { runThaw } from '../support/thaw-process.ts';
 import { fullSizeWorkloads } from './full-size.ts';
-import { withHostPeak } from './host-memory.ts';
+import { hostEstimateFor, withHostPeak } from './host-memory.ts';
 import { aGpuJob, logsPeaks, peakBytes, trainOnGpu } from './train-workload.ts';
 
 for (const [name, workload] of Object.entries(fullSizeWorkloads)) {
-  it(`${name}: the estimate is within 25 % of the peak`, async (context) => {
-    const job = await aGpuJob(context, workload, logsPeaks);
+  it(`${name}: the estimates fit the peaks`, async (context) => {
+    const job = await aGpuJob(context, { ...workload, trainers: { max: 1 } }, logsPeaks);
     const [, hostPeak] = await withHostPeak(job.out, trainOnGpu(job));
-    const { gpuMemoryBytes, stages, trainer } = JSON.parse(
+    const { gpuMemoryBytes, stages } = JSON.parse(
       (await runThaw(['plan', 'job.yaml', '--json'], job)).stdout,
     ) as Required<PlanSummary>;
-    // The estimate leaves out the evictable features. These datasets are small, so nearly all of them are resident.
-    const peak = (await peakBytes(job)) - (stages[0]?.cacheBytes ?? 0);
-    context.diagnostic(`estimate ${Math.round(gpuMemoryBytes / 1e6)} MB, peak ${Math.round(peak / 1e6)} MB`);
-    context.diagnostic(`host ${JSON.stringify(trainer)} peak ${hostPeak} ${JSON.stringify(stages[0])}`);
-    assert.ok(Math.abs(gpuMemoryBytes / peak - 1) <= 0.25);
+    const { cacheBytes = 0, gradientBytes = 0, epochsMax = 1 } = stages[0] ?? {};
+    // The estimate leaves out what is evictable: the features of these small datasets, and an earlier epoch's state.
+    const peak = (await peakBytes(job)) - cacheBytes - (epochsMax > 1 ? 3 * gradientBytes : 0);
+    const hostEstimate = await hostEstimateFor(job.cwd, job.env);
+    const megabytes = (...bytes: number[]): string => bytes.map((one) => Math.round(one / 1e6)).join(' / ');
+    context.diagnostic(
+      `estimate / peak in MB: GPU ${megabytes(gpuMemoryBytes, peak)}, host ${megabytes(hostEstimate, hostPeak)}`,
+    );
+    assert.ok(Math.abs(gpuMemoryBytes / peak - 1) <= 0.25, 'the GPU estimate is within 25 % of the peak');
+    // The smallest jobs leave most of the allowance for NVIDIA's libraries unused.
+    const hostMax = Math.max(1.5 * hostPeak, hostPeak + 0.6e9);
+    assert.ok(hostEstimate >= hostPeak && hostEstimate <= hostMax, 'the host estimate is 1 to 1.5 times the peak');
   });
 }

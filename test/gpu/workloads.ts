@@ -37,12 +37,14 @@ export interface Workload {
   readonly stages?: readonly Fields[];
   /** Further fields of `train`. */
   readonly train?: Fields;
+  /** Further fields of `trainers`. */
+  readonly trainers?: Fields;
 }
 
 /** Writes the workload's files and `job.yaml`, a job for one trainer on a GPU. */
 export async function writeWorkload(
   folder: string,
-  { task, model, data, train, stages = [head, all] }: Workload,
+  { task, model, data, train, trainers, stages = [head, all] }: Workload,
 ): Promise<void> {
   await data.write(folder);
   await model.write(folder);
@@ -51,7 +53,7 @@ export async function writeWorkload(
     model: model.fields,
     data: { shards: 2, ...data.fields },
     train: { microBatch: 2, schedule: { stages }, ...train },
-    trainers: { gpus: 1, replicas: 1 },
+    trainers: { gpus: 1, replicas: 1, ...trainers },
     snapshot: { everySeconds: 86_400 },
     output: { formats: ['safetensors'] },
   };

@@ -65,6 +65,6 @@ export const jobCosts = {
   /** Sending the model's float32 weights to one trainer. */
   startSecondsPerWeightByte: 4e-9,
   epochEndSeconds: 0.1,
-  /** Downloading, hashing and storing the training state at the end of an epoch. */
-  epochEndSecondsPerStateByte: 4.6e-9,
+  /** Downloading, hashing and storing the training state at the end of a stage. */
+  storeSecondsPerStateByte: 4.6e-9,
 } as const;

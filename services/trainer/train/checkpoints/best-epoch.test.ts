@@ -17,7 +17,11 @@ function aMember() {
   const weights = { applied: [] as number[], disposed: [] as number[] };
   const snapshotWeights = () => {
     const { changes } = state;
-    return { apply: () => void weights.applied.push(changes), dispose: () => void weights.disposed.push(changes) };
+    return {
+      apply: () => void weights.applied.push(changes),
+      moveToHost: () => undefined,
+      dispose: () => void weights.disposed.push(changes),
+    };
   };
   const best = createBestEpoch(
     {

@@ -1,0 +1,51 @@
+// Estimates the host memory of a trainer with a GPU, without its data loader. Activations and gradients are on the GPU.
+// The constants were measured under the null driver (test/gpu/memory.gpu.ts, `npm run bench -- gpu`). Pure.
+
+import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
+import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { gpuBytesNeeded } from './gpu-batches.ts';
+import { stateVectors } from './gpu-memory.ts';
+import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+
+/** Node.js, TensorFlow and its compilers, and 0.3 GB for NVIDIA's libraries, which the null driver does not load. */
+const processBytes = 1.25e9;
+/** Gradient-sized vectors: the state's values, the engine's, and the determinism check's, with their pinned buffers. */
+const trainableCopies = 5;
+/** Gradient-sized vectors of the all-reduce. */
+const exchangeCopies = 4;
+/** Without room on the GPU, the host holds the waiting checkpoint and the best epoch beside the running upload. */
+const spilledStates = 2;
+/** The allocator's overhead on cached rows. */
+const featureOverhead = 1.15;
+/** Batches that are being loaded, assembled, staged or collected as garbage, in steps. */
+const batchCopies = 16;
+const batchBytesMax = 1e9;
+
+export interface StageSizes {
+  readonly gradientBytes: number;
+  /** The in-memory feature cache, and one sample in it. */
+  readonly featureBytes: number;
+  readonly sampleBytes: number;
+}
+
+export function gpuHostBytes(prepared: PreparedJob, planned: PreparedStage, sizes: StageSizes): number {
+  const { data, trainers } = prepared.job;
+  const { gradientBytes, featureBytes, sampleBytes } = sizes;
+  const stateBytes = gradientBytes * (1 + stateVectors(planned));
+  const hasRoom = gpuBytesNeeded(prepared, planned) + spilledStates * stateBytes <= referenceGpu.memoryBytes;
+  const states = stateBytes * (hasRoom ? 1 : 1 + spilledStates);
+  const vectors = gradientBytes * (trainableCopies + (trainers.max > 1 ? exchangeCopies : 0));
+  const batches = Math.min(batchBytesMax, batchCopies * data.shards * planned.stage.microBatch * sampleBytes);
+  return Math.ceil(processBytes + weightBytes(prepared) + states + vectors + featureOverhead * featureBytes + batches);
+}
+
+/** The pretrained weights, which are mapped in the dtype of their file. */
+function weightBytes({ graph, weights }: PreparedJob): number {
+  return graph.layers
+    .flatMap((layer) => layer.weights)
+    .reduce((sum, { name, shape }) => {
+      const isHalf = (storedFormOf(weights.get(name) ?? {})?.type ?? 'F32') !== 'F32';
+      return sum + elementsOf(shape) * (isHalf ? 2 : 4);
+    }, 0);
+}
