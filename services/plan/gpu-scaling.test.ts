@@ -143,7 +143,9 @@ test('memory with local steps does not grow with the shards', async () => {
     const stage = prepared.stages[0] as PreparedStage;
     return { host: stageBytes(prepared, stage).memoryBytes, gpu: gpuMemoryBytes(prepared, stage) };
   };
-  assert.deepEqual(await memory(2, 8, 1e8), await memory(16, 8, 1e8));
+  const [two, sixteen] = [await memory(2, 8, 1e8), await memory(16, 8, 1e8)];
+  assert.equal(two.gpu, sixteen.gpu);
+  assert.ok(sixteen.host - two.host < 1e6, 'only the batches grow');
   const [few, many] = [await memory(2, 1, 1e8), await memory(16, 1, 1e8)];
   assert.ok(many.host > few.host && many.gpu > few.gpu);
   // Per vector: Adam's two slots, the working copy of three, the gradient and the int32 sum. The update copies

@@ -132,6 +132,7 @@ function goodTrainer(): TrainerScript {
   let epoch = -1;
   let appliedStep = 0;
   return {
+    stateAfter: stateOf,
     async answer(directive: Directive__Output, trainer) {
       const { train, evaluate, store, finish, halt, generation } = directive;
       const self = generation?.members.findIndex(({ incarnation }) => incarnation === trainer.incarnation) ?? -1;

@@ -15,6 +15,8 @@ export interface TrainerScript {
   readonly probeDigest?: string;
   /** The progress that it reports every second. The default is idle. */
   readonly heartbeat?: () => Heartbeat;
+  /** The encoded state after an epoch, which the trainer uploads if the epoch is the best. */
+  stateAfter?(epoch: number): Uint8Array;
   /** Returns the response to a directive, or null for none. */
   answer(directive: Directive__Output, trainer: ScriptedTrainer): Promise<Omit<Report, 'term' | 'revision'> | null>;
 }
@@ -90,6 +92,7 @@ export class ScriptedTrainer {
     this.send({ ack: { term: directive.term, revision: directive.revision } });
     if (directive.revision <= this.#revision) return;
     this.#revision = directive.revision;
+    await this.#uploadBest(directive);
     const result = await this.#script.answer(directive, this);
     if (result) this.send({ report: { term: directive.term, revision: directive.revision, ...result } });
     if (directive.finish) {
@@ -99,6 +102,13 @@ export class ScriptedTrainer {
       this.#session.close();
       this.#blobs.close();
     }
+  }
+
+  async #uploadBest({ best, generation, revision }: Directive__Output): Promise<void> {
+    if (best?.member === undefined || generation?.members[best.member]?.incarnation !== this.incarnation) return;
+    const { epoch } = best;
+    const stored = await this.store(this.#script.stateAfter?.(epoch) ?? Buffer.from(`epoch ${epoch}`));
+    this.send({ bestStored: { revision, epoch, ...stored } });
   }
 
   async #welcomed(welcome: Welcome__Output): Promise<void> {

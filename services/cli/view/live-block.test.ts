@@ -42,7 +42,7 @@ const moments = {
   'training the first epoch': until(during('compute', 0, 0)),
   'training a later stage': until(during('compute', 2, 1)),
   validating: until(during('evaluate', 0, 1)),
-  storing: until(during('Storing', 0, 2)),
+  storing: until(during('Storing', 0, 3)),
   exporting: until(({ update }) => update.status?.state === 'Exporting'),
 };
 

@@ -18,9 +18,9 @@ function aSource(budgetBytes: number) {
   const program = {
     partition: { boundary: ['byte'], boundaryFloats: 1 },
     // An engine may write each block over the one before.
-    features(input: Uint8Array) {
+    startFeatures(input: Uint8Array) {
       output.set(input);
-      return output;
+      return () => [output];
     },
   } as unknown as StageProgram;
   const counts = noFeatureCounts();

@@ -2,6 +2,7 @@
 
 import { evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
 import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
@@ -70,7 +71,9 @@ async function evaluate(
   const { ids, videos } = columnsOf(context.manifest, set);
   const { program, features } = set === 'retention' ? previousTaskOf(runtime) : runtime;
   const blockSize = blockSizeOf(context.graph);
-  const all = evaluationParts(ids.length, blockSize, work.partOwners.length);
+  const [blocks, owners] = [Math.ceil(ids.length / blockSize), work.partOwners.length];
+  invariant(owners <= blocks && (owners > 0 || blocks === 0), `${blocks} evaluation blocks, ${owners} owners`);
+  const all = evaluationParts(ids.length, blockSize, owners);
   // The temperature and thresholds are fitted with the same test-time views that inference uses.
   const usesTestViews = set === 'test' || work.temperatures.length > 0 || work.isForThresholds;
   const views = usesTestViews ? context.job.data.testViews : undefined;

@@ -138,7 +138,7 @@ test('a member evaluates its own parts with the given state, including the previ
     rows.push((await ask(evaluation('validation', changes))).features?.memoryHits);
   }
   assert.deepEqual(rows, [3, 6, 6], 'what is fitted to the result sees both test views');
-  await assert.rejects(ask(evaluation('test', { partOwners: [0, 0] })), /1 evaluation parts, 2 owners/);
+  await assert.rejects(ask(evaluation('test', { partOwners: [0, 0] })), /1 evaluation blocks, 2 owners/);
 });
 
 test('blocks are measured over all shards, and nothing is trained by it', { skip }, async (context) => {

@@ -11,6 +11,6 @@ test('an admitted trainer receives the locations of all artifacts', () => {
   assert.deepEqual(welcomeMessage(state, 'nats://here'), {
     ...{ uid: '01TEST', name: 'digits', term: 1, runToken: 'f'.repeat(16), natsUrl: 'nats://here' },
     ...{ jobDigest: job, graphDigest: graph, oldGraphDigest: 'sha256:old', manifestDigest: manifest },
-    ...{ weightsDigests: weights, dataRoot, sharedFolder: '/shared' },
+    ...{ weightsDigests: weights, dataRoot, sharedFolder: '/shared', stageGpuBytes: [] },
   });
 });

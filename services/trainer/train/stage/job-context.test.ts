@@ -49,7 +49,7 @@ async function fetched(context: TestContext, more: Weights, changes: Partial<Wel
   } as unknown as CommsLink;
   const welcome = {
     ...{ jobDigest: 'job', graphDigest: 'graph', manifestDigest: 'manifest', weightsDigests: ['drawn', 'more'] },
-    ...{ oldGraphDigest: '', dataRoot: '/data', sharedFolder: '', ...changes },
+    ...{ oldGraphDigest: '', dataRoot: '/data', sharedFolder: '', stageGpuBytes: [], ...changes },
   } as Welcome__Output;
   return fetchJob(link, welcome, { log: { warn: () => undefined }, cacheDirectory });
 }
@@ -61,7 +61,7 @@ const filled = (value: number, length: number): Tensor => ({
 
 test('a job has no previous-task model or shared folder unless the welcome names them', async (context) => {
   const { source, manifest, shards, ...rest } = await fetched(context, new Map());
-  assert.deepEqual(rest, { job, graph: JSON.parse(JSON.stringify(graph)), dataRoot: '/data' });
+  assert.deepEqual(rest, { job, graph: JSON.parse(JSON.stringify(graph)), dataRoot: '/data', stageGpuBytes: [] });
   assert.deepEqual(
     [source.size, manifest.classes, shards.map(({ length }) => length)],
     [randomWeights(graph).size, ['only'], [2, 1]],

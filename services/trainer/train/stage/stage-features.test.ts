@@ -54,7 +54,7 @@ async function through(boundaries: readonly Boundary[], given: Given = {}) {
   };
   const prefixProgram = (pass: PrefixPass) => {
     seen.open += 1;
-    return { run: () => run(pass), dispose: () => seen.open-- };
+    return { start: () => () => run(pass), dispose: () => seen.open-- };
   };
   const factory = stageFeatures({
     context: {
@@ -90,6 +90,7 @@ async function through(boundaries: readonly Boundary[], given: Given = {}) {
     const program = {
       partition,
       features: () => run({ from: null, targets: [partition] })[0],
+      startFeatures: () => () => run({ from: null, targets: [partition] }),
     } as unknown as StageProgram;
     const callbacks = { checkCanceled: async () => undefined, onFull: () => undefined };
     const { source, dispose } = factory.open({ index, stages }, { program, oldTask: null }, callbacks);

@@ -86,6 +86,7 @@ export function anEpoch(options: Options = {}) {
   const program = {
     partition: { boundary: ['input'], boundaryFloats: 1 },
     features: (input: Uint8Array) => Float32Array.from(input),
+    startFeatures: (input: Uint8Array) => () => [Float32Array.from(input)],
   } as unknown as StageProgram;
   const loadBlock = async (refs: readonly SampleRef[]) => {
     seen.loaded.push(...refs.map(({ index }) => index));
@@ -184,6 +185,7 @@ function aContext(options: Options): JobContext {
       task: 'imageClassification',
       train: { seed, classWeights, mixup, cutmix },
       data: { views, augment: [] },
+      trainers: { gpus: 0 },
     },
     manifest: {
       sets: { train: { ids: rows.map((i) => `sample ${i}`), labels: rows }, ...evaluated(validation) },
