@@ -104,14 +104,7 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   const concerns = concernsOf(measured);
   const baseReport = { ...measured, ...(concerns.length > 0 && { concerns }) };
   const advice = adviceFor(prepared.job, baseReport, prepared.hasPreset);
-  const { columns, ignore, testViews } = prepared.job.data;
-  const { labelForm } = prepared;
-  const datasetFields = {
-    ...(columns && { columns }),
-    ...(ignore && { ignore }),
-    ...(labelForm !== undefined && { labelForm }),
-  };
-  const report = { ...baseReport, ...(testViews && { testViews }), ...datasetFields, ...(advice && { advice }) };
+  const report = { ...baseReport, ...datasetFields(prepared), ...(advice && { advice }) };
   const plain = withoutPackedAttention(withoutAdapters(withoutStandardization(prepared.graph)));
   const { job, manifest, tokenizer, transformersConfig } = prepared;
   const model: ExportableModel = {
@@ -152,6 +145,16 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   await writeFileAtomic(files.page, page, 'writing the HTML report');
   await writeJsonAtomic(files.report, timed, 'writing the report');
   return { weightsDigest: facts.weightsDigest };
+}
+
+function datasetFields({ job, labelForm }: PreparedJob) {
+  const { columns, ignore, testViews } = job.data;
+  return {
+    ...(testViews && { testViews }),
+    ...(columns && { columns }),
+    ...(ignore && { ignore }),
+    ...(labelForm !== undefined && { labelForm }),
+  };
 }
 
 function withActivities(report: Report, { activitySeconds: before }: JobState, exportSeconds: number): Report {

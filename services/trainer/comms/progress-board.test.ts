@@ -56,7 +56,7 @@ it('reports the seconds in the current phase, and the total per phase', (context
 /** Runs each action for a second, and returns the activities on which another thread sees time spent. */
 function secondsAfter(context: TestContext, actions: readonly ((board: ProgressBoard) => void)[]) {
   let now = 0;
-  context.mock.method(performance, 'now', () => now);
+  const clock = context.mock.method(performance, 'now', () => now);
   const buffer = newBoardBuffer();
   const writer = progressBoard(buffer);
   for (const act of actions) {
@@ -64,6 +64,8 @@ function secondsAfter(context: TestContext, actions: readonly ((board: ProgressB
     now += 1000;
   }
   const entries = Object.entries(progressBoard(buffer).activitySeconds());
+  // A second mock in the same test would otherwise restore this one.
+  clock.mock.restore();
   return Object.fromEntries(
     entries.flatMap(([activity, seconds]) => (seconds ? [[activity, Math.round(seconds)]] : [])),
   );

@@ -21,7 +21,7 @@ test('each sample is read from its byte and time range, and scored against its o
   };
   const program = {
     partition: { prefix: [], boundary: ['input'], boundaryFloats: 1 },
-    features: (rows: Uint8Array) => Float32Array.from(rows),
+    startFeatures: (rows: Uint8Array) => () => [Float32Array.from(rows)],
     evaluate: (features: Float32Array) => ({ answers: features, losses: features }),
     counting: () => ({ add: (_: unknown, { label }: { label: unknown }) => judged.push(label), counts: () => ({}) }),
   };

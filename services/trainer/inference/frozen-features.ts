@@ -84,15 +84,20 @@ export async function frozenFeatures(
  * this process's CPU time, so a busy machine does not make a model look slower.
  */
 function timed(program: StageProgram, seconds: number[], isOnGpu: boolean): StageProgram {
+  const features = (rows: Uint8Array): Float32Array => {
+    const [began, usedBefore] = [performance.now(), process.cpuUsage()];
+    const computed = program.features(rows);
+    const elapsedSeconds = (performance.now() - began) / 1000;
+    const { user, system } = process.cpuUsage(usedBefore);
+    seconds.push(isOnGpu ? elapsedSeconds : Math.min(elapsedSeconds, (user + system) / 1e6));
+    return computed;
+  };
   return {
     ...program,
-    features(rows) {
-      const [began, usedBefore] = [performance.now(), process.cpuUsage()];
-      const features = program.features(rows);
-      const elapsedSeconds = (performance.now() - began) / 1000;
-      const { user, system } = process.cpuUsage(usedBefore);
-      seconds.push(isOnGpu ? elapsedSeconds : Math.min(elapsedSeconds, (user + system) / 1e6));
-      return features;
+    features,
+    startFeatures(rows) {
+      const computed = features(rows);
+      return () => [computed];
     },
   };
 }

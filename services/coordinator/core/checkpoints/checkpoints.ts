@@ -4,7 +4,7 @@
 
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
 import { noSums } from '@thaw/common/evaluation/step-metrics.ts';
-import { uploadLagMax } from '@thaw/common/wire/upload-lag.ts';
+import { uploadLagMax } from '@thaw/common/schedule/upload-lag.ts';
 import type { Plan } from '@thaw/proto/gen/thaw/v1/Plan.ts';
 import type { SnapshotTaken__Output } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
 import { chosenMembers } from '../membership/choose-members.ts';

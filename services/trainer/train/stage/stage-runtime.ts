@@ -21,8 +21,7 @@ import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { LoadBlock } from '../../cache/input-level.ts';
 import { fitText, type StoreFit } from '../../cache/store-fit.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
-import type { EngineModel, StageProgram, WeightsSnapshot } from '../../engine/engine.ts';
-import { evictableWeights } from '../device/device-snapshot.ts';
+import type { EngineModel, StageProgram } from '../../engine/engine.ts';
 import { deviceStep } from '../device/device-step.ts';
 import { sameBytes } from '../probe/determinism.ts';
 import { updateRunningStatistics } from '../state/batch-statistics.ts';
@@ -40,10 +39,11 @@ import {
   valuesOf,
 } from '../state/train-state.ts';
 import type { UpdateRule } from '../state/update-rule.ts';
-import { averagesOf, settleAverages } from '../state/weight-averages.ts';
+import { settleAverages } from '../state/weight-averages.ts';
 import { hostStep } from '../step/host-step.ts';
 import type { TrainingStep } from '../step/training-step.ts';
 import type { BatchSource } from './batch-source.ts';
+import { type OpenedWeights, snapshotEvaluated, withEvaluated } from './evaluated-weights.ts';
 import { type JobContext, programOptions, sumBitsOf } from './job-context.ts';
 import { openPreviousTask, type PreviousTaskProgram } from './previous-task.ts';
 import type { StageFeatures, StageFeaturesFactory } from './stage-features.ts';
@@ -157,21 +157,16 @@ export function createStages(options: StagesOptions): Stages {
     return isEntered(trainState, selectTrainable(context.graph, select).tensors, { optimizer, stage: index });
   };
 
+  const opened = (): OpenedWeights => ({
+    model,
+    state,
+    step: current?.step,
+    names: current ? changingNames(current.runtime) : [],
+  });
+
   const entered = (): StageRuntime => {
     invariant(current !== null, 'no stage has been entered');
     return current.runtime;
-  };
-
-  /** Gives the model these weights or else the averages, and returns a function that undoes it. */
-  const swapWeights = (weights: WeightsSnapshot | null): (() => void) => {
-    const before = model.snapshotWeights(weights ? changingNames(entered()) : [...averagesOf(state).keys()]);
-    if (weights) weights.apply();
-    else if (current) current.step.useAverages();
-    else model.writeWeights(averagesOf(state));
-    return () => {
-      before.apply();
-      before.dispose();
-    };
   };
 
   const replaceState = (restored: TrainState): void => {
@@ -222,21 +217,8 @@ export function createStages(options: StagesOptions): Stages {
     },
     arrived: publish,
     snapshot: () => current?.step.snapshot() ?? snapshotOf(state),
-    snapshotWeights() {
-      const restore = swapWeights(null);
-      const weights = model.snapshotWeights(changingNames(entered()));
-      restore();
-      const bytes = entered().layout.length * Float32Array.BYTES_PER_ELEMENT;
-      return model.device ? evictableWeights(model.device, weights, bytes) : weights;
-    },
-    async evaluating(weights, work) {
-      const restore = swapWeights(weights);
-      try {
-        return await work();
-      } finally {
-        restore();
-      }
-    },
+    snapshotWeights: () => snapshotEvaluated(opened()),
+    evaluating: (weights, work) => withEvaluated(opened(), weights, work),
     encodedLength: () => encodedLength(state),
     changes: () => changes,
     digest() {
