@@ -52,7 +52,7 @@ it('follows a run to its end', { skip: browser ? false : 'no chromium on PATH' }
       await page.show({ width, height: 900, scheme });
       assert.ok((await page.evaluate<number>('document.documentElement.scrollWidth')) <= width);
     }
-    play.reportAll().reportAll().reportAll();
+    play.reportAll().reportAll();
     await run.write();
     await shows(page, /Loss\n.*1 done, at most 2/s);
     assert.equal(await page.evaluate('document.querySelector("#events details").open'), true);
