@@ -18,8 +18,10 @@ const exchangeCopies = 4;
 const spilledStates = 2;
 /** The allocator's overhead on cached rows. */
 const featureOverhead = 1.15;
-/** Batches that are being loaded, assembled, staged or collected as garbage, in steps. */
-const batchCopies = 16;
+/** A micro-batch is assembled, copied to TensorFlow and staged for its upload. */
+const microBatchCopies = 3;
+/** Rows that are decoded or read from disk are also prefetched and collected as garbage. Counted in steps. */
+const streamedCopies = 16;
 const batchBytesMax = 1e9;
 
 export interface StageSizes {
@@ -27,16 +29,19 @@ export interface StageSizes {
   /** The in-memory feature cache, and one sample in it. */
   readonly featureBytes: number;
   readonly sampleBytes: number;
+  /** Whether steps get decoded samples, or features that do not fit in that cache. */
+  readonly isStreamed: boolean;
 }
 
 export function gpuHostBytes(prepared: PreparedJob, planned: PreparedStage, sizes: StageSizes): number {
   const { data, trainers } = prepared.job;
-  const { gradientBytes, featureBytes, sampleBytes } = sizes;
+  const { gradientBytes, featureBytes, sampleBytes, isStreamed } = sizes;
   const stateBytes = gradientBytes * (1 + stateVectors(planned));
   const hasRoom = gpuBytesNeeded(prepared, planned) + spilledStates * stateBytes <= referenceGpu.memoryBytes;
   const states = stateBytes * (hasRoom ? 1 : 1 + spilledStates);
   const vectors = gradientBytes * (trainableCopies + (trainers.max > 1 ? exchangeCopies : 0));
-  const batches = Math.min(batchBytesMax, batchCopies * data.shards * planned.stage.microBatch * sampleBytes);
+  const copies = isStreamed ? streamedCopies * data.shards : microBatchCopies;
+  const batches = Math.min(batchBytesMax, copies * planned.stage.microBatch * sampleBytes);
   return Math.ceil(processBytes + weightBytes(prepared) + states + vectors + featureOverhead * featureBytes + batches);
 }
 

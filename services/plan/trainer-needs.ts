@@ -109,7 +109,9 @@ export function stageBytes(
   const featureBytes = Math.min(levelBytes, job.trainers.cache?.memoryBytes ?? featureBytesMax);
   if (job.trainers.gpus > 0) {
     const sampleBytes = cachedSampleBytes(prepared, partition);
-    return { memoryBytes: gpuHostBytes(prepared, planned, { gradientBytes, featureBytes, sampleBytes }), featureBytes };
+    const isStreamed = levelBytes > featureBytes || !prefixComputes(partition);
+    const sizes = { gradientBytes, featureBytes, sampleBytes, isStreamed };
+    return { memoryBytes: gpuHostBytes(prepared, planned, sizes), featureBytes };
   }
   const hostedShards = Math.ceil(job.data.shards / job.trainers.min);
   const optimizerSlots = 2;

@@ -36,8 +36,9 @@ export async function hostEstimateFor(folder: string, env: NodeJS.ProcessEnv): P
 function treeBytes(pid: number): number {
   const threads = orElse(() => readdirSync(`/proc/${pid}/task`), []);
   const children = threads.flatMap((thread) => textOf(`/proc/${pid}/task/${thread}/children`).match(/\d+/g) ?? []);
+  const command = textOf(`/proc/${pid}/cmdline`);
   // A child shares its parent's pages until it executes a program, and most of its files with its siblings.
-  const own = children.map(Number).filter((child) => textOf(`/proc/${child}/comm`) !== textOf(`/proc/${pid}/comm`));
+  const own = children.map(Number).filter((child) => textOf(`/proc/${child}/cmdline`) !== command);
   return own.reduce((sum, child) => sum + statusBytes(child, 'RssAnon'), statusBytes(pid, 'VmRSS'));
 }
 
