@@ -137,15 +137,15 @@ test('a round sends four bytes per parameter, also with int16', async () => {
 });
 
 test('memory with local steps does not grow with the shards', async () => {
-  const memory = async (shards: number, localSteps: number, parameters: number) => {
-    const size = { shards, width: 1, parameters: [parameters], train: { localSteps, microBatch: 2 } };
+  const memory = async (shards: number, localSteps: number, parameters: number, microBatch = 2) => {
+    const size = { shards, width: 1, parameters: [parameters], train: { localSteps, microBatch } };
     const prepared = await aLargeGpuJob(folder, size);
     const stage = prepared.stages[0] as PreparedStage;
     return { host: stageBytes(prepared, stage).memoryBytes, gpu: gpuMemoryBytes(prepared, stage) };
   };
   const [two, sixteen] = [await memory(2, 8, 1e8), await memory(16, 8, 1e8)];
   assert.equal(two.gpu, sixteen.gpu);
-  assert.ok(sixteen.host - two.host < 1e6, 'only the batches grow');
+  assert.equal(sixteen.host, (await memory(2, 8, 1e8, 16)).host, 'host memory is equal for the same global batch');
   const [few, many] = [await memory(2, 1, 1e8), await memory(16, 1, 1e8)];
   assert.ok(many.host > few.host && many.gpu > few.gpu);
   // Per vector: Adam's two slots, the working copy of three, the gradient and the int32 sum. The update copies

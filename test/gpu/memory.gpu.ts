@@ -25,8 +25,7 @@ for (const [name, workload] of Object.entries(fullSizeWorkloads)) {
       `estimate / peak in MB: GPU ${megabytes(gpuMemoryBytes, peak)}, host ${megabytes(hostEstimate, hostPeak)}`,
     );
     assert.ok(Math.abs(gpuMemoryBytes / peak - 1) <= 0.25, 'the GPU estimate is within 25 % of the peak');
-    // The smallest jobs leave most of the allowance for NVIDIA's libraries unused.
-    const hostMax = Math.max(1.5 * hostPeak, hostPeak + 0.6e9);
+    const hostMax = 1.5 * hostPeak;
     assert.ok(hostEstimate >= hostPeak && hostEstimate <= hostMax, 'the host estimate is 1 to 1.5 times the peak');
   });
 }
