@@ -2,7 +2,7 @@
 // The constants were measured under the null driver (test/gpu/memory.gpu.ts, `npm run bench -- gpu`). Pure.
 
 import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
-import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
+import { isStoredAsHalf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { gpuBytesNeeded } from './gpu-batches.ts';
 import { stateVectors } from './gpu-memory.ts';
@@ -50,7 +50,7 @@ function weightBytes({ graph, weights }: PreparedJob): number {
   return graph.layers
     .flatMap((layer) => layer.weights)
     .reduce((sum, { name, shape }) => {
-      const isHalf = (storedFormOf(weights.get(name) ?? {})?.type ?? 'F32') !== 'F32';
+      const isHalf = isStoredAsHalf(weights.get(name));
       return sum + elementsOf(shape) * (isHalf ? 2 : 4);
     }, 0);
 }

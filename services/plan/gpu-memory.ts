@@ -10,7 +10,7 @@ import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
-import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
+import { isStoredAsHalf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { largestLive, withLossPositions } from './activation-sizes.ts';
 import { chunkShares } from './gpu-tensors.ts';
@@ -85,7 +85,7 @@ function optimizerSlots(optimizer: Optimizer): number {
 /** Frozen weights stored in 16 bits stay in 16 bits, and are converted one at a time. */
 function weightBytes({ graph, weights }: PreparedJob, { trainable }: PreparedStage): number {
   const trained = new Set(trainable.map(({ name }) => name));
-  const isHalf = (name: string): boolean => (storedFormOf(weights.get(name) ?? {})?.type ?? 'F32') !== 'F32';
+  const isHalf = (name: string): boolean => isStoredAsHalf(weights.get(name));
   const halfPrecisionSizes = graph.layers
     .flatMap((layer) => layer.weights)
     .flatMap(({ name, shape }) => (isHalf(name) && !trained.has(name) ? [elementsOf(shape)] : []));

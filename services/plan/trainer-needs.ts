@@ -18,7 +18,7 @@ import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
+import { isStoredAsHalf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { largestLive, outputsOf, withLossPositions } from './activation-sizes.ts';
 import { gpuFeeding, loaderBytes } from './gpu-feeding.ts';
@@ -142,7 +142,7 @@ function cachedSampleBytes(prepared: PreparedJob, partition: PreparedStage['part
 function weightBytes({ graph, weights, stages }: PreparedJob, trained: readonly Pick<WeightSpec, 'name'>[]): number {
   const fed = new Set([...fedWeights(graph), ...trained.map(({ name }) => name)]);
   const changing = new Set([...trained, ...stages.flatMap(({ trainable }) => trainable)].map(({ name }) => name));
-  const isHalf = (name: string): boolean => (storedFormOf(weights.get(name) ?? {})?.type ?? 'F32') !== 'F32';
+  const isHalf = (name: string): boolean => isStoredAsHalf(weights.get(name));
   let floats = 0;
   // A mapped weight of 16 bits is converted for each use.
   let converted = 0;

@@ -61,6 +61,11 @@ export function storedFormOf(tensor: object): StoredForm | undefined {
   return forms.get(tensor);
 }
 
+/** Whether the tensor is stored with 16 bits per value. */
+export function isStoredAsHalf(tensor: object | undefined): boolean {
+  return (storedFormOf(tensor ?? {})?.type ?? 'F32') !== 'F32';
+}
+
 /** Caches the last two materialized tensors, so that a loop over `tensor.data[i]` materializes each only once. */
 let recent: { readonly tensor: Tensor; readonly data: Float32Array }[] = [];
 
