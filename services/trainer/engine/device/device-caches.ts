@@ -1,6 +1,5 @@
-// Shares a device's spare memory among caches: features, and snapshots of the training state. They give it back when
-// an allocation fails, but must not get that far: without room for its workspace, cuDNN silently switches to an algorithm
-// that rounds differently.
+// Shares a device's spare memory among caches: features, and snapshots of the training state. Caches leave room for
+// the training step, including cuDNN's workspace, and are evicted if an allocation still fails.
 
 export interface DeviceMemory {
   /** Excludes all that TensorFlow's allocator has ever taken, which is up to twice the peak of any earlier stage. */
