@@ -4,7 +4,7 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeClipModel, writeImageModel } from '../../../test/support/fixtures/clip-models.ts';
+import { writeClipModel } from '../../../test/support/fixtures/clip-models.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
 import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';
@@ -48,10 +48,8 @@ it('takes samples for clips where the model was made for them, and passes on wha
   const { folder, world, open } = await aFolder(context);
   await writeClipModel(path.join(folder, 'clips'), 'VideoMAE');
   assert.equal((await open('clips')).task, 'videoClassification');
-  await writeImageModel(path.join(folder, 'vit'));
-  await writeFiles(folder, { 'vit/preprocessor_config.json': '{"size": 32, "resample": 2}' });
-  await open('vit');
-  assert.match(world.stderrText(), /^warning: .* bilinear.* bicubic$/m);
+  await open('builtin:mobilenetV2', ['model.weights.none={}', 'model.input.size=32']);
+  assert.match(world.stderrText(), /^warning: .* random weights/m);
 });
 
 it('buckets texts from 16 tokens up to a limit, if that is below the context length', async (context) => {

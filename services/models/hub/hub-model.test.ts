@@ -47,12 +47,12 @@ test('a model records its origin: commit, license and the digest of each downloa
   assert.deepEqual([inputShapeOf(graph), graph.layers.at(-1)?.outputShape, warnings], [[8, 8, 3], [2], undefined]);
 });
 
-test('a model without a classifier opens at the job’s size, with the warnings of its processor', async (context) => {
+test('a model without a classifier opens at the job’s size, without warnings', async (context) => {
   const { options } = await hubWith(context, swinFiles());
   const { graph, warnings } = await openModelSource('hf:owner/net', { ...options, inputShape: [16, 8, 3] });
   assert.deepEqual(inputShapeOf(graph), [16, 8, 3]);
   assert.ok(graph.layers.every(({ path }) => path !== 'backbone/predictions'));
-  assert.match(warnings?.join('\n') ?? '', /^hf:owner\/net .*bilinear.*bicubic$/);
+  assert.equal(warnings, undefined);
 });
 
 test('a language model opens with its tokenizer, and offline with a warning', async (context) => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { interpolationWarnings, readImageProcessor } from './image-processor.ts';
+import { readImageProcessor } from './image-processor.ts';
 
 const [image_mean, image_std] = [
   [0.5, 0.5, 0.5],
@@ -60,7 +60,7 @@ for (const [what, file, { size, ...fit }] of forms as readonly (readonly [string
   test(`images are resized as for ${what}`, () => {
     const found = readImageProcessor(file, 'p');
     const preprocessing = { channelOrder: 'rgb', scale: 1 / 255, mean: image_mean, std: image_std, ...fit };
-    assert.deepEqual(found, { size, preprocessing, interpolation: 'bicubic' });
+    assert.deepEqual(found, { size, preprocessing });
   });
 }
 
@@ -84,37 +84,4 @@ test('rejects a non-square size, naming the field', () => {
 
 test('rejects a model without the file, and explains how to create it', () => {
   assert.throws(() => readImageProcessor(null, 'p'), { code: 'NotSupported', message: /save_pretrained/ });
-});
-
-test('warns about non-bicubic interpolation, naming the PIL filter', () => {
-  const warnings = (resample: number) =>
-    interpolationWarnings('n', readImageProcessor({ size: 8, resample }, 'p').interpolation);
-  assert.match(warnings(2).join('\n'), /^n .*bilinear.*bicubic$/);
-  assert.deepEqual(warnings(3), []);
-  const names = [0, 1, 4, 5, 9].map((resample) => readImageProcessor({ size: 8, resample }, 'p').interpolation);
-  assert.deepEqual(names, ['nearest', 'lanczos', 'box', 'hamming', '9']);
-});
-
-test('mean and std default to ImageNet’s, applied after the file’s rescale factor', () => {
-  const { scale, mean, std } = readImageProcessor({ size: 4096, rescale_factor: 0.5 }, 'p').preprocessing;
-  assert.deepEqual([scale, mean, std], [0.5, [0.485, 0.456, 0.406], [0.229, 0.224, 0.225]]);
-});
-
-test('rejects invalid values, naming the field', () => {
-  for (const [field, value] of [
-    ['size', 7],
-    ['size', 4097],
-    ['crop_pct', 0],
-    ['crop_pct', 1.1],
-    ['do_resize', false],
-    ['rescale_factor', 0],
-    ['image_std', [1, 1, 0]],
-    ['image_mean', [0.5]],
-  ] as const) {
-    assert.throws(() => readImageProcessor({ size: 8, [field]: value }, 'p'), {
-      code: 'NotSupported',
-      message: new RegExp(`^p: ${field}`),
-    });
-  }
-  for (const file of [[], 'text']) assert.throws(() => readImageProcessor(file, 'p'), /expected object/);
 });

@@ -10,8 +10,6 @@ export interface ImageProcessor {
   /** Height and width of the model's input images, in pixels. */
   readonly size: number;
   readonly preprocessing: DeclaredSettings;
-  /** Name of the interpolation used to resize images in pretraining. */
-  readonly interpolation: string;
 }
 
 export const pixelCount = z.int().min(8).max(4096);
@@ -38,14 +36,11 @@ const processorSchema = z.object({
     .number()
     .gt(0)
     .default(1 / 255),
-  resample: z.int().default(3),
   image_mean: channels.default([0.485, 0.456, 0.406]),
   image_std: deviations.default([0.229, 0.224, 0.225]),
 });
 type Processor = z.infer<typeof processorSchema>;
 
-/** PIL's resampling filters, indexed by their number in PIL. */
-const interpolations = ['nearest', 'lanczos', 'bilinear', 'bicubic', 'box', 'hamming'];
 /** Size in pixels from which ConvNext's processor squashes images instead of cropping them. */
 const squashedFrom = 384;
 
@@ -60,7 +55,7 @@ export function readImageProcessor(file: unknown, what: string): ImageProcessor 
     const [issue] = error.issues;
     throw new ThawError('NotSupported', `${what}: ${issue?.path.join('.')}: ${issue?.message}`);
   }
-  const { do_normalize: isNormalized, image_mean: mean, image_std: std, rescale_factor: scale, resample } = data;
+  const { do_normalize: isNormalized, image_mean: mean, image_std: std, rescale_factor: scale } = data;
   const { size, ...fit } = isConvNextProcessor(data) ? fitOfConvNext(data) : fitOfOthers(data);
   return {
     size,
@@ -71,7 +66,6 @@ export function readImageProcessor(file: unknown, what: string): ImageProcessor 
       std: isNormalized ? std : [1, 1, 1],
       ...fit,
     },
-    interpolation: interpolations[resample] ?? String(resample),
   };
 }
 
@@ -100,14 +94,6 @@ export function requireKnownProcessor(file: unknown, what: string): void {
 function withoutNulls(file: unknown): unknown {
   if (typeof file !== 'object' || file === null || Array.isArray(file)) return file;
   return Object.fromEntries(Object.entries(file).filter(([, value]) => value !== null));
-}
-
-/** Returns a warning if the model `name` was pretrained with a different interpolation than Thaw uses. */
-export function interpolationWarnings(name: string, interpolation: string): string[] {
-  if (interpolation === 'bicubic') return [];
-  return [
-    `${name} was pretrained with ${interpolation} interpolation; no change is needed, but code that runs the exported model should resize as Thaw does, with bicubic`,
-  ];
 }
 
 /** How an image is resized and cropped to the model's input size. */

@@ -39,7 +39,7 @@ test('a bare backbone loads without its prefix, ignoring buffers and unused tens
   });
   assert.deepEqual([inputShapeOf(graph), graph.output], [[8, 12, 3], 'backbone/features']);
   assert.deepEqual([digest, torchModules?.get('predictions')], [digestOfModel(graph, weights), { name: 'classifier' }]);
-  assert.match(warnings?.join() ?? '', /^file:\. .*bilinear/);
+  assert.equal(warnings, undefined);
 });
 
 test('a transformers model needs its image processor config', async (context) => {

@@ -2,7 +2,7 @@
 
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
-import { interpolationWarnings, readImageProcessor } from '../hub/image-processor.ts';
+import { readImageProcessor } from '../hub/image-processor.ts';
 import { digestOfModel } from '../sources/model-digest.ts';
 import { readModelJson } from '../sources/model-file.ts';
 import type { ModelSource } from '../sources/model-source.ts';
@@ -26,7 +26,7 @@ export async function openTorchModel<File extends { readonly file: string }>(
   const { what, inputShape = [] } = options;
   const { build, kind, classes, processor, prefix } = readTorchConfig(await readModelJson(config.file), what);
   const file = await fetch('preprocessor_config.json');
-  const { size, preprocessing, interpolation } =
+  const { size, preprocessing } =
     processor ?? readImageProcessor(file && (await readModelJson(file.file)), `${what}: preprocessor_config.json`);
   const [height = size, width = size] = inputShape.slice(-3);
   // Reject an unsupported image size before the weights are downloaded.
@@ -38,7 +38,6 @@ export async function openTorchModel<File extends { readonly file: string }>(
   const withClassifier = build({ height, width, classes: Math.max(1, classes) });
   const built = isClassifier ? withClassifier : backbone;
   const weights = readTorchWeights(built, tensors, what);
-  const warnings = interpolationWarnings(what.replace(/^spec\.model\.source: /, ''), interpolation);
   return {
     graph: built.graph,
     weights,
@@ -49,7 +48,6 @@ export async function openTorchModel<File extends { readonly file: string }>(
     origin: `the ${kind} model ${what}`,
     kind,
     files: [config, ...(file ? [file] : []), ...read.files],
-    ...(warnings.length > 0 && { warnings }),
   };
 }
 

@@ -28,7 +28,7 @@ function read(config: unknown): object {
 
 test('a timm config gives the architecture, classes, image size and preprocessing', () => {
   const preprocessing = { ...pixels, resize: 'crop', cropFraction: 0.95 };
-  const processor = { size: 224, preprocessing, interpolation: 'bicubic' };
+  const processor = { size: 224, preprocessing };
   assert.deepEqual(read(ofTimm), { kind: 'resnet18', classes: 1000, processor });
 });
 
@@ -49,7 +49,7 @@ test('a transformers config gives the architecture, and defaults to two classes'
 test("omitted fields have timm's defaults, and model_args may repeat the image size", () => {
   const short = { ...ofTimm, model_args: { img_size: 224 }, pretrained_cfg: { input_size: [3, 224, 224], mean, std } };
   const preprocessing = { ...pixels, resize: 'crop', cropFraction: 0.875 };
-  assert.deepEqual(readTorchConfig(short, 'm').processor, { size: 224, preprocessing, interpolation: 'bicubic' });
+  assert.deepEqual(readTorchConfig(short, 'm').processor, { size: 224, preprocessing });
 });
 
 test("a bottleneck of transformers has a quarter of its block's channels, rounded down", () => {

@@ -31,7 +31,6 @@ const timmSchema = z.object({
     input_size: z
       .tuple([z.literal(3), pixelCount, pixelCount])
       .refine(([, height, width]) => height === width, 'expected a square'),
-    interpolation: z.string().default('bicubic'),
     crop_pct: cropFraction.default(0.875),
     crop_mode: z.enum(cropModes).default('center'),
     mean: channels,
@@ -82,13 +81,13 @@ function timmSettings(kind: string, config: unknown, what: string): Pick<TorchCo
     const found = `${kind} with custom model_args (${changed.join(', ')})`;
     throw new ThawError('NotSupported', `${what}: found ${found}; expected timm's defaults. ${onnxHint}`);
   }
-  const { mean, std, crop_pct: cropPct, crop_mode: mode, interpolation, input_size: shape } = pretrained;
+  const { mean, std, crop_pct: cropPct, crop_mode: mode, input_size: shape } = pretrained;
   const uncroppedMode = mode === 'border' ? 'pad' : 'squash';
   // Squashing followed by cropping would be another mode, but images wide enough for that to matter are rare.
   const isCropped = mode === 'center' || (mode === 'squash' && cropPct < 1);
   const fit = isCropped ? ({ resize: 'crop', cropFraction: cropPct } as const) : ({ resize: uncroppedMode } as const);
   const preprocessing = { channelOrder: 'rgb', scale: 1 / 255, mean, std, ...fit } as const;
-  return { classes, processor: { size: shape[1], preprocessing, interpolation } };
+  return { classes, processor: { size: shape[1], preprocessing } };
 }
 
 function read<T>(schema: z.ZodType<T>, config: unknown, what: string): T {

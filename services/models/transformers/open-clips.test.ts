@@ -75,7 +75,7 @@ test('older models use the image processor file name, and a processor config is 
     older?.files.map(({ name }) => name),
     ['config.json', 'preprocessor_config.json', 'model.safetensors'],
   );
-  assert.match(older?.warnings?.join() ?? '', /^hf:a\/b .*bilinear/);
+  assert.equal(older?.warnings, undefined);
   await assert.rejects(openWith({}), /: preprocessor_config\.json: .*not found/);
   await assert.rejects(
     openWith({ 'video_preprocessor_config.json': 'odd.json' }),

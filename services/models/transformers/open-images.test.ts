@@ -19,7 +19,7 @@ test('a ViT without a processor has the size of its configuration, and leaves pr
   assert.deepEqual([inputShapeOf(graph), preprocessing === undefined], [[48, 48, 3], false]);
 });
 
-test('a ViT uses the job’s frame size, and warns about a different interpolation', async (context) => {
+test('a ViT uses the job’s frame size, and needs no warning about its interpolation', async (context) => {
   const folder = await temporaryFolder(context);
   await writeImageModel(folder);
   await writeFile(path.join(folder, 'preprocessor_config.json'), JSON.stringify({ size: 32, resample: 2 }));
@@ -32,5 +32,5 @@ test('a ViT uses the job’s frame size, and warns about a different interpolati
     files.map(({ file }) => path.basename(file)),
     ['config.json', 'preprocessor_config.json', 'model.safetensors'],
   );
-  assert.match(warnings?.join() ?? '', /^hf:a\/b .*bilinear/);
+  assert.equal(warnings, undefined);
 });

@@ -9,7 +9,7 @@ import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { detrConfig } from '../detr/detr-config.ts';
 import { openDetr } from '../detr/open-detr.ts';
-import { interpolationWarnings, readImageProcessor } from '../hub/image-processor.ts';
+import { readImageProcessor } from '../hub/image-processor.ts';
 import { lastName } from '../keras/stored-layer.ts';
 import { digestOfModel } from '../sources/model-digest.ts';
 import { readModelJson } from '../sources/model-file.ts';
@@ -134,16 +134,14 @@ async function openForImages<File extends { readonly file: string }>(
   const file = await fetch('preprocessor_config.json');
   // `model.save_pretrained` alone writes no processor config. The job must then specify the preprocessing.
   const processor = file && readImageProcessor(await readModelJson(file.file), `${what}: preprocessor_config.json`);
-  const { size = facts.side, preprocessing, interpolation = 'bicubic' } = processor ?? {};
+  const { size = facts.side, preprocessing } = processor ?? {};
   const [height = size, width = size] = inputShape.slice(-3);
   requirePatches(facts.patch, { height, width });
   const { tensors, files } = await readTensors(fetch, options);
-  const warnings = interpolationWarnings(what.replace(/^spec\.model\.source: /, ''), interpolation);
   return {
     ...modelOf(imageGraph(facts, { height, width }), { facts, tensors, what }, options),
     ...(preprocessing && { preprocessing }),
     files: [...(file ? [file] : []), ...files],
-    ...(warnings.length > 0 && { warnings }),
   };
 }
 
@@ -160,20 +158,18 @@ async function openForClips<File extends { readonly file: string }>(
     file && (await readModelJson(file.file)),
     `${what}: ${videoConfig ? name : legacyName}`,
   );
-  const { preprocessing, interpolation } = processor;
+  const { preprocessing } = processor;
   const { usual } = facts.family;
   const { frames: defaultFrames, side } = facts.usualSize;
   const [height = side, width = side] = inputShape.slice(-3);
   const { frames = defaultFrames } = options;
   requireClipPatches(facts, { frames, height, width });
   const { tensors, files } = await readTensors(fetch, options);
-  const warnings = interpolationWarnings(what.replace(/^spec\.model\.source: /, ''), interpolation);
   return {
     ...modelOf(clipGraph(facts, { frames, height, width }), { facts, tensors, what }, options),
     ...usual,
     preprocessing: { ...preprocessing, ...usual?.preprocessing },
     files: [...(file ? [file] : []), ...files],
-    ...(warnings.length > 0 && { warnings }),
   };
 }
 

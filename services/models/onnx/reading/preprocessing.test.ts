@@ -23,11 +23,11 @@ test('a Thaw file without metadata, or another producer’s metadata, gives no p
   assert.deepEqual(await factsOf('pytorch', notes), { warnings: [] });
 });
 
-test('a processor with another interpolation causes a warning, and a corrupt one is rejected', async (context) => {
+test('a processor with another interpolation causes no warning, and a corrupt one is rejected', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { whole: '{"size": 8, "resample": 2}', damaged: '{"size":' });
   const { warnings } = await factsOf('pytorch', {}, path.join(folder, 'whole'));
-  assert.match(warnings.join(), /^the model .*bilinear/);
+  assert.deepEqual(warnings, []);
   await assert.rejects(factsOf('pytorch', {}, path.join(folder, 'damaged')), { code: 'ModelInvalid' });
 });
 

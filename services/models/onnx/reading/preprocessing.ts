@@ -5,7 +5,7 @@ import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DeclaredSettings } from '@thaw/common/modalities/images/settings.ts';
-import { interpolationWarnings, readImageProcessor, requireKnownProcessor } from '../../hub/image-processor.ts';
+import { readImageProcessor, requireKnownProcessor } from '../../hub/image-processor.ts';
 import { parseModelJson, readModelJson } from '../../sources/model-file.ts';
 import { thawMetadata } from '../../sources/thaw-metadata.ts';
 import type { OnnxModel } from './onnx-model.ts';
@@ -34,8 +34,7 @@ export async function readOnnxPreprocessing(
   try {
     const config = await readModelJson(file);
     if (!isReadBy(4, dataRules)) requireKnownProcessor(config, 'preprocessor_config.json');
-    const { interpolation, ...stated } = readImageProcessor(config, 'preprocessor_config.json');
-    return { ...stated, warnings: interpolationWarnings('the model', interpolation) };
+    return { ...readImageProcessor(config, 'preprocessor_config.json'), warnings: [] };
   } catch (thrown) {
     if (!(thrown instanceof ThawError) || thrown.code !== 'NotSupported') throw thrown;
     return { warnings: [`set the image preprocessing in model.input, because Thaw cannot use ${thrown.message}`] };
