@@ -157,7 +157,7 @@ def raccoons():
 
 def kangaroos():
     write_voc(divide(distinct_photos(), test=40, valid=15, train=80), 'annots')
-    # This JPEG is truncated, and one of 80 images exceeds the default data.maxBadSamples.
+    # This JPEG is truncated. Removing it gives Thaw and the recipe the same images.
     for suffix in ('jpg', 'xml'):
         target('train', f'00090.{suffix}').unlink()
 

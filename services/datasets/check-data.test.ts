@@ -175,7 +175,8 @@ test('a conversation without an answer is reported as missing, even if it is the
   for (const answered of [9, 0]) {
     const lines = Array.from({ length: answered }, (_, i) => JSON.stringify({ prompt: `Q${i}`, completion: 'a' }));
     const list = ['{"messages": [{"role": "user", "content": "Who?"}]}', ...lines].join('\n');
-    const { missing, over, isEnough, problem } = await checkedAs(context, chatChanges, { 'chat.jsonl': list });
+    const strict = { ...chatChanges, data: { source: 'file:chat.jsonl', maxBadSamples: 0.01 } };
+    const { missing, over, isEnough, problem } = await checkedAs(context, strict, { 'chat.jsonl': list });
     assert.deepEqual(missing, [{ id: 'chat.jsonl:1', set: null, reason: 'has no answer' }]);
     assert.deepEqual(
       [over, isEnough, problem],

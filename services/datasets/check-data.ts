@@ -1,6 +1,6 @@
 // Reads every sample of a job's dataset before training, and reports missing, unreadable and duplicate samples.
 
-import { badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
+import { badSampleLimitOf, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import {
@@ -90,7 +90,7 @@ export async function checkData(
   ];
   const samples = found.listed.length + missing.length;
   const overLimit = (of: TooManyBad['of'], bad: number, all: number): TooManyBad[] => {
-    const allowed = badSamplesAllowed(spec.data.maxBadSamples, all);
+    const allowed = badSamplesAllowed(badSampleLimitOf(spec.data), all);
     return bad > allowed ? [{ of, bad, samples: all, allowed }] : [];
   };
   const segmentReport = segmentCount > 0 && { moments: { listed: segmentCount, unusable: misplaced } };

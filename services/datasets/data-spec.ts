@@ -1,5 +1,6 @@
 // Extracts the job settings that are needed to list a dataset.
 
+import { badSampleLimitOf } from '@thaw/common/data/bad-sample-limit.ts';
 import { hasFirstDefaults } from '@thaw/common/job/defaults-version.ts';
 import { resolveSplit } from '@thaw/common/job/resolve.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
@@ -12,7 +13,8 @@ export function dataSpecOf({
   repeat,
   defaults,
 }: Pick<JobSpec, 'task' | 'data' | 'repeat' | 'defaults'>): DataSpec {
-  const { source, columns, encoding, ignore, split, maxBadSamples } = data;
+  const { source, columns, encoding, ignore, split } = data;
+  const { maxBadSamples, badSampleFloor } = badSampleLimitOf(data);
   return {
     source,
     columns,
@@ -24,6 +26,7 @@ export function dataSpecOf({
     labels: objectiveOf(task).labels,
     of: modalityOf(task),
     missingMax: maxBadSamples,
+    ...(badSampleFloor !== undefined && { badSampleFloor }),
   };
 }
 

@@ -26,6 +26,8 @@ export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'col
   readonly splitsDuplicates?: true;
   /** Maximum fraction of listed samples with a missing file or value. Default: 0. */
   readonly missingMax?: number | undefined;
+  /** Number of such samples that a small dataset may have, whatever the fraction. Default: 0. */
+  readonly badSampleFloor?: number | undefined;
   readonly ignore?: readonly string[] | undefined;
 }
 

@@ -36,6 +36,7 @@ interface Planned {
 export function planJob(planned: Planned): PreparedJob['plan'] {
   const { job, digest, model, stages, manifest, missing, previousTask, prompts, warnings } = planned;
   const { graph, source } = model;
+  const { maxBadSamples, badSampleFloor } = job.data;
   const modality = modalityOf(job.task);
   const samples = sampleCounts(manifest);
   const windowing = modality.windows?.(job.model.preprocessing);
@@ -61,7 +62,8 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
     parts: partCounts(samples, { blockSize: blockSizeOf(graph), previousTask }, job),
     ...(previousTask && { retention: previousTask.plan }),
     ...(prompts && { prompts }),
-    maxBadSamples: job.data.maxBadSamples,
+    maxBadSamples,
+    ...(badSampleFloor !== undefined && { badSampleFloor }),
     ...(missing.length > 0 && { missingSamples: missing.length }),
     reading: planned.reading,
     weights: job.output.weights,

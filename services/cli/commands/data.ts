@@ -83,7 +83,7 @@ async function writePreview(world: World, { job, set }: JobArguments, file: stri
 const findingsShownMax = 20;
 
 interface SummaryOptions {
-  readonly maxBadSamples: number;
+  readonly maxBadSamples?: number | undefined;
   /** The noun for one sample, such as `image`. */
   readonly noun: string;
 }
@@ -92,7 +92,7 @@ export function checkSummary(job: string, checked: CheckedData, { maxBadSamples,
   const { samples, missing, moments, unreadable, copies, doubtful = [], over, problem, warnings } = checked;
   const badCount = missing.length + unreadable.length;
   const unusable = moments?.unusable ?? [];
-  const allowed = `data.maxBadSamples: ${maxBadSamples}`;
+  const allowed = `data.maxBadSamples: ${maxBadSamples ?? 'default'}`;
   const worstBadFraction = Math.max(...over.map(({ bad, samples }) => bad / samples));
   const remedy =
     over.length > 0 && worstBadFraction < 1 ? `; \`--set ${maxBadSamplesSetting(worstBadFraction)}\` skips them` : '';

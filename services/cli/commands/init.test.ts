@@ -97,7 +97,7 @@ test('a list of conversations becomes a chat job, and a mistake in it is named w
     ['{"prompt": "Who?"}', /wrong\.jsonl:3: .*prompt, .*not a conversation/],
   ] as const) {
     await writeFile(path.join(cwd, 'wrong.jsonl'), lines(5).with(2, wrong).join('\n'));
-    assert.match((await runThaw(['run', 'wrong.jsonl'], { cwd })).stderr, found);
+    assert.match((await runThaw(['run', 'wrong.jsonl', '--set', 'data.maxBadSamples=0'], { cwd })).stderr, found);
   }
   await writeFile(path.join(cwd, 'other.jsonl'), '{"height": 1, "weight": 2}\n');
   await assert.rejects(init(cwd, 'other.jsonl'), { code: 'DataInvalid', message: /other\.jsonl: .*--task/ });

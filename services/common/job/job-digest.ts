@@ -1,6 +1,7 @@
 // Identifies a job's computation. The digest covers the resolved job and the model and data digests. It excludes fields
 // that cannot affect the weights: the name, the number and placement of trainers, and source and output paths.
 
+import { limitInDigests } from '../data/bad-sample-limit.ts';
 import { type Digest, digestOfJson } from '../data/digest.ts';
 import type { ResolvedJob } from './resolved-job.ts';
 
@@ -23,6 +24,7 @@ export function decisiveFields(job: ResolvedJob): Readonly<Record<string, unknow
     columns: _columns,
     encoding: _encoding,
     ignore: _ignore,
+    badSampleFloor: _floor,
     split,
     ...dataRules
   } = data;
@@ -30,7 +32,11 @@ export function decisiveFields(job: ResolvedJob): Readonly<Record<string, unknow
     apiVersion,
     task,
     model: { ...modelRules, ...adapterRules(adapters) },
-    data: { ...dataRules, split: split.kind === 'explicit' ? { kind: split.kind } : split },
+    data: {
+      ...dataRules,
+      maxBadSamples: limitInDigests(data),
+      split: split.kind === 'explicit' ? { kind: split.kind } : split,
+    },
     train,
     stages,
     threads: trainers.threads,

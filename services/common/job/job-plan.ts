@@ -1,6 +1,7 @@
 // The immutable description of a job for the coordinator's core, computed before training: the number of shards, and
 // each stage's length and rules. It contains no tensors or sample data.
 
+import type { BadSampleLimit } from '../data/bad-sample-limit.ts';
 import type { ClassSizes } from '../data/class-counts.ts';
 import type { DataReading } from '../data/data-reading.ts';
 import type { PerSplit, SplitName } from '../data/manifest.ts';
@@ -9,7 +10,7 @@ import type { OutputScale } from '../model/output-spec.ts';
 import type { AdvanceRule } from '../schedule/resolved-stage.ts';
 import type { TaskName } from '../task-names.ts';
 
-export interface JobPlan {
+export interface JobPlan extends BadSampleLimit {
   readonly name: string;
   readonly jobDigest: string;
   /** Digests of the blobs that a trainer fetches: the resolved job, the graph, the manifest, the weights. */
@@ -47,8 +48,6 @@ export interface JobPlan {
   readonly classSizes?: ClassSizes;
   /** Number of fixed partitions into which each split is divided for evaluation (data/evaluation-parts.ts). */
   readonly parts: { readonly validation: number; readonly test: number; readonly retention?: number };
-  /** Maximum fraction of a split's samples that may be unreadable. */
-  readonly maxBadSamples: number;
   /** Number of listed samples that are left out because their files are missing; absent when there are none. */
   readonly missingSamples?: number;
   /** How the dataset was read; absent for a run that an earlier version started. */

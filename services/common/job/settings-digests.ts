@@ -34,7 +34,7 @@ export function jobSettingsDigest(job: ResolvedJob, rules: string): Digest {
     ...dataSettings
   } = data;
   // Test views apply only after the last stage. Validation uses a single view.
-  const { maxBadSamples: _limit, testViews: _testViews, split, ...dataRules } = dataSettings;
+  const { maxBadSamples: _limit, badSampleFloor: _floor, testViews: _testViews, split, ...dataRules } = dataSettings;
   // `microBatch` is only a default here; each stage's digest includes its resolved value.
   const { microBatch: _microBatch, ...trainRules } = train;
   // These fields set the trainers' number, device and cache sizes. The engine class and the determinism check cover

@@ -2,13 +2,15 @@
 
 import { readFile, stat, utimes } from 'node:fs/promises';
 import path from 'node:path';
-import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
+import { type DataManifest, type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { readManifest, writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 
 export interface CachedChunks {
   readonly manifest: DataManifest;
   readonly warnings: readonly string[];
+  /** Number of skipped samples per split; absent in older entries. */
+  readonly badCounts?: Partial<Record<SplitName, number>>;
 }
 
 /** Cache subfolder for token sequences and their manifests. */
@@ -31,14 +33,14 @@ export async function findCachedChunks(folder: string, digest: string): Promise<
   try {
     const bytes = await readFile(file);
     const end = bytes.indexOf(newline);
-    const { warnings } = JSON.parse(bytes.subarray(0, end).toString()) as Pick<CachedChunks, 'warnings'>;
+    const header = JSON.parse(bytes.subarray(0, end).toString()) as Omit<CachedChunks, 'manifest'>;
     const manifest = readManifest(bytes.subarray(end + 1));
     const rows = path.join(folder, rowsFile(digest));
     const expectedBytes = splitNames.reduce((sum, set) => sum + totalOf(manifest.sets[set].byteLengths), 0);
     if (manifest.digest !== digest || (await stat(rows)).size !== expectedBytes) return null;
     const now = new Date();
     await Promise.all([file, rows].map((one) => utimes(one, now, now))).catch(() => undefined);
-    return { manifest, warnings };
+    return { ...header, manifest };
   } catch {
     return null;
   }
@@ -50,8 +52,8 @@ function totalOf(lengths: Iterable<number>): number {
   return total;
 }
 
-export async function cacheChunks(folder: string, { manifest, warnings }: CachedChunks): Promise<void> {
-  const bytes = Buffer.concat([Buffer.from(`${JSON.stringify({ warnings })}\n`), writeManifest(manifest)]);
+export async function cacheChunks(folder: string, { manifest, ...header }: CachedChunks): Promise<void> {
+  const bytes = Buffer.concat([Buffer.from(`${JSON.stringify(header)}\n`), writeManifest(manifest)]);
   await writeFileAtomic(
     path.join(folder, `${nameOf(manifest.digest)}.manifest`),
     bytes,

@@ -76,12 +76,13 @@ test('unreadable texts are reported, and skipped up to the limit', async (contex
     'texts/calm/page.txt': '<!doctype html><html><body>Sign in</body></html>',
     'texts/calm/old.txt': Buffer.from('Caf\xe9 au lait', 'latin1'),
   });
-  await assert.rejects(prepared(folder), { code: 'DataInvalid', message: /cannot be read: .*data\.maxBadSamples/ });
-  const { plan } = await prepared(folder, { maxBadSamples: 0.9 });
+  const strict = () => prepared(folder, { maxBadSamples: 0.01 });
+  await assert.rejects(strict(), { code: 'DataInvalid', message: /cannot be read: .*data\.maxBadSamples/ });
+  const { plan } = await prepared(folder);
   const said = plan.warnings?.join() ?? '';
   for (const one of [/^3 texts are skipped: /, /whitespace/, /a web page/, /UTF-8.*windows-1252/])
     assert.match(said, one);
-  await assert.rejects(prepared(folder), { code: 'DataInvalid' }, 'the cache of a laxer job is not reused');
+  await assert.rejects(strict(), { code: 'DataInvalid' }, 'the cache of a laxer job is not reused');
   const named = await prepared(folder, { maxBadSamples: 0.9, encoding: 'windows-1252' });
   assert.match(named.plan.warnings?.join() ?? '', /^2 texts are skipped: /);
 });

@@ -3,7 +3,13 @@
 // file, which is reused for the same samples and settings.
 
 import path from 'node:path';
-import { allowedText, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
+import {
+  allowedText,
+  type BadSampleLimit,
+  badSampleLimitOf,
+  badSamplesAllowed,
+  limitInDigests,
+} from '@thaw/common/data/bad-sample-limit.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { type DataManifest, type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
@@ -58,13 +64,19 @@ export async function chunkSamples(
   const read = readerOf(data);
   const { labels } = objectiveOf(spec.task);
   const { manifest } = data;
-  const { maxBadSamples: badMax } = spec.data;
-  const keyParts = [chunker.key, manifest.digest, manifest.looksDigest ?? null, badMax];
+  const limit = badSampleLimitOf(spec.data);
+  const keyParts = [chunker.key, manifest.digest, manifest.looksDigest ?? null, limitInDigests(limit)];
   // Regression has its own cache key, because older cache entries store labels as unsigned integers.
   const digest = digestOfJson(labelRules(labels).stored === 'number' ? [...keyParts, 'any numbers'] : keyParts);
   const folder = path.join(cacheDirectory, cutFolder);
   const cached = await findCachedChunks(folder, digest);
-  const cut = cached ?? (await chunkAll(data, { modality, chunker, read, digest, folder, badMax, cutting }));
+  // Two limits share a digest. If the entry exceeds this job's limit, chunking again names the bad samples.
+  const isWithinLimit = (set: SplitName): boolean =>
+    (cached?.badCounts?.[set] ?? 0) <= badSamplesAllowed(limit, manifest.sets[set].ids.length);
+  const cut =
+    cached && splitNames.every(isWithinLimit)
+      ? cached
+      : await chunkAll(data, { modality, chunker, read, digest, folder, limit, cutting });
   const { remote: _, ...here } = data;
   const warnings = [...data.warnings, ...cut.warnings, ...((await chunker.vocabularyWarnings?.()) ?? [])];
   const { promptOf, questionOf } = chunker;
@@ -169,16 +181,16 @@ interface ChunkingContext extends Pick<ChunkingOptions, 'cutting'> {
   readonly read: Read;
   readonly digest: string;
   readonly folder: string;
-  /** Maximum fraction of bad samples per split, from 0 to 1. */
-  readonly badMax: number;
+  readonly limit: BadSampleLimit;
 }
 
 async function chunkAll({ manifest }: IndexedDataset, context: ChunkingContext): Promise<CachedChunks> {
-  const { chunker, read, digest, folder, badMax, modality, cutting } = context;
+  const { chunker, read, digest, folder, limit, modality, cutting } = context;
   const total = splitNames.reduce((sum, set) => sum + manifest.sets[set].ids.length, 0);
   const done = chunkingProgress({ total, noun: modality.noun, cutting, clock: systemClock });
   const rows = await openSequenceWriter(folder, digest);
   const bad: string[] = [];
+  const badCounts: Partial<Record<SplitName, number>> = {};
   try {
     for (const set of splitNames) {
       const { ids, labels, regions } = manifest.sets[set];
@@ -195,14 +207,15 @@ async function chunkAll({ manifest }: IndexedDataset, context: ChunkingContext):
         done();
       }
       for (const one of cut.rest?.() ?? []) await rows.add(set, { ...one, label: 0 });
-      requireFewBadSamples(badInSplit, { set, all: ids.length, badMax, noun: modality.noun });
+      requireFewBadSamples(badInSplit, { set, all: ids.length, limit, noun: modality.noun });
+      badCounts[set] = badInSplit.length;
       for (const one of badInSplit) bad.push(one);
       if (rows.count(set) === 0) throw noSequencesError(set, chunker.emptyReason ?? tooShort(modality));
     }
     const sets = await rows.finish();
     const warnings = [...skippedWarnings(bad, modality.noun), ...chunker.warnings()];
     const classes = chunker.classesOf?.(manifest.classes) ?? manifest.classes;
-    const entry = { manifest: { ...manifest, classes, sets, digest }, warnings };
+    const entry = { manifest: { ...manifest, classes, sets, digest }, warnings, badCounts };
     await cacheChunks(folder, entry);
     return entry;
   } finally {
@@ -213,17 +226,17 @@ async function chunkAll({ manifest }: IndexedDataset, context: ChunkingContext):
 /** Maximum number of bad samples that a message names. */
 const namedMax = 3;
 
-interface BadSampleLimit {
+interface CheckedSplit {
   readonly set: SplitName;
   readonly all: number;
-  readonly badMax: number;
+  readonly limit: BadSampleLimit;
   readonly noun: string;
 }
 
-function requireFewBadSamples(bad: readonly string[], { set, all, badMax, noun }: BadSampleLimit): void {
-  if (bad.length <= badSamplesAllowed(badMax, all)) return;
+function requireFewBadSamples(bad: readonly string[], { set, all, limit, noun }: CheckedSplit): void {
+  if (bad.length <= badSamplesAllowed(limit, all)) return;
   const found = `${bad.length} of ${all} ${set} ${noun}s cannot be read: ${listText(bad, namedMax, '; ')}`;
-  const expected = `data.maxBadSamples allows at most ${allowedText(badMax)}; run \`thaw data check\` to list them`;
+  const expected = `data.maxBadSamples allows at most ${allowedText(limit, all)}; run \`thaw data check\` to list them`;
   throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
 }
 

@@ -1,7 +1,7 @@
 // Assigns each sample to a split, from a split column, split folders or the job's fractions. Inferred groups stay
 // intact if that leaves samples for every split; a warning reports either outcome.
 
-import { allowedText } from '@thaw/common/data/bad-sample-limit.ts';
+import { fractionText } from '@thaw/common/data/bad-sample-limit.ts';
 import { type Column, eachOf } from '@thaw/common/data/columns.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
@@ -57,7 +57,7 @@ export function assignSplits(
   const { fold } = split;
   const method = fold
     ? 'cross-validation folds, by hash'
-    : `${splitNames.map((set) => `${allowedText(split[set])} ${set}`).join(', ')}, by hash`;
+    : `${splitNames.map((set) => `${fractionText(split[set])} ${set}`).join(', ')}, by hash`;
   const stratified = (samples: Column<ListedSample>): Column<SplitSample> =>
     stratificationView(samples, {
       by: rules.stratified,

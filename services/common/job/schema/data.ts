@@ -124,7 +124,7 @@ export const dataSchema = z
       ),
     maxBadSamples: fraction(
       'Fraction of a split that may be corrupt or missing before the job fails. `thaw data check JOB` lists ' +
-        'these samples.',
-    ).default(0.01),
+        'these samples. Default: 0.05, or up to 5 samples and at most a quarter of a small split.',
+    ).optional(),
   })
   .describe('The dataset, its splits and its augmentation.');

@@ -43,7 +43,6 @@ test('unset fields have the documented defaults', () => {
     'train.mixup': { alpha: 0.2, at: 'pixels' },
     'train.cutmix': { alpha: 1, at: 'pixels' },
     'train.ema': { decay: 0.99 },
-    'data.maxBadSamples': 0.01,
     'data.augment': [],
     trainers: { replicas: 1, min: 1, threads: 1, engine: 'auto', gpus: 0 },
     output: { weights: 'best', calibrate: 'none' },

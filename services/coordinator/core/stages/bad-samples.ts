@@ -32,9 +32,7 @@ export function countBadSamples(state: JobState, now: number, samples: BadSample
     samples: named,
     ...(more > 0 && { more }),
   });
-  const over = setNames.find(
-    (set) => (counts[set] ?? 0) > badSamplesAllowed(state.plan.maxBadSamples, state.plan.samples[set] ?? 0),
-  );
+  const over = setNames.find((set) => (counts[set] ?? 0) > badSamplesAllowed(state.plan, state.plan.samples[set] ?? 0));
   if (!over) return { state: counted, effects: [] };
   return fail(counted, now, { code: 'TooManyBadSamples', message: overLimit(counted, over) });
 }
@@ -56,7 +54,7 @@ function overLimit({ plan, badSamples }: JobState, split: SetName): string {
   const count = badSamples.counts[split] ?? 0;
   const more = count > lines.length ? [`  and ${count - lines.length} more`] : [];
   return [
-    `${count} of ${plan.samples[split]} ${split} samples are unreadable; data.maxBadSamples allows ${allowedText(plan.maxBadSamples)}:`,
+    `${count} of ${plan.samples[split]} ${split} samples are unreadable; data.maxBadSamples allows ${allowedText(plan, plan.samples[split] ?? 0)}:`,
     ...lines,
     ...more,
   ].join('\n');

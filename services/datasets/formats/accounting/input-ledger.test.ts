@@ -57,7 +57,10 @@ for (const [task, required, record] of tasks) {
         const broken = files((i) => rows.includes(i) && { [required]: undefined });
         const { counts, missing } = await indexFiles(context, task, broken, { maxBadSamples: 0.5 });
         assert.deepEqual([counts.reduce((sum, one) => sum + one), missing.length], [count - rows.length, rows.length]);
-        await assert.rejects(indexFiles(context, task, broken), { code: 'DataInvalid', message: /maxBadSamples/ });
+        await assert.rejects(indexFiles(context, task, broken, { maxBadSamples: 0.01 }), {
+          code: 'DataInvalid',
+          message: /maxBadSamples/,
+        });
       });
       await fc.assert(property, { ...runs, examples: [[[0]]] });
     });

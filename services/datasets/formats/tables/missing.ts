@@ -1,7 +1,7 @@
 // Handles bad rows: missing files (5 to 10% in Kinetics, because videos disappear from the web), missing labels, and
 // wrong label offsets. Up to data.maxBadSamples of them are skipped with a warning.
 
-import { allowedText, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
+import { allowedText, type BadSampleLimit, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
@@ -13,7 +13,7 @@ import type { Row } from './table-rows.ts';
 
 const namedMax = 3;
 
-interface Limit {
+interface Limit extends Pick<BadSampleLimit, 'badSampleFloor'> {
   /** Maximum fraction of the listed samples that may be skipped. Default: 0. */
   readonly missingMax?: number | undefined;
 }
@@ -82,12 +82,13 @@ export function requireCompleteRows({ lacking }: Pick<SampleList, 'lacking'>, fi
 /**
  * Checks the total of missing files and incomplete rows against the job's limit. Throws SourceNotFound or DataInvalid.
  */
-export function requireFewMissing(samples: SkippedSamples, { missingMax = 0 }: Limit): void {
+export function requireFewMissing(samples: SkippedSamples, { missingMax = 0, badSampleFloor }: Limit): void {
+  const limit = { maxBadSamples: missingMax, badSampleFloor };
   const skipped = samples.missing.length + samples.lacking.length;
   const all = samples.length + skipped;
-  if (skipped <= badSamplesAllowed(missingMax, all)) return;
+  if (skipped <= badSamplesAllowed(limit, all)) return;
   const code = samples.missing.length > 0 ? 'SourceNotFound' : 'DataInvalid';
-  throw new ThawError(code, `spec.data.source: ${missingText(samples)}; ${limitText(missingMax, skipped / all)}`);
+  throw new ThawError(code, `spec.data.source: ${missingText(samples)}; ${limitText(limit, skipped, all)}`);
 }
 
 /** Warnings about missing files and rows that lack a value. */
@@ -110,10 +111,10 @@ export function maxBadSamplesSetting(fraction: number): string {
   return `data.maxBadSamples=${limit}`;
 }
 
-function limitText(fraction: number, found: number): string {
-  const limit = `data.maxBadSamples allows at most ${allowedText(fraction)}`;
-  if (found >= 1) return limit;
-  return `${limit}; skip them with \`--set ${maxBadSamplesSetting(found)}\`, or list them with \`thaw data check\``;
+function limitText(limit: BadSampleLimit, bad: number, all: number): string {
+  const allowed = `data.maxBadSamples allows at most ${allowedText(limit, all)}`;
+  if (bad >= all) return allowed;
+  return `${allowed}; skip them with \`--set ${maxBadSamplesSetting(bad / all)}\`, or list them with \`thaw data check\``;
 }
 
 interface MisplacedWords {
@@ -140,7 +141,7 @@ const otherWords: MisplacedWords = { noun: 'sample', problem: 'has an invalid la
  */
 export function misplacedWarnings(
   samples: Pick<SampleList, 'length' | 'misplaced'> & Partial<Pick<SampleList, 'segmentCount'>>,
-  { missingMax = 0, labels = 'answers' }: Limit & { readonly labels?: LabelKind | undefined },
+  { missingMax = 0, badSampleFloor, labels = 'answers' }: Limit & { readonly labels?: LabelKind | undefined },
 ): string[] {
   const { length, misplaced, segmentCount = 0 } = samples;
   if (misplaced.length === 0) return [];
@@ -152,9 +153,12 @@ export function misplacedWarnings(
   );
   const wrong = misplaced.length === 1 ? what : what.replace(/^has/, 'have');
   const found = `${misplaced.length} of ${plural(all, noun)} ${wrong}`;
-  if (misplaced.length <= badSamplesAllowed(missingMax, all)) return [`${found}; skipping these ${skipped}: ${named}`];
-  const fraction = misplaced.length / all;
-  throw new ThawError('DataInvalid', `spec.data.source: ${found}: ${named}; ${limitText(missingMax, fraction)}`);
+  const limit = { maxBadSamples: missingMax, badSampleFloor };
+  if (misplaced.length <= badSamplesAllowed(limit, all)) return [`${found}; skipping these ${skipped}: ${named}`];
+  throw new ThawError(
+    'DataInvalid',
+    `spec.data.source: ${found}: ${named}; ${limitText(limit, misplaced.length, all)}`,
+  );
 }
 
 /** Returns a clause that counts the unusable samples and names the first few. */

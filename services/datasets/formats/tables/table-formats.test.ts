@@ -235,7 +235,14 @@ test('a split column with another name is reported with the setting that enables
 test('-1 is refused in indicator columns and in multi-hot vectors', async (context) => {
   const flag = (i: number) => (i === 1 ? -1 : i % 2);
   const columns = csv(rows(20, (i) => ({ text: `Text ${i}`, mass: flag(i), cyst: 1, node: 1 })));
-  await assert.rejects(indexFiles(context, 'textTagging', { 'a.csv': columns }), /a\.csv:3: found "-1" .*"mass"/);
+  const strict = { maxBadSamples: 0 };
+  await assert.rejects(
+    indexFiles(context, 'textTagging', { 'a.csv': columns }, strict),
+    /a\.csv:3: found "-1" .*"mass"/,
+  );
   const vectors = jsonl(texts(20, (i) => ({ label: [flag(i), 1, 0] })));
-  await assert.rejects(indexFiles(context, 'textTagging', { 'a.jsonl': vectors }), /a\.jsonl:2: found \[-1,1,0\]/);
+  await assert.rejects(
+    indexFiles(context, 'textTagging', { 'a.jsonl': vectors }, strict),
+    /a\.jsonl:2: found \[-1,1,0\]/,
+  );
 });

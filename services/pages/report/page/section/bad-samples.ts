@@ -1,6 +1,6 @@
 // Report section on skipped samples: unreadable ones, and table rows with a missing file or value.
 
-import { allowedText } from '@thaw/common/data/bad-sample-limit.ts';
+import { fractionText } from '@thaw/common/data/bad-sample-limit.ts';
 import { countText, groupedText } from '@thaw/common/text/number-text.ts';
 import { note, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
@@ -20,10 +20,11 @@ export function badSamplesSection({ report, job }: PageData): Section {
     ...badSamples.listed.map(({ id, split, reason }) => ({ id, set: split as string, reason })),
     ...absent.map((id) => ({ id, set: '', reason: 'its file or a value in its row is missing' })),
   ];
+  const { maxBadSamples, badSampleFloor } = job.data;
   const sentences = [
     ...(unreadable > 0 ? [`${countText(unreadable, 'sample')} skipped: ${bySet.join(', ')}.`] : []),
     ...(missing > 0 ? [`${countText(missing, 'listed sample')} with a missing file or value.`] : []),
-    `The job allows ${allowedText(job.data.maxBadSamples)} per split.`,
+    `The job allows ${fractionText(maxBadSamples)} per split${badSampleFloor ? `, or up to ${badSampleFloor} in a small one` : ''}.`,
     ...(rows.length < unreadable + missing ? [`The first ${rows.length} are listed.`] : []),
   ];
   return {
