@@ -27,7 +27,7 @@ import { prepareAgain } from './prepare-again.ts';
 async function goneOnWith(out: string, options: PrepareOptions & JobText, begun: PreparedJob): Promise<PreparedJob> {
   await writeSavedJob(out, options, begun);
   const given = await readSavedJob(out);
-  const again = await prepareAgain(options, given);
+  const again = await prepareAgain({ ...options, out }, given);
   requireSameJob(given, again);
   return again;
 }
@@ -48,11 +48,11 @@ test('a run resumes with the samples and splits of an earlier Thaw, but not with
   const out = path.join(folder, 'out');
   await writeSavedJob(out, text, begun);
   const given = await readSavedJob(out);
-  const again = await prepareAgain(options, given);
+  const again = await prepareAgain({ ...options, out }, given);
   requireSameJob(given, again);
   assert.deepEqual(again.manifest, begun.manifest);
   await rm(path.join(images, 'cross', '000.png'));
-  const changed = await prepareAgain(options, given);
+  const changed = await prepareAgain({ ...options, out }, given);
   assert.throws(() => requireSameJob(given, changed), /dataset .* has changed/);
 });
 
@@ -66,11 +66,11 @@ test('a run continues with an error of a spreadsheet as the class that an earlie
   const text = { jobText: aTinyJob().replace('file:images', 'file:list.csv'), fileName: 'job.yaml', baseDir: folder };
   const options = { ...text, cacheDirectory: path.join(folder, 'cache'), hasTensorflow: true };
   const begun = await prepareJob({ ...options, dataRules: 2 });
-  await writeSavedJob(path.join(folder, 'out'), text, begun);
-  const again = await prepareAgain(options, await readSavedJob(path.join(folder, 'out')));
+  const out = path.join(folder, 'out');
+  const again = await goneOnWith(out, options, begun);
   assert.deepEqual(again.manifest, begun.manifest);
   await copyFile(path.join(folder, 'images/circle/001.png'), path.join(folder, 'images/circle/000.png'));
-  await assert.rejects(prepareAgain(options, await readSavedJob(path.join(folder, 'out'))), /found the label "#N\/A"/);
+  await assert.rejects(prepareAgain({ ...options, out }, await readSavedJob(out)), /found the label "#N\/A"/);
 });
 
 test('a run resumes with the splits of an earlier Thaw that ignored the group column', async (context) => {
@@ -142,9 +142,10 @@ test('a run that was started without TensorFlow continues where there is one now
   const jobText = aTinyJob({ spec: { trainers: { engine: undefined } } });
   const text = { jobText, fileName: 'job.yaml', baseDir: folder };
   const options = { ...text, cacheDirectory: path.join(folder, 'cache') };
-  await writeSavedJob(path.join(folder, 'out'), text, await prepareJob({ ...options, hasTensorflow: false }));
-  const given = await readSavedJob(path.join(folder, 'out'));
-  const again = await prepareAgain({ ...options, hasTensorflow: true }, given);
+  const out = path.join(folder, 'out');
+  await writeSavedJob(out, text, await prepareJob({ ...options, hasTensorflow: false }));
+  const given = await readSavedJob(out);
+  const again = await prepareAgain({ ...options, out, hasTensorflow: true }, given);
   assert.equal(again.job.trainers.engine, 'wasm');
   requireSameJob(given, again);
 });
@@ -187,7 +188,7 @@ test('a run resumes with the defaults that it started with', async (context) => 
   assert.equal((await goneOnWith(out, options, await prepareJob(options))).job.model.cut, 'mean_tokens');
   await writeSavedJob(out, options, await prepareJob({ ...options, defaults: 1 }));
   const { defaults: _unversioned, ...saved } = await readSavedJob(out);
-  const again = await prepareAgain(options, saved);
+  const again = await prepareAgain({ ...options, out }, saved);
   requireSameJob(saved, again);
   assert.deepEqual([again.job.model.cut, again.job.stages[0]?.learningRate], ['first_token', 1e-3]);
 });

@@ -1,18 +1,21 @@
-// Prepares a resumed job exactly as it was started. Values that can drift, such as a hub branch or a default of an
-// older Thaw version, are pinned to their original values.
+// Prepares a resumed job exactly as it was started. Values that can drift, such as a hub branch, the dataset's listing
+// or a default of an older Thaw version, are pinned to their original values.
 
 import { earlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ChangedSample } from '@thaw/datasets/changed-sample.ts';
+import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { SavedJob } from './output/saved-job.ts';
+import { openStoredDataset, type ResumeOptions } from './resumed-dataset.ts';
 
 /**
- * Prepares the job again and throws what prepareJob() throws. Whether it is still the same job is checked by
- * requireSameJob().
+ * Prepares the job again. Throws what prepareJob() throws, or OutputConflict if a sample has changed. Whether it is
+ * still the same job is checked by requireSameJob().
  */
-export async function prepareAgain(given: PrepareOptions, saved: SavedJob): Promise<PreparedJob> {
+export async function prepareAgain(given: ResumeOptions, saved: SavedJob): Promise<PreparedJob> {
   const { resolved, modelCommit: commit, jobDigest, dataDigest, defaults = 1 } = saved;
-  const options: PrepareOptions = {
+  const options: ResumeOptions = {
     ...given,
     defaults,
     overrides: { ...given.overrides, views: resolved.data.views, microBatch: resolved.train.microBatch },
@@ -20,17 +23,29 @@ export async function prepareAgain(given: PrepareOptions, saved: SavedJob): Prom
     ...(resolved.trainers.engine === 'wasm' && { hasTensorflow: false }),
     ...(commit !== undefined && { begunWith: { source: resolved.model.source, commit } }),
   };
-  const current = await prepareJob(options).catch((thrown: unknown) => ({ thrown }));
-  if ('manifest' in current && current.jobDigest === jobDigest) return current;
+  // Reading the dataset again shows whether it has changed, which the user needs to know.
+  const attempt = await prepareJob(options).catch((thrown: unknown) => ({ thrown }));
+  const current = 'thrown' in attempt ? null : attempt;
+  if (current?.jobDigest === jobDigest) return current;
+  let withSameData = current?.manifest.digest === dataDigest ? current : undefined;
+  const opened = withSameData ? null : await openStoredDataset(options, saved, current);
+  const stored = opened && 'data' in opened ? opened : undefined;
   // The rules also affect the model. If no version gives the same job, one with the same data shows what has changed.
-  let withSameData = 'manifest' in current && current.manifest.digest === dataDigest ? current : undefined;
-  for (const dataRules of earlierRules) {
+  for (const dataRules of stored ? [undefined, ...earlierRules] : earlierRules) {
     // If the older rules reject the dataset, it has changed anyway.
-    const earlier = await prepareJob({ ...options, dataRules }).catch(() => null);
+    const earlier = await prepareJob({ ...options, stored, dataRules }).catch(() => null);
     if (earlier?.jobDigest === jobDigest) return earlier;
     if (earlier?.manifest.digest === dataDigest) withSameData ??= earlier;
   }
   if (withSameData) return withSameData;
-  if ('thrown' in current) throw current.thrown;
-  return current;
+  if ('thrown' in attempt) throw attempt.thrown;
+  if (opened && 'change' in opened) throw sampleChanged(saved, opened, attempt);
+  return attempt;
+}
+
+function sampleChanged({ resolved, jobDigest }: SavedJob, sample: ChangedSample, current: PreparedJob): ThawError {
+  const found = `the dataset ${resolved.data.source} has changed: ${sample.file} ${sample.change}`;
+  return new ThawError('OutputConflict', `${found}; restore the file to resume the run, or start a new run`, {
+    data: { held: jobDigest, wanted: current.jobDigest },
+  });
 }

@@ -10,6 +10,7 @@ import type { JobState } from './core/state/state.ts';
 import { jobFolder, withMovedHint } from './output/job-folder.ts';
 import { openToken } from './output/job-token.ts';
 import { claimOutput, reclaimOutput, removeStates, requireJobMarker, writeJobMarker } from './output/output-folder.ts';
+import { saveDataset } from './output/saved-dataset.ts';
 import { type JobText, readSavedJob, requireSameJob, writeSavedJob } from './output/saved-job.ts';
 import { prepareAgain } from './prepare-again.ts';
 import { concludeRun } from './repeat/conclude-run.ts';
@@ -59,6 +60,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   const plan = { ...prepared.plan, ...(pause && { pause }), ...(finish && { isToFinish: true as const }) };
   const { uid, ...claimed } = await claim(options, prepared);
   if (!savedJob) await writeSavedJob(out, text, prepared);
+  await saveDataset(out, prepared);
   const token = await openToken(out, options.token);
   const log = options.openLog();
   let isOurs = !takeOver;

@@ -45,6 +45,7 @@ import { planJob, sampleCounts } from './plan-job.ts';
 import { prepareStages } from './prepare-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { openPreviousTask, type PreviousTask, withPreviousTask } from './previous-task.ts';
+import { type StoredDataset, storedChunks } from './stored-dataset.ts';
 
 export interface PrepareOptions {
   readonly jobText: string;
@@ -66,6 +67,8 @@ export interface PrepareOptions {
   readonly begunWith?: { readonly source: string; readonly commit: string } | undefined;
   /** The defaults version of a resumed run; used if the job file does not set it. */
   readonly defaults?: number;
+  /** The dataset of a resumed run; used instead of the job's source. */
+  readonly stored?: StoredDataset | undefined;
   readonly fetching?: IndexOptions['fetching'];
   readonly dataRules?: IndexOptions['dataRules'];
   /** Progress callback for tokenizing or windowing the samples, if that takes long. */
@@ -85,7 +88,7 @@ export async function prepareJob(options: PrepareOptions): Promise<PreparedJob> 
 
 async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promise<PreparedJob> {
   const { baseDir, cacheDirectory, keepsDigests, dataRules, s3, fetching, overrides = {} } = options;
-  const { hub, begunWith, cutting, hasTensorflow = trainersHaveTensorflow() } = options;
+  const { hub, begunWith, stored, cutting, hasTensorflow = trainersHaveTensorflow() } = options;
   const sourceOptions = { baseDirectory: baseDir, cacheDirectory, keepsDigests, dataRules, fetching, s3 };
   const index = (endMark?: string) =>
     withJobLocation(
@@ -97,25 +100,21 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   // labeled texts, the data shows whether samples are sentence pairs, which need token type IDs in some models.
   const { grid, labels } = objectiveOf(parsed.job.spec.task);
   const needsDataFirst = grid || (modalityOf(parsed.job.spec.task).canBeInline && !labelRules(labels).isUnlabeled);
-  const earlyDataset = needsDataFirst ? await index() : null;
+  const earlyDataset = needsDataFirst ? (stored?.data ?? (await index())) : null;
   const spec = earlyDataset ? withGridInput(parsed.job.spec, earlyDataset.manifest) : parsed.job.spec;
   const pretrained = await openPretrained(
     { parsed, spec },
     { ...sourceOptions, hub, begunWith, arePairs: earlyDataset?.arePairs },
   );
-  const data = earlyDataset ?? (await index(await eosTokenFor(spec.task, pretrained.source.tokenizer)));
+  const data = earlyDataset ?? stored?.data ?? (await index(await eosTokenFor(spec.task, pretrained.source.tokenizer)));
   requireOneSplit(spec, data);
-  const cut = await withJobLocation(
-    parsed,
-    () =>
-      chunkSamples(
-        { data, samples: pretrained.samples },
-        { modality: modalityOf(spec.task), spec, source: pretrained.source, cacheDirectory, dataRules, cutting },
-      ),
-    locateDataField,
-  );
+  const { source, samples } = pretrained;
+  const chunking = { modality: modalityOf(spec.task), spec, source, cacheDirectory, dataRules, cutting };
+  const cut = stored
+    ? storedChunks(stored, samples)
+    : await withJobLocation(parsed, () => chunkSamples({ data, samples }, chunking), locateDataField);
   const completed = withDetectionDefaults(parsed, {
-    isDetector: pretrained.source.detectorClasses !== undefined,
+    isDetector: source.detectorClasses !== undefined,
     trainSamples: sampleCounts(cut.data.manifest).train,
   });
   const job = resolveJob(completed, { ...factsOf(spec, pretrained, cut), hasTensorflow }, overrides);
@@ -123,7 +122,7 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
     { parsed, job, pretrained },
     { classes: cut.data.manifest.classes, baseDirectory: baseDir },
   );
-  const original = model.learned ? withAdapterWeights(pretrained.source, model.learned) : pretrained.source;
+  const original = model.learned ? withAdapterWeights(source, model.learned) : source;
   const previousTask = await withJobLocation(
     parsed,
     () => openPreviousTask(job, original, sourceOptions),
@@ -191,7 +190,7 @@ async function assemble(
   options: PrepareOptions,
 ): Promise<PreparedJob> {
   const { graph, source, learned } = model;
-  const data = previousTask ? withPreviousTask(cut.data, previousTask) : cut.data;
+  const data = previousTask && !options.stored ? withPreviousTask(cut.data, previousTask) : cut.data;
   const { manifest, root, remote, missing, reading, labelForm } = data;
   const digest = jobDigest(job, { model: source.digest, data: manifest.digest });
   const stages = await prepareStages(parsed, { job, graph, manifest });

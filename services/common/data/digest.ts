@@ -13,6 +13,11 @@ export function fileNameOf(digest: string): string {
   return digest.replace(':', '-');
 }
 
+/** The inverse of fileNameOf(). */
+export function digestOfFileName(name: string): string {
+  return name.replace('-', ':');
+}
+
 /** Digest of a JSON value with object keys sorted at every level, so that key order never matters. */
 export function digestOfJson(value: unknown): Digest {
   return digestOf(canonicalJson(value));

@@ -105,8 +105,8 @@ async function claimLocked(out: string, claim: ClaimOptions): Promise<void> {
 /** Removes an earlier run's files so that they are not mistaken for this run's. Content-addressed blobs stay. */
 async function removeEarlier(out: string): Promise<void> {
   await removeExport(out);
-  const { events, logs, broker, givenJob, coordinator, token } = resultFiles(out);
-  for (const leftover of [events, logs, broker, givenJob, coordinator, token, ...ownSweepFiles(out)])
+  const { events, logs, broker, givenJob, dataset, coordinator, token } = resultFiles(out);
+  for (const leftover of [events, logs, broker, givenJob, dataset, coordinator, token, ...ownSweepFiles(out)])
     await rm(leftover, { recursive: true, force: true });
 }
 
@@ -119,9 +119,10 @@ export async function removeExport(out: string): Promise<void> {
   }
 }
 
-/** Removes the checkpoints and other blobs, which are needed only to resume and can take gigabytes. */
+/** Removes the checkpoints, other blobs and the saved dataset, which are needed only to resume and can be large. */
 export async function removeStates(out: string): Promise<void> {
-  await rm(resultFiles(out).blobs, { recursive: true, force: true });
+  const { blobs, dataset } = resultFiles(out);
+  for (const folder of [blobs, dataset]) await rm(folder, { recursive: true, force: true });
 }
 
 export async function writeJobMarker(out: string, mark: Omit<JobMarker, 'version'>): Promise<void> {

@@ -1,0 +1,136 @@
+import assert from 'node:assert/strict';
+import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { writeManifest } from '@thaw/common/data/manifest-file.ts';
+import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { smallBucket } from '@thaw/datasets/remote/testing/small-bucket.ts';
+import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { writeImages } from '../../test/support/fixtures/tiny-images.ts';
+import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
+import {
+  chatChanges,
+  entityChanges,
+  questionChanges,
+  textChanges,
+  textClassChanges,
+  writeTinyChat,
+  writeTinyEntities,
+  writeTinyQuestions,
+  writeTinyTexts,
+} from '../../test/support/fixtures/tiny-texts.ts';
+import { diskBlobStore } from './adapters/blob-store.ts';
+import { saveDataset } from './output/saved-dataset.ts';
+import { readSavedJob, requireSameJob, writeSavedJob } from './output/saved-job.ts';
+import { prepareAgain } from './prepare-again.ts';
+
+/** Prepares a job and stores what a stopped run leaves in its output folder. */
+async function stoppedRun(folder: string, spec: Fields = {}, more: Partial<PrepareOptions> = {}) {
+  const out = path.join(folder, 'out');
+  const text = { jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir: folder };
+  const options = { ...text, out, cacheDirectory: path.join(folder, 'cache'), hasTensorflow: true, ...more };
+  const begun = await prepareJob(options);
+  await writeSavedJob(out, text, begun);
+  await saveDataset(out, begun);
+  await diskBlobStore(resultFiles(out).blobs).put(writeManifest(begun.manifest));
+  const resume = async (changes: Partial<PrepareOptions> = {}): Promise<PreparedJob> => {
+    const saved = await readSavedJob(out);
+    const again = await prepareAgain({ ...options, ...changes }, saved);
+    requireSameJob(saved, again);
+    return again;
+  };
+  return { begun, resume, out, options };
+}
+
+async function imageFolder(context: TestContext): Promise<string> {
+  const folder = await temporaryFolder(context);
+  await writeTinyJob(folder, { images: { classes: ['circle', 'square'], perClass: 10 } });
+  return folder;
+}
+
+const bytesOf = ({ manifest }: PreparedJob): Buffer => writeManifest(manifest);
+const changeWarnings = ({ plan }: PreparedJob) =>
+  (plan.warnings ?? []).filter((one) => one.includes('start a new run'));
+const firstSample = ({ manifest, dataRoot }: PreparedJob) =>
+  readSampleFile(sampleFile(manifest, dataRoot, { set: 'train', index: 0 }));
+
+test('a run keeps its samples and splits after files and classes are added, with a warning', async (context) => {
+  const folder = await imageFolder(context);
+  const { begun, resume } = await stoppedRun(folder);
+  assert.deepEqual(changeWarnings(await resume()), []);
+  await writeImages(path.join(folder, 'images'), { classes: ['stripes'], perClass: 10 });
+  const again = await resume();
+  assert.deepEqual([bytesOf(again), again.job, again.plan.reading], [bytesOf(begun), begun.job, begun.plan.reading]);
+  assert.equal(changeWarnings(again).length, 1);
+});
+
+test('a run resumes although the dataset can no longer be listed', async (context) => {
+  const folder = await imageFolder(context);
+  const { begun, resume, options } = await stoppedRun(folder);
+  await writeFiles(folder, { 'images/empty/notes.bin': '' });
+  await assert.rejects(prepareJob(options), { code: 'DataInvalid' });
+  assert.deepEqual(bytesOf(await resume()), bytesOf(begun));
+});
+
+test('a run of a release that stored only the manifest resumes from it', async (context) => {
+  const folder = await imageFolder(context);
+  const { begun, resume, out } = await stoppedRun(folder);
+  await rm(resultFiles(out).dataset, { recursive: true });
+  await writeImages(path.join(folder, 'images'), { classes: ['stripes'], perClass: 10 });
+  assert.deepEqual(bytesOf(await resume()), bytesOf(begun));
+});
+
+test('a modified or missing sample is named, also if its size is unchanged', async (context) => {
+  const folder = await imageFolder(context);
+  const { resume } = await stoppedRun(folder);
+  const file = path.join(folder, 'images/square/003.png');
+  await writeFile(file, (await readFile(file)).reverse());
+  await assert.rejects(resume(), { code: 'OutputConflict', message: /square\/003\.png has been modified/ });
+  await rm(file);
+  await assert.rejects(resume(), { code: 'OutputConflict', message: /square\/003\.png is missing/ });
+});
+
+test('the stored manifest does not hide a change of the data settings', async (context) => {
+  const { resume } = await stoppedRun(await imageFolder(context));
+  const jobText = aTinyJob({ spec: { data: { ignore: ['**/000.png'] } } });
+  await assert.rejects(resume({ jobText }), { code: 'OutputConflict' });
+});
+
+const line = (fields: object): string => `\n${JSON.stringify(fields)}\n`;
+for (const [spec, write, file, added] of [
+  [textChanges, null, 'texts/a/new.txt', 'One more text.'],
+  [textClassChanges, null, 'texts/new/new.txt', 'One more text.'],
+  [entityChanges, writeTinyEntities, 'names.jsonl', line({ text: 'Eve ran', entities: [[0, 3, 'NEW']] })],
+  [chatChanges, writeTinyChat, 'chat.jsonl', line({ prompt: 'More?', completion: 'Yes' })],
+  [questionChanges, writeTinyQuestions, 'questions.jsonl', line({ question: 'Who?', context: 'Eve', answer: 'Eve' })],
+] as const) {
+  test(`a ${spec.task} run resumes after its data has grown and the cache was deleted`, async (context) => {
+    const folder = await temporaryFolder(context);
+    await writeTinyTexts(folder);
+    await write?.(folder);
+    const { begun, resume, options } = await stoppedRun(folder, spec);
+    const first = await firstSample(begun);
+    await (file.includes('/') ? writeFiles(folder, { [file]: added }) : appendFile(path.join(folder, file), added));
+    await rm(options.cacheDirectory, { recursive: true });
+    const again = await resume();
+    assert.equal(changeWarnings(again).length, 1);
+    assert.deepEqual([again.job, again.questions, await firstSample(again)], [begun.job, begun.questions, first]);
+    assert.deepEqual(again.plan.prompts, begun.plan.prompts);
+  });
+}
+
+test('a run on a bucket keeps its samples after objects are added', async (context) => {
+  const folder = await imageFolder(context);
+  const objects = (count: number) =>
+    Object.fromEntries(Array.from({ length: count }, (_, i) => [`${i % 2 ? 'cat' : 'dog'}/${i}.png`, `image ${i}`]));
+  const s3 = { endpoint: await smallBucket(context, objects(20)) };
+  const { begun, resume } = await stoppedRun(folder, { data: { source: 's3://data' } }, { s3 });
+  const again = await resume({ s3: { endpoint: await smallBucket(context, objects(30)) } });
+  assert.deepEqual(bytesOf(again), bytesOf(begun));
+  const { paths, looks } = again.manifest.sets.train;
+  const read = await again.remote?.read({ path: paths.at(0) as string, look: looks?.at(0) });
+  assert.match(String(read), /^image \d+$/);
+});
