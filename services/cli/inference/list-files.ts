@@ -4,9 +4,11 @@
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
+import { framesAmong } from '@thaw/common/data/frames/frame-names.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { DataPath, isSampleFile } from '@thaw/datasets/formats/data-path.ts';
+import { withFrameFolders } from '@thaw/datasets/formats/folders/frame-folders.ts';
 import { isTar, namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
 import type { Piece } from '@thaw/trainer/inference/messages.ts';
 import { listPieces, type PieceOptions } from './list-pieces.ts';
@@ -94,8 +96,10 @@ async function filesAt(name: string, file: string, options: PieceOptions): Promi
     const found = await stat(file);
     if (found.isFile()) return [{ name, file }];
     if (!found.isDirectory()) return 'is neither a file nor a folder';
-    const { files: all } = await new DataPath(file, { field: name, isFile: false, keepsLost: true }).listing();
+    const listing = await new DataPath(file, { field: name, isFile: false, keepsLost: true }).listing();
+    const all = withFrameFolders(listing, of).files;
     const files = Array.from(all).filter((entry) => isSampleFile(of, entry));
+    if (files.length === 0 && of.readsFrameFolders && framesAmong(all).length > 0) return [{ name, file }];
     if (files.length === 0 && Array.from(all).some(isTar)) return await samplesInTars(file, name, options);
     if (files.length === 0) return `contains no ${of.noun} (${[...of.extensions].join(' ')})`;
     return files.map((entry) => ({ name: path.join(name, entry), file: path.join(file, entry) }));

@@ -1,8 +1,8 @@
 // Uncertainty sampling: orders samples for labeling, least confident first. With a limit, near-duplicates are skipped,
 // because they add little information.
 
-import { stat } from 'node:fs/promises';
 import { digestOf } from '@thaw/common/data/digest.ts';
+import { statSample } from '@thaw/common/data/frames/frame-folder.ts';
 import { readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import { hashedWords } from '@thaw/common/modalities/texts/fingerprint.ts';
 import { readText } from '@thaw/common/modalities/texts/read-text.ts';
@@ -57,6 +57,6 @@ export async function chooseSamples<T extends NamedFile & Suggestion>(
 
 /** Reads a sample, or returns null if the file is too large to fingerprint. */
 async function readForFingerprint({ file, piece }: NamedFile): Promise<Buffer | null> {
-  if (!piece && (await stat(file)).size > viewedBytesMax) return null;
+  if (!piece && (await statSample(file)).size > viewedBytesMax) return null;
   return readSampleFile({ file, content: undefined, bytes: undefined, ...piece });
 }

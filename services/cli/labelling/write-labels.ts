@@ -2,7 +2,7 @@
 // renamed into place once it is complete.
 
 import { constants } from 'node:fs';
-import { copyFile, mkdir, rename, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
@@ -58,7 +58,7 @@ export async function writeLabels(
       const name = writer.copyTo?.(samples[i] as SuggestedSample);
       if (name === undefined) break;
       if (piece) await writeFile(await pathOf(name), await readSampleFile({ file, content: undefined, ...piece }));
-      else await copyFile(file, await pathOf(name), constants.COPYFILE_FICLONE);
+      else await cp(file, await pathOf(name), { recursive: true, dereference: true, mode: constants.COPYFILE_FICLONE });
     }
     for (const { path: name, content } of written) await writeFile(await pathOf(name), await content);
     await rename(temporaryFolder, destination);

@@ -1,8 +1,10 @@
 // Reads files and their stamps synchronously: for a million small files, event loop overhead would exceed the I/O time.
 // This code runs in worker threads, or while the main thread is otherwise idle.
 
-import { createHash } from 'node:crypto';
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { createHash, type Hash } from 'node:crypto';
+import { closeSync, openSync, readSync } from 'node:fs';
+import { readFramesSync, statSampleSync } from '@thaw/common/data/frames/frame-folder.ts';
+import { sampleBytesMax } from '@thaw/common/data/sample-file.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
 
@@ -62,7 +64,7 @@ interface ByteRange {
  * size.
  */
 function stampOf(file: string, piece: ByteRange | undefined, read: number | null): number[] {
-  const { ino, size, mtimeMs, ctimeMs } = statSync(file);
+  const { ino, size, mtimeMs, ctimeMs } = statSampleSync(file);
   const name = piece ? `${file}:${piece.start}` : file;
   return [textKey(name), ino, read ?? piece?.bytes ?? size, mtimeMs, ctimeMs];
 }
@@ -85,9 +87,19 @@ function digestInto(target: Uint8Array, { file, piece, buffer }: DigestInput): n
       hash.update(buffer.subarray(0, read));
       bytes += read;
     }
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code !== 'EISDIR') throw thrown;
+    bytes = hashFrames(hash, file);
   } finally {
     closeSync(handle);
   }
   target.set(hash.digest());
   return bytes;
+}
+
+/** Hashes a folder of frames and returns its size. One that is too large is not read, and trainers skip it. */
+function hashFrames(hash: Hash, folder: string): number {
+  const { size, frames = [] } = statSampleSync(folder);
+  hash.update(size > sampleBytesMax ? String(size) : readFramesSync(frames));
+  return size;
 }

@@ -114,9 +114,9 @@ export function listingBelow({ files, folders }: FolderListing, folder: string):
   return { files: below(files, new TextList()), folders: below<string[]>(folders, []) };
 }
 
-/** Whether a file has one of the modality's extensions. */
-export function isSampleFile({ extensions }: Pick<SampleFiles, 'extensions'>, file: string): boolean {
-  return extensions.has(path.extname(file).toLowerCase());
+/** Whether a listed file has one of the modality's extensions, or is a folder of frames that the modality reads. */
+export function isSampleFile(of: Pick<SampleFiles, 'extensions' | 'readsFrameFolders'>, file: string): boolean {
+  return file.endsWith('/') ? of.readsFrameFolders === true : of.extensions.has(path.extname(file).toLowerCase());
 }
 
 /** Folders that file servers, archives and desktops create. */

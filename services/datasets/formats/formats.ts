@@ -26,6 +26,7 @@ import type { DataPath } from './data-path.ts';
 import { entities } from './entities/list-entities.ts';
 import { classFolder } from './folders/class-folder.ts';
 import { fileKinds } from './folders/file-kinds.ts';
+import { withFrameFiles, withFrameFolders } from './folders/frame-folders.ts';
 import type { LabelWriter } from './label-writer.ts';
 import { answers } from './question-answering/list-answers.ts';
 import type { FoundData, SampleFormat, SampleReadOptions } from './sample-format.ts';
@@ -79,7 +80,9 @@ export function supportsTars(labels: LabelKind = 'classes'): boolean {
 /** Detects the dataset at a path. Reading it accounts for every file, in any format. Throws SourceNotFound or DataInvalid. */
 export async function findData(given: DataPath, options: SampleReadOptions): Promise<FoundData> {
   const { ledger = new InputLedger() } = options;
-  const dataPath = given.filtered((listing) => withoutIgnoredFiles(listing, ledger));
+  const dataPath = given.filtered((listing) =>
+    withFrameFolders(withoutIgnoredFiles(listing, ledger), options.of, ledger),
+  );
   const known: readonly SampleFormat[] = formats[options.labels ?? 'classes'];
   for (const format of known) {
     const found = await format.find(dataPath, { ...options, ledger });
@@ -96,7 +99,7 @@ export async function findData(given: DataPath, options: SampleReadOptions): Pro
       listed.samples.labelForm ??= writer?.name;
       return listed;
     };
-    return { ...found, read };
+    return { ...found, read, files: async () => withFrameFiles(await found.files()) };
   }
   const [folder, found] = dataPath.isFile
     ? [path.dirname(dataPath.location), path.basename(dataPath.location)]

@@ -18,6 +18,7 @@ import { DataPath, isSampleFile } from '../formats/data-path.ts';
 import { beginsWithTags, entityFileNames } from '../formats/entities/list-entities.ts';
 import { classFolder } from '../formats/folders/class-folder.ts';
 import { fileKinds } from '../formats/folders/file-kinds.ts';
+import { areInVideoFolders, hasVideoFolders } from '../formats/folders/frame-groups.ts';
 import { detectableFormats, formats } from '../formats/formats.ts';
 import { parquetFileNames } from '../formats/records/parquet-file.ts';
 import { csvFileNames, readRecords, recordFileNames } from '../formats/records/read-records.ts';
@@ -59,6 +60,7 @@ export async function detectTask(dataPath: DataPath): Promise<DetectedTask> {
     throw new ThawError('DataInvalid', `${dataPath.location}: found ${fileKinds(all) || 'nothing'}; ${expected}`);
   }
   if (annotated.error && task === 'imageClassification' && !(await hasClasses(dataPath, files))) throw annotated.error;
+  if (task === 'imageClassification' && (await hasFrameFolders(dataPath, files))) return framesAsClips;
   const isFlat = task === 'textClassification' && files.every((file) => !file.includes('/'));
   return { task: isFlat ? 'languageModeling' : task };
 }
@@ -122,6 +124,18 @@ async function hasClasses(dataPath: DataPath, files: readonly string[]): Promise
   if (!files.some(isClassImage)) return false;
   const listing = await (await findFormat(classFolder, dataPath, 'imageClassification'))?.read().catch(nullIfInvalid);
   return (listing?.samples.labels.length ?? 0) > 1;
+}
+
+const framesAsClips: DetectedTask = {
+  task: 'videoClassification',
+  alternatives: { imageClassification: 'the clips are folders of frames' },
+};
+
+/** Whether the class folders contain one folder of frames per video. */
+async function hasFrameFolders(dataPath: DataPath, files: readonly string[]): Promise<boolean> {
+  if (!areInVideoFolders(files, 1)) return false;
+  const listing = await (await findFormat(classFolder, dataPath, 'imageClassification'))?.read().catch(nullIfInvalid);
+  return listing ? hasVideoFolders(listing.samples) : false;
 }
 
 /** Returns the task of a folder's tables or CoNLL files. `dominant` is the task that its sample files suggest. */

@@ -12,7 +12,7 @@ import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import type { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { accountForFiles, withoutIgnoredFiles } from '../formats/accounting/unused-files.ts';
 import { type FolderListing, isSystemEntry } from '../formats/data-path.ts';
-import { readClasses } from '../formats/folders/class-folder.ts';
+import { readClassFolders } from '../formats/folders/class-folder.ts';
 import { splitInName } from '../formats/shared/split-names.ts';
 import type { SampleListing } from '../sample-list.ts';
 
@@ -41,7 +41,7 @@ export async function readBucketFolder(
 ): Promise<RemoteSamples> {
   const all = await listingOf(root, field);
   const listing = withoutIgnoredFiles(all, ledger);
-  const listed = readClasses(listing, { root: root.shown, field, of, dataRules, ledger });
+  const listed = readClassFolders(listing, { root: root.shown, field, of, dataRules, ledger });
   accountForFiles({ root: root.shown, files: listing.files, samples: listed.samples.files }, ledger);
   const [bytes, fileStamps]: [number[], TextList] = [[], new TextList()];
   // Samples come in the order of the files, so one pass finds them all.

@@ -3,11 +3,11 @@
 // boundary of a job's first stage, both use the same feature cache key and share their results. On a GPU, a sample
 // therefore takes the same position in its block as in a job (cache/block-positions.ts).
 
-import { stat } from 'node:fs/promises';
 import { setImmediate as turn } from 'node:timers/promises';
 import { contentOf, readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import { loaderCoresMax } from '@thaw/common/modalities/loader-layout.ts';
 import type { Content, FullLengthRow } from '@thaw/common/modalities/modality.ts';
+import { lengthOf } from '@thaw/common/modalities/read-content.ts';
 import { readText } from '@thaw/common/modalities/texts/read-text.ts';
 import {
   type EmbeddingSpec,
@@ -150,7 +150,7 @@ function normalizedText(bytes: Uint8Array, { texts }: EmbeddingSpec): Uint8Array
 /** The sample's cache key; null for a video that is too large to hash. */
 export async function keyOf(content: Content): Promise<string | null> {
   if (content instanceof Uint8Array) return plainSampleKey(contentOf(content));
-  const piece = typeof content === 'string' ? { file: content, bytes: (await stat(content)).size } : content;
+  const piece = typeof content === 'string' ? { file: content, bytes: await lengthOf(content) } : content;
   return piece.bytes > viewedBytesMax ? null : keyOf(await readSampleFile({ ...piece, content: undefined }));
 }
 

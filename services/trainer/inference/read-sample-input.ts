@@ -1,7 +1,8 @@
 // Reads the input samples of an inference request, and returns a reason for each unreadable one.
 
-import { open, readFile, stat } from 'node:fs/promises';
+import { open, readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { statSample } from '@thaw/common/data/frames/frame-folder.ts';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import type { Content, FullLengthRow, RowReader } from '@thaw/common/modalities/modality.ts';
@@ -38,11 +39,10 @@ async function contentOf(sample: SampleInput, { opensFiles }: RowReader): Promis
   return opensFiles ? openable(sample) : readFile(sample);
 }
 
-/** Checks that a file can be opened, and returns its absolute path. Throws on I/O errors. */
+/** Checks that a file or a folder of frames can be opened, and returns its absolute path. Throws on I/O errors. */
 async function openable(file: string): Promise<string> {
   await (await open(file)).close();
-  if ((await stat(file)).isDirectory())
-    throw Object.assign(new Error('is a folder'), { code: 'EISDIR', syscall: 'read' });
+  await statSample(file);
   return path.resolve(file);
 }
 

@@ -1,6 +1,8 @@
 // Process-wide video decoding resources: the pool of ffmpeg shells, and the request batchers that use it.
 
 import type { FileSeconds } from '../../data/duration-cache.ts';
+import { listFrames } from '../../data/frames/frame-folder.ts';
+import { frameVideoSeconds } from '../../data/frames/frame-video.ts';
 import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { type DecodingShells, decodeConcurrency, decodingShells } from '../ffmpeg/decoding-shells.ts';
 import { inputPlaceholder, logOptions, videoSeconds, videoStreamsOf, videosMax } from '../ffmpeg/ffmpeg-cli.ts';
@@ -50,6 +52,8 @@ export async function videoFileSeconds(
   video: Content,
   { headers, shells }: ClipDecoding = clipDecoding,
 ): Promise<FileSeconds> {
+  const frames = typeof video === 'string' ? await listFrames(video).catch(() => null) : null;
+  if (frames) return frameVideoSeconds(frames.length);
   const found = await headers.submit(video);
   if (found !== null) return found;
   const alone = shells.use(async (shell) => {

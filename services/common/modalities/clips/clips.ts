@@ -1,4 +1,4 @@
-// The clip modality. A clip is a video or a time range of one.
+// The clip modality. A clip is a video, a folder of its frames, or a time range of either.
 
 import { z } from 'zod';
 import { augmentationOf } from '../images/augmentation/augmentation.ts';
@@ -27,6 +27,7 @@ export const clipModality = {
   extensions: new Set('.mp4 .m4v .mov .avi .mkv .webm .mpg .mpeg .ts .mts .wmv .flv .ogv .3gp'.split(' ')),
   hasTimeRanges: true,
   opensFiles: true,
+  readsFrameFolders: true,
   async secondsOf(file) {
     const seconds = await (await import('./clip-decoding.ts')).videoFileSeconds(file);
     return typeof seconds === 'number' ? seconds : null;

@@ -9,7 +9,7 @@ import { knownFile, sniffedBytes } from '../../text/known-files.ts';
 import type { Decoded, DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { explainFailure, firstErrorOf, videoStreamsOf } from '../ffmpeg/ffmpeg-cli.ts';
 import type { Content } from '../modality.ts';
-import { lengthOf, withReader } from '../read-content.ts';
+import { lengthOf, withoutFolder, withReader } from '../read-content.ts';
 import { type ClipDecoding, clipDecoding, probeVideo } from './clip-decoding.ts';
 import type { ClipFrames } from './clip-frames.ts';
 import type { ClipPixels } from './decode-batch.ts';
@@ -36,11 +36,12 @@ export interface ClipTimeRange extends Partial<TimeRange> {
  * without ffmpeg.
  */
 export async function decodeClip(
-  video: Content,
+  content: Content,
   timeRange: ClipTimeRange,
   wanted: ClipFrames,
   decoding: ClipDecoding = clipDecoding,
 ): Promise<Uint8Array> {
+  const video = await withoutFolder(content);
   const bytes = await lengthOf(video);
   if (bytes === 0) throw new BadSample('the file is empty');
   const { end } = timeRange;

@@ -12,6 +12,7 @@ import { type FolderListing, isSampleFile, listingBelow } from '../data-path.ts'
 import type { SampleFormat } from '../sample-format.ts';
 import { splitFilesText } from '../shared/split-names.ts';
 import { fileKinds, noClassesError } from './file-kinds.ts';
+import { withFrameGroups } from './frame-groups.ts';
 import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
 import { folderWriter } from './write-folders.ts';
 
@@ -22,7 +23,7 @@ export const classFolder: SampleFormat = {
     if (options.isFile) return null;
     const { location: root, field } = options;
     const read = async (): Promise<SampleListing> =>
-      readClasses(await options.listing(), { root, field, of, dataRules, ledger });
+      readClassFolders(await options.listing(), { root, field, of, dataRules, ledger });
     return { read, files: async () => (await read()).samples.files };
   },
 };
@@ -38,11 +39,13 @@ interface FolderOptions {
   readonly dataRules: EarlierRules | undefined;
 }
 
-/** The samples of a listing, in its order. Throws DataInvalid. */
-export function readClasses(
-  listing: FolderListing,
-  { root, field, of, dataRules, ledger }: FolderOptions,
-): SampleListing {
+/** The samples of a listing, in its order. Frames of one video form a group. Throws DataInvalid. */
+export function readClassFolders(listing: FolderListing, options: FolderOptions): SampleListing {
+  const found = readClasses(listing, options);
+  return { ...found, samples: withFrameGroups(found.samples, options.root) };
+}
+
+function readClasses(listing: FolderListing, { root, field, of, dataRules, ledger }: FolderOptions): SampleListing {
   const classes = listing.folders.filter((folder) => !folder.includes('/'));
   const samples = new SampleList(root);
   /** The files of each class that are not samples. */
@@ -73,11 +76,14 @@ export function readClasses(
     if (siblings.size > 0) return withSplits(samples, { ledger, sets: siblings, root });
     return { samples, warnings: splitNameWarnings(listing.folders) };
   }
-  const found =
-    empty.length > 0
-      ? `no ${of.noun} in ${empty.slice(0, 5).join(', ')}`
-      : `${plural(topLevel.length, 'entry', 'entries')} and no folder`;
+  const found = empty.length > 0 ? `no ${of.noun} in ${empty.slice(0, 5).join(', ')}` : withoutClassesText(topLevel);
   throw noClassesError(found, { root, field, of });
+}
+
+function withoutClassesText(entries: readonly string[]): string {
+  const frames = entries.find((entry) => entry.endsWith('/'));
+  if (frames === undefined) return `${plural(entries.length, 'entry', 'entries')} and no folder`;
+  return `folders of numbered images, such as "${frames}", that are not inside class folders`;
 }
 
 interface SiblingSplits {

@@ -10,7 +10,7 @@ const kindsShownMax = 5;
 export function fileKinds(files: Iterable<string>): string {
   const kinds = new Map<string, { readonly shown: string; count: number }>();
   for (const file of files) {
-    const extension = path.extname(file);
+    const extension = file.endsWith('/') ? 'folders of frames' : path.extname(file);
     const kind = kinds.get(extension.toLowerCase()) ?? { shown: extension || 'without an extension', count: 0 };
     kind.count += 1;
     kinds.set(extension.toLowerCase(), kind);
@@ -26,6 +26,7 @@ export function noClassesError(
   { root, field, of }: { readonly root: string; readonly field: string; readonly of: SampleFiles },
 ): ThawError {
   const skip = found.startsWith('no ') ? '; list other folders in data.ignore' : '';
-  const expected = `expected one folder per class with ${[...of.extensions].join(' ')} files${skip}`;
+  const frames = of.readsFrameFolders ? ' or folders of frames' : '';
+  const expected = `expected one folder per class with ${[...of.extensions].join(' ')} files${frames}${skip}`;
   return new ThawError('DataInvalid', `${field}: ${root}: found ${found}; ${expected}`);
 }

@@ -1,8 +1,8 @@
 // Creates sample thumbnails for the report page. A failed thumbnail is replaced by the reason, so that it cannot fail a
 // job that has finished training.
 
-import { stat } from 'node:fs/promises';
 import path from 'node:path';
+import { statSample } from '@thaw/common/data/frames/frame-folder.ts';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { fileLocation, readSampleFile, type SampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
@@ -65,7 +65,7 @@ async function makeThumbnail(shown: ShownFile, options: ThumbnailOptions): Promi
       return { kind: 'made', ...(await modality.thumbnail(bytes, shown.stretch)) };
     }
     const sample = { file: path.resolve(root, shown.path), content: undefined, bytes: undefined, ...shown.piece };
-    const { size: fileBytes } = await stat(sample.file);
+    const { size: fileBytes } = await statSample(sample.file);
     const size = sample.bytes ?? fileBytes;
     if (modality.opensFiles)
       return { kind: 'made', ...(await modality.thumbnail(fileLocation(sample), shown.stretch)) };
