@@ -5,6 +5,7 @@ import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { type PieceColumn, PieceList, textColumn } from '@thaw/common/data/columns.ts';
 import { digestOf } from '@thaw/common/data/digest.ts';
+import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import {
   contentDigits,
   type DataManifest,
@@ -120,5 +121,6 @@ function pairsAt(pairs: Uint32Array, indices: Uint32Array): Uint32Array {
 
 /** The path of a file relative to `root`; both are absolute. */
 function pathBelow(root: string, file: string): string {
-  return file.startsWith(root + path.sep) ? file.slice(root.length + 1) : path.relative(root, file);
+  if (file.startsWith(root + path.sep)) return file.slice(root.length + 1);
+  return path.relative(root, file) + (isFrameFolder(file) ? '/' : '');
 }

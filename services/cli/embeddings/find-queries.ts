@@ -3,6 +3,7 @@
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { resolveSample } from '@thaw/common/data/frames/frame-folder.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
@@ -62,7 +63,7 @@ export function modalityOfSet({ samples }: EmbeddingMetadata): Modality {
 
 /** Makes the file path of an entry absolute. An entry that contains its text is returned unchanged. */
 export function located(entry: Entry, folder: string): LocatedEntry {
-  return typeof entry.text === 'string' ? entry : { ...entry, file: path.resolve(folder, entry.file ?? entry.id) };
+  return typeof entry.text === 'string' ? entry : { ...entry, file: resolveSample(folder, entry.file ?? entry.id) };
 }
 
 /** Returns the readable queries in order and reports the rest. Throws if the model has changed. */

@@ -6,6 +6,7 @@ import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { resolveSample } from '@thaw/common/data/frames/frame-folder.ts';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
@@ -106,7 +107,7 @@ export async function areClips(work: EmbeddingContext, names: readonly string[])
 
 /** The entry of a sample, without its text. */
 export function entryWithoutText({ world, scratch }: EmbeddingContext, { name, file, piece }: NamedFile): Entry {
-  const needsNoPath = file.startsWith(scratch + path.sep) || (!piece && path.resolve(world.cwd, name) === file);
+  const needsNoPath = file.startsWith(scratch + path.sep) || (!piece && resolveSample(world.cwd, name) === file);
   return needsNoPath ? { id: name } : { id: name, file: shownPath(world, file), ...piece };
 }
 

@@ -99,7 +99,7 @@ async function filesAt(name: string, file: string, options: PieceOptions): Promi
     const listing = await new DataPath(file, { field: name, isFile: false, keepsLost: true }).listing();
     const all = withFrameFolders(listing, of).files;
     const files = Array.from(all).filter((entry) => isSampleFile(of, entry));
-    if (files.length === 0 && of.readsFrameFolders && framesAmong(all).length > 0) return [{ name, file }];
+    if (files.length === 0 && of.readsFrameFolders && framesAmong(all).length > 0) return [{ name, file: `${file}/` }];
     if (files.length === 0 && Array.from(all).some(isTar)) return await samplesInTars(file, name, options);
     if (files.length === 0) return `contains no ${of.noun} (${[...of.extensions].join(' ')})`;
     return files.map((entry) => ({ name: path.join(name, entry), file: path.join(file, entry) }));

@@ -1,8 +1,7 @@
 // Random access to a sample's bytes, whether they are in memory, in their own file or inside a larger file.
 
-import { open, stat } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import { statSample } from '../data/frames/frame-folder.ts';
-import { readSampleFile } from '../data/sample-file.ts';
 import type { Content } from './modality.ts';
 
 /** Reads a byte range of a sample. Returns fewer bytes at the end of the sample. */
@@ -12,12 +11,6 @@ export type FileReader = (position: number, length: number) => Promise<Buffer>;
 export async function lengthOf(content: Content): Promise<number> {
   if (typeof content === 'string') return (await statSample(content)).size;
   return content instanceof Uint8Array ? content.length : content.bytes;
-}
-
-/** Replaces the path of a folder of frames by the video that it represents. Throws like readSampleFile(). */
-export async function withoutFolder(content: Content): Promise<Content> {
-  const isFolder = typeof content === 'string' && (await stat(content)).isDirectory();
-  return isFolder ? readSampleFile({ file: content, bytes: undefined, content: undefined }) : content;
 }
 
 /** Runs `work` with a reader for the sample, and closes the file afterward. */

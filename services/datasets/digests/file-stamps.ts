@@ -1,9 +1,9 @@
 // Reads files and their stamps synchronously: for a million small files, event loop overhead would exceed the I/O time.
 // This code runs in worker threads, or while the main thread is otherwise idle.
 
-import { createHash, type Hash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
-import { readFramesSync, statSampleSync } from '@thaw/common/data/frames/frame-folder.ts';
+import { isFrameFolder, readFramesSync, statSampleSync } from '@thaw/common/data/frames/frame-folder.ts';
 import { sampleBytesMax } from '@thaw/common/data/sample-file.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
@@ -77,6 +77,7 @@ interface DigestInput {
 
 /** Writes the digest of a file or byte range into `target`, and returns the number of bytes read. */
 function digestInto(target: Uint8Array, { file, piece, buffer }: DigestInput): number {
+  if (isFrameFolder(file)) return digestFramesInto(target, file);
   const { start, bytes: bytesMax } = piece ?? { start: 0, bytes: Number.POSITIVE_INFINITY };
   const hash = createHash('sha256');
   const handle = openSync(file, 'r');
@@ -87,9 +88,6 @@ function digestInto(target: Uint8Array, { file, piece, buffer }: DigestInput): n
       hash.update(buffer.subarray(0, read));
       bytes += read;
     }
-  } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).code !== 'EISDIR') throw thrown;
-    bytes = hashFrames(hash, file);
   } finally {
     closeSync(handle);
   }
@@ -98,8 +96,9 @@ function digestInto(target: Uint8Array, { file, piece, buffer }: DigestInput): n
 }
 
 /** Hashes a folder of frames and returns its size. One that is too large is not read, and trainers skip it. */
-function hashFrames(hash: Hash, folder: string): number {
+function digestFramesInto(target: Uint8Array, folder: string): number {
   const { size, frames = [] } = statSampleSync(folder);
-  hash.update(size > sampleBytesMax ? String(size) : readFramesSync(frames));
+  const content = size > sampleBytesMax ? String(size) : readFramesSync(frames);
+  target.set(createHash('sha256').update(content).digest());
   return size;
 }

@@ -5,6 +5,7 @@ import { type Dirent, existsSync } from 'node:fs';
 import { lstat, readdir, realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type Column, TextList } from '@thaw/common/data/columns.ts';
+import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
@@ -116,7 +117,7 @@ export function listingBelow({ files, folders }: FolderListing, folder: string):
 
 /** Whether a listed file has one of the modality's extensions, or is a folder of frames that the modality reads. */
 export function isSampleFile(of: Pick<SampleFiles, 'extensions' | 'readsFrameFolders'>, file: string): boolean {
-  return file.endsWith('/') ? of.readsFrameFolders === true : of.extensions.has(path.extname(file).toLowerCase());
+  return isFrameFolder(file) ? of.readsFrameFolders === true : of.extensions.has(path.extname(file).toLowerCase());
 }
 
 /** Folders that file servers, archives and desktops create. */

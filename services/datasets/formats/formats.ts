@@ -29,6 +29,7 @@ import { fileKinds } from './folders/file-kinds.ts';
 import { withFrameFiles, withFrameFolders } from './folders/frame-folders.ts';
 import type { LabelWriter } from './label-writer.ts';
 import { answers } from './question-answering/list-answers.ts';
+import { findDatasetCard } from './records/dataset-card.ts';
 import type { FoundData, SampleFormat, SampleReadOptions } from './sample-format.ts';
 import { sampleTable, tableFolder } from './tables/table-formats.ts';
 import { tarShards } from './tars/tar-shards.ts';
@@ -99,7 +100,7 @@ export async function findData(given: DataPath, options: SampleReadOptions): Pro
       listed.samples.labelForm ??= writer?.name;
       return listed;
     };
-    return { ...found, read, files: async () => withFrameFiles(await found.files()) };
+    return { ...found, read, files: () => filesOf(found, dataPath) };
   }
   const [folder, found] = dataPath.isFile
     ? [path.dirname(dataPath.location), path.basename(dataPath.location)]
@@ -109,4 +110,11 @@ export async function findData(given: DataPath, options: SampleReadOptions): Pro
   const expected =
     known.length > 1 && !supportsTables(options.labels) ? `${kind} in one of these formats: ${titles}` : titles;
   throw new ThawError('DataInvalid', `${dataPath.field}: ${folder}: found ${found}; expected ${expected}`);
+}
+
+/** Returns the files that a format reads, including those that are read for every format. */
+async function filesOf(found: FoundData, { location }: DataPath): Promise<string[]> {
+  const files = await withFrameFiles(await found.files());
+  const card = await findDatasetCard(location);
+  return card ? [...files, card.file] : files;
 }

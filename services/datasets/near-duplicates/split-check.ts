@@ -2,8 +2,7 @@
 // separate resized or recompressed copies, which inflates test metrics. The search runs during training on a bounded
 // number of samples. It is advisory and never fails the job: trainers report unreadable samples.
 
-import { readFile } from 'node:fs/promises';
-import path from 'node:path';
+import { resolveSample } from '@thaw/common/data/frames/frame-folder.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import type { Fingerprints } from '@thaw/common/modalities/modality.ts';
@@ -67,15 +66,8 @@ export async function checkSplits(
 const fetchMilliseconds = 30_000;
 
 async function readSample({ path: location, piece }: ComparedSample, dataRoot: string): Promise<Buffer> {
-  const isLocal = !/^https?:/.test(location);
-  if (piece && isLocal)
-    return readSampleFile({
-      file: path.resolve(dataRoot, location),
-      content: undefined,
-      bytes: piece.bytes,
-      offset: piece.offset,
-    });
-  if (isLocal) return readFile(path.resolve(dataRoot, location));
+  if (!/^https?:/.test(location))
+    return readSampleFile({ file: resolveSample(dataRoot, location), content: undefined, bytes: undefined, ...piece });
   const { offset = 0, bytes = 0 } = piece ?? {};
   const response = await fetchExternal(new URL(location), {
     ...(piece && { headers: { range: `bytes=${offset}-${offset + bytes - 1}` } }),

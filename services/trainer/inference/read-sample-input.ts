@@ -1,8 +1,7 @@
 // Reads the input samples of an inference request, and returns a reason for each unreadable one.
 
-import { open, readFile } from 'node:fs/promises';
-import path from 'node:path';
-import { statSample } from '@thaw/common/data/frames/frame-folder.ts';
+import { open, readFile, stat } from 'node:fs/promises';
+import { isFrameFolder, resolveSample } from '@thaw/common/data/frames/frame-folder.ts';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import type { Content, FullLengthRow, RowReader } from '@thaw/common/modalities/modality.ts';
@@ -42,8 +41,9 @@ async function contentOf(sample: SampleInput, { opensFiles }: RowReader): Promis
 /** Checks that a file or a folder of frames can be opened, and returns its absolute path. Throws on I/O errors. */
 async function openable(file: string): Promise<string> {
   await (await open(file)).close();
-  await statSample(file);
-  return path.resolve(file);
+  if (!isFrameFolder(file) && (await stat(file)).isDirectory())
+    throw Object.assign(new Error('is a folder'), { code: 'EISDIR', syscall: 'read' });
+  return resolveSample('.', file);
 }
 
 const fileReasons: Readonly<Record<string, string>> = {

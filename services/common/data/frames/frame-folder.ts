@@ -1,5 +1,5 @@
 // Reads a folder of extracted frames as if it were a video file. Hashing, sending and decoding such a sample therefore
-// work as for any other video. Each function has a synchronous twin for the threads that hash a dataset.
+// work as for any other video. The synchronous functions are for the threads that hash a dataset.
 
 import { readdirSync, readFileSync, type Stats, statSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
@@ -12,26 +12,35 @@ export type SampleStats = Pick<Stats, 'ino' | 'size' | 'mtimeMs' | 'ctimeMs'> & 
   readonly frames?: readonly string[];
 };
 
+/** Whether a sample's path is that of a folder of frames, which listings mark with a trailing slash. */
+export const isFrameFolder = (location: unknown): location is `${string}/` =>
+  typeof location === 'string' && location.endsWith('/');
+
+/** Like path.resolve(), but keeps the mark of a folder of frames. */
+export function resolveSample(root: string, location: string): string {
+  return path.resolve(root, location) + (isFrameFolder(location) ? '/' : '');
+}
+
 /** Number of frames that are open at once. */
 const concurrentFrames = 16;
 
 /** Returns the attributes of a file, or of the video that a folder of frames represents. Throws I/O errors. */
 export async function statSample(location: string): Promise<SampleStats> {
   const own = await stat(location);
-  if (!own.isDirectory()) return own;
+  if (!isFrameFolder(location)) return own;
   const frames = await listFrames(location);
   return combined(own, frames, await inBatches(frames, (frame) => stat(frame)));
 }
 
 export function statSampleSync(location: string): SampleStats {
   const own = statSync(location);
-  if (!own.isDirectory()) return own;
+  if (!isFrameFolder(location)) return own;
   const frames = framePaths(location, readdirSync(location));
   const each = frames.map((frame) => statSync(frame));
   return combined(own, frames, each);
 }
 
-/** Returns the paths of a folder's frames in order. Throws I/O errors, and EISDIR if the folder has no frames. */
+/** Returns the paths of a folder's frames in order. Throws I/O errors, and ENOENT if there are none. */
 export async function listFrames(folder: string): Promise<string[]> {
   return framePaths(folder, await readdir(folder));
 }
@@ -49,7 +58,7 @@ export function readFramesSync(frames: readonly string[]): Buffer {
 function framePaths(folder: string, names: readonly string[]): string[] {
   const frames = framesAmong(names);
   if (frames.length > 0) return frames.map(({ name }) => path.join(folder, name));
-  throw Object.assign(new Error('EISDIR: it is a folder without numbered frames'), { code: 'EISDIR', syscall: 'read' });
+  throw Object.assign(new Error('the folder has no numbered frames'), { code: 'ENOENT', syscall: 'scandir' });
 }
 
 /** The folder's own change time covers renamed frames. Its modification time is left out, because copies lose it. */

@@ -1,7 +1,7 @@
 // Process-wide video decoding resources: the pool of ffmpeg shells, and the request batchers that use it.
 
 import type { FileSeconds } from '../../data/duration-cache.ts';
-import { listFrames } from '../../data/frames/frame-folder.ts';
+import { isFrameFolder, listFrames } from '../../data/frames/frame-folder.ts';
 import { frameVideoSeconds } from '../../data/frames/frame-video.ts';
 import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { type DecodingShells, decodeConcurrency, decodingShells } from '../ffmpeg/decoding-shells.ts';
@@ -52,8 +52,11 @@ export async function videoFileSeconds(
   video: Content,
   { headers, shells }: ClipDecoding = clipDecoding,
 ): Promise<FileSeconds> {
-  const frames = typeof video === 'string' ? await listFrames(video).catch(() => null) : null;
-  if (frames) return frameVideoSeconds(frames.length);
+  if (isFrameFolder(video))
+    return listFrames(video).then(
+      ({ length }) => frameVideoSeconds(length),
+      () => 'unreadable',
+    );
   const found = await headers.submit(video);
   if (found !== null) return found;
   const alone = shells.use(async (shell) => {

@@ -3,6 +3,7 @@
 
 import path from 'node:path';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
@@ -69,7 +70,8 @@ function readClasses(listing: FolderListing, { root, field, of, dataRules, ledge
   if (sets?.has('train')) return readSplits(sets, listing, { root, field, of, dataRules, ledger });
   rejectSplitFolders(classes, samples.ids, { root, field });
   if (samples.length > 0 && empty.length === 0) {
-    ledger.describe({ format: classFolder.title, labels: 'the folder names' });
+    const frames = isFrameFolder(samples.ids.at(0)) ? ', with one folder of frames per clip' : '';
+    ledger.describe({ format: classFolder.title + frames, labels: 'the folder names' });
     // Under data rules 3 and earlier, split folders next to the class folders count as classes.
     const siblings =
       field === sourceField && !isReadBy(3, dataRules) ? siblingSplits(classes, samples.ids, dataRules) : new Map();
@@ -81,7 +83,7 @@ function readClasses(listing: FolderListing, { root, field, of, dataRules, ledge
 }
 
 function withoutClassesText(entries: readonly string[]): string {
-  const frames = entries.find((entry) => entry.endsWith('/'));
+  const frames = entries.find(isFrameFolder);
   if (frames === undefined) return `${plural(entries.length, 'entry', 'entries')} and no folder`;
   return `folders of numbered images, such as "${frames}", that are not inside class folders`;
 }

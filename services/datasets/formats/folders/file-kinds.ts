@@ -1,6 +1,7 @@
 // Describes the files of a folder that has no samples.
 
 import path from 'node:path';
+import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 
@@ -10,7 +11,7 @@ const kindsShownMax = 5;
 export function fileKinds(files: Iterable<string>): string {
   const kinds = new Map<string, { readonly shown: string; count: number }>();
   for (const file of files) {
-    const extension = file.endsWith('/') ? 'folders of frames' : path.extname(file);
+    const extension = isFrameFolder(file) ? 'folders of frames' : path.extname(file);
     const kind = kinds.get(extension.toLowerCase()) ?? { shown: extension || 'without an extension', count: 0 };
     kind.count += 1;
     kinds.set(extension.toLowerCase(), kind);

@@ -1,7 +1,7 @@
 // Lists each folder of extracted frames as one clip, for video tasks.
 
 import { TextList } from '@thaw/common/data/columns.ts';
-import { listFrames } from '@thaw/common/data/frames/frame-folder.ts';
+import { isFrameFolder, listFrames } from '@thaw/common/data/frames/frame-folder.ts';
 import { framesAmong, parseFrameName } from '@thaw/common/data/frames/frame-names.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
@@ -36,7 +36,7 @@ export function withFrameFolders(listing: FolderListing, of: SampleFiles, ledger
 /** Replaces each folder of frames among the paths by its frames. */
 export async function withFrameFiles(paths: Iterable<string>): Promise<string[]> {
   const files: string[] = [];
-  for (const one of paths) for (const file of one.endsWith('/') ? await listFrames(one) : [one]) files.push(file);
+  for (const one of paths) for (const file of isFrameFolder(one) ? await listFrames(one) : [one]) files.push(file);
   return files;
 }
 

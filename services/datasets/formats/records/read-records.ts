@@ -1,7 +1,9 @@
 // Reads JSON, JSONL, CSV and Parquet files as records, so that a format is independent of the file type.
 
+import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import type { ReaderOptions } from '../sample-format.ts';
 import { readRows } from '../tables/csv-rows.ts';
+import { findDatasetCard, withClassNames } from './dataset-card.ts';
 import type { ListedObject } from './json-objects.ts';
 import { jsonFileNames, objectsOf } from './json-objects.ts';
 import { parquetFileNames, readParquet } from './parquet-file.ts';
@@ -28,9 +30,14 @@ export interface RecordOptions extends Pick<ReaderOptions, 'of' | 'encoding' | '
 export async function readRecords(file: string, options: RecordOptions): Promise<Iterable<ListedObject>> {
   const { ledger } = options;
   const all = await recordsOf(file, options);
-  if (ledger.ignore.isEmpty) return all;
+  // readRows() names the classes of a CSV file.
+  const card = csvFileNames.test(file) ? null : await findDatasetCard(file);
+  if (ledger.ignore.isEmpty && !card) return all;
   return (function* () {
-    for (const one of all) yield { ...one, object: ledger.withoutIgnored(one.object, `${file}:${one.line}`) };
+    for (const one of all) {
+      const object = withClassNames(one.object, card?.columns) as Fields;
+      yield { ...one, object: ledger.withoutIgnored(object, `${file}:${one.line}`) };
+    }
   })();
 }
 

@@ -6,6 +6,7 @@ import { constants } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { textOfCell } from '@thaw/common/text/csv-text.ts';
 import { type DecodeFailure, decodeText } from '@thaw/common/text/decode-text.ts';
@@ -13,8 +14,10 @@ import { knownFile } from '@thaw/common/text/known-files.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
+import { findDatasetCard } from '../records/dataset-card.ts';
 import { parquetFileNames, readParquet } from '../records/parquet-file.ts';
 import { withoutIgnoredColumns } from './account-columns.ts';
+import { withCardNames } from './card-rows.ts';
 import { withEnclosedRows } from './enclosed-rows.ts';
 import { objectRows, parquetRows } from './json-rows.ts';
 import { headerlessTable } from './missing-header.ts';
@@ -27,6 +30,7 @@ interface CsvSource {
   readonly field: string;
   readonly encoding: string | undefined;
   readonly of: SampleFiles;
+  readonly labels?: LabelKind | undefined;
   /** Content of a remote file. */
   readonly bytes?: Uint8Array | undefined;
   /** The data rules that a resumed run started with. */
@@ -47,7 +51,9 @@ export async function readRows({ ledger = new InputLedger(), ...source }: CsvSou
   const { file, bytes } = source;
   const isParquet = parquetFileNames.test(file) && !bytes;
   const table = isParquet ? parquetRows(await readParquet(file)) : await textRows({ ...source, ledger });
-  return withoutIgnoredColumns(table, { file, ledger });
+  // A regression target may be declared as classes, as star ratings often are.
+  const card = bytes || source.labels === 'numbers' ? null : await findDatasetCard(file);
+  return withoutIgnoredColumns(card ? withCardNames(table, card) : table, { file, ledger });
 }
 
 async function textRows(source: CsvSource & { readonly ledger: InputLedger }): Promise<CsvRows> {

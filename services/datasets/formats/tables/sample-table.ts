@@ -85,7 +85,7 @@ export async function openTable(file: string, field: string, reading: TableReadO
     Object.values(roles)
       .flat()
       .every((name) => /^column \d+$/.test(name ?? ''));
-  const given = await readRows({ file, field, of, encoding, bytes: remote?.bytes, dataRules, ledger, mayLackHeader });
+  const given = await readRows({ ...reading, file, field, encoding, bytes: remote?.bytes, mayLackHeader });
   const named = { ...positionalColumns(given, of), ...reading.columns };
   const { areConversations, warnings = [] } = given;
   const options = { mayLackNamed, dataRules, hasPairs, areConversations, hasLabels: !labelRules(labels).isUnlabeled };

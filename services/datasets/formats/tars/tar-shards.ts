@@ -8,8 +8,9 @@ import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { withReader } from '@thaw/common/modalities/read-content.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import type { SampleListing } from '../../sample-list.ts';
-import { findClassList, isClassList } from '../annotations/classes/class-list.ts';
+import { type ClassList, findClassList, isClassList } from '../annotations/classes/class-list.ts';
 import { type DataPath, isSampleFile } from '../data-path.ts';
+import { findDatasetCard } from '../records/dataset-card.ts';
 import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
 import { listTars } from './tar-dataset.ts';
 import type { TarSource } from './tar-index-cache.ts';
@@ -86,8 +87,16 @@ async function readTars(
   const { labels } = options;
   const hasLabels = !labelRules(labels).isUnlabeled;
   const open = (name: string) => tarAt(path.join(root, name), field);
-  const classes = labelRules(labels).stored === 'class' ? await findClassList({ root, files: otherFiles }) : null;
+  const classes = labelRules(labels).stored === 'class' ? await classListOf(root, otherFiles) : null;
   return listTars({ ...options, field, root, names: tars, otherFiles, hasLabels, classes, concurrency, open });
+}
+
+/** Returns the class list next to the tars, or else the only one in the dataset card. */
+async function classListOf(root: string, files: readonly string[]): Promise<ClassList | null> {
+  const list = await findClassList({ root, files });
+  const card = list ? null : await findDatasetCard(root);
+  const [names, ...others] = card?.columns.values() ?? [];
+  return card && Array.isArray(names) && others.length === 0 ? { file: card.file, names } : list;
 }
 
 /** Read-ahead sizes for a local disk, where a few kilobytes cost as much as a few bytes. */
