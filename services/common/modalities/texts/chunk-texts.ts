@@ -51,7 +51,6 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
   // The separator tokens of a pair add to its length.
   const separatorTokens = hasQuestions || arePairs ? tokenizer.between : [];
   const tokens = await chooseSequenceLength(requested, (bytes) => encode(bytes).length + separatorTokens.length);
-  const isChosen = requested.input.tokens === undefined;
   const keepsTokens = hasWordTokens(requested);
   const counted = { texts: 0, cutOff: 0 };
   const single: ChunkSample = (id, bytes, regions) => {
@@ -107,7 +106,7 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
     warnings() {
       if (hasQuestions) return questionWarnings(questions, tokens);
       return isSampleLevel(labels)
-        ? lengthWarnings({ ...counted, tokens, isChosen, most: sequenceLengthLimit(requested.graph) })
+        ? lengthWarnings({ ...counted, tokens, most: sequenceLengthLimit(requested.graph) })
         : [];
     },
     ...(isConcatenated &&
@@ -255,17 +254,14 @@ interface Lengths {
   readonly cutOff: number;
   /** The sequence length. */
   readonly tokens: number;
-  /** Whether the sequence length was chosen automatically, because the job does not set one. */
-  readonly isChosen: boolean;
   /** The model's maximum sequence length. */
   readonly most: number;
 }
 
-function lengthWarnings({ texts, cutOff, tokens, isChosen, most }: Lengths): string[] {
-  if (cutOff > 0) {
-    const found = `${cutOff} of ${plural(texts, 'text')} ${cutOff === 1 ? 'is' : 'are'} truncated to ${tokens} tokens`;
-    const why = tokens === most ? "that is the model's maximum sequence length" : 'increase model.input.tokens';
-    return [`${found}; ${why}`];
-  }
-  return isChosen ? [`the sequence length is ${tokens} tokens, and no text is truncated`] : [];
+function lengthWarnings({ texts, cutOff, tokens, most }: Lengths): string[] {
+  if (cutOff === 0) return [];
+  const found = `${cutOff} of ${plural(texts, 'text')} ${cutOff === 1 ? 'is' : 'are'} truncated to ${tokens} tokens`;
+  return [
+    `${found}; ${tokens === most ? "that is the model's maximum sequence length" : 'increase model.input.tokens'}`,
+  ];
 }

@@ -71,13 +71,13 @@ test('a pair shares one sequence, is truncated longest first, and is quoted as t
   await assert.rejects(aCutter({ arePairs: true, tokenizer: filesOf('plain') }), { code: 'HeadMismatch' });
 });
 
-test('a truncated text keeps its end token, and the sequence length is reported', async () => {
+test('a truncated text keeps its end token, and only truncation is reported', async () => {
   const said = async (input: object, text: string) => {
     const cutter = await aCutter({ input });
     return [...cutter.begin('train')('x', Buffer.from(text)).map(spelled), ...cutter.warnings()];
   };
   assert.deepEqual(await said({ tokens: 8 }, 'abcdef'), ['|abcdef|']);
-  assert.match((await said({}, 'abc')).join('\n'), /^\|abc\|_{11}\n.* 16 tokens.*no text.*$/);
+  assert.deepEqual(await said({}, 'abc'), ['|abc|___________']);
   assert.match((await said({ tokens: 20 }, 'x'.repeat(19))).join(), /^\|x{18}\|,.*; .*maximum/);
 });
 
