@@ -87,7 +87,10 @@ export function classesIn(bytes: Uint8Array): ReadonlySet<number> {
   if (annotations.kind === 'boxes') return new Set(annotations.boxes.map(({ label }) => label));
   if (annotations.kind === 'answer') return new Set();
   if (annotations.kind === 'tags') return new Set(annotations.tags);
-  const found = new Set(annotations.mask.classes);
+  const found = new Set<number>();
+  // A mask has far fewer runs than pixels.
+  for (const reader = new PackedReader(bytes.subarray(headerBytes)); !reader.isAtEnd; reader.number())
+    found.add(reader.byte());
   found.delete(ignoreIndex);
   return found;
 }
@@ -100,7 +103,13 @@ export function relabeled(annotations: Annotations, numberOf: (label: number) =>
     return { ...annotations, boxes: annotations.boxes.map((box) => ({ ...box, label: numberOf(box.label) })) };
   }
   const { mask } = annotations;
-  const classes = mask.classes.map((label) => (label === ignoreIndex ? ignoreIndex : numberOf(label)));
+  const classes = new Uint8Array(mask.classes.length);
+  const numbers = new Int16Array(ignoreIndex + 1).fill(-1).fill(ignoreIndex, ignoreIndex);
+  for (let i = 0; i < classes.length; i++) {
+    const label = mask.classes[i] as number;
+    if (numbers[label] === -1) numbers[label] = numberOf(label);
+    classes[i] = numbers[label] as number;
+  }
   return { ...annotations, mask: { ...mask, classes } };
 }
 
