@@ -18,6 +18,7 @@ import {
 import { cutFolder } from '@thaw/datasets/chunking/chunk-cache.ts';
 import { digestFolder } from '@thaw/datasets/digests/digest-files.ts';
 import { writtenFolder } from '@thaw/datasets/extracted-samples.ts';
+import { maskSummaryFolder } from '@thaw/datasets/formats/annotations/masks/legend/mask-summary.ts';
 import { tarFolder } from '@thaw/datasets/formats/tars/tar-index-cache.ts';
 import { splitCheckFolder } from '@thaw/datasets/near-duplicates/split-check-cache.ts';
 import { removeLevel, type StoredLevel, storedLevels } from '@thaw/trainer/cache/disk/pack-folder.ts';
@@ -44,7 +45,15 @@ export interface CacheContents {
 const compiledFolder = 'compiled';
 const blobFolder = 'blobs';
 /** Folders with one file per entry. The folder name is the entry's kind. */
-const fileFolders = [digestFolder, tarFolder, durationFolder, splitCheckFolder, digestCacheFolder, compiledFolder];
+const fileFolders = [
+  digestFolder,
+  tarFolder,
+  durationFolder,
+  maskSummaryFolder,
+  splitCheckFolder,
+  digestCacheFolder,
+  compiledFolder,
+];
 /**
  * Suffix of a partially written file. If the file is unchanged for `writtenMillisecondsMax`, its writer is presumed
  * dead.

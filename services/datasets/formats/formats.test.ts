@@ -122,10 +122,10 @@ test('each label type is read from all formats that support it, most informative
     ['classes', inTars, tables, 'one folder per class', list],
     ['numbers', inTars, tables, 'one folder per class', list],
     ['none', inTars, tables, 'texts', list],
-    ['boxes', 'COCO', 'Pascal VOC', 'YOLO', 'LabelMe', 'PNG masks', 'CVAT', 'a table of boxes'],
+    ['boxes', 'COCO', 'Pascal VOC', 'YOLO', 'LabelMe', 'PNG masks', 'CVAT', 'a table of boxes', 'PNG masks'],
     ['points', 'COCO', 'YOLO'],
     ['outlines', 'COCO', 'LabelMe', 'YOLO', 'CVAT'],
-    ['masks', 'COCO', 'PNG masks', 'LabelMe', 'YOLO', 'Pascal VOC', 'CVAT'],
+    ['masks', 'COCO', 'PNG masks', 'LabelMe', 'YOLO', 'Pascal VOC', 'CVAT', 'PNG masks'],
   ] as const)
     assert.deepEqual(
       formats[kind].map(({ title }) => title),

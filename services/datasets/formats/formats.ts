@@ -18,7 +18,7 @@ import { boxTable } from './annotations/box-table.ts';
 import { coco } from './annotations/coco/find-coco.ts';
 import { cvat } from './annotations/cvat.ts';
 import { labelme } from './annotations/labelme.ts';
-import { masks } from './annotations/masks/masks.ts';
+import { masks, unnamedMasks } from './annotations/masks/masks.ts';
 import { voc } from './annotations/voc.ts';
 import { yolo } from './annotations/yolo.ts';
 import { conversations } from './conversations/list-conversations.ts';
@@ -40,11 +40,11 @@ export const formats = {
   classes: [tarShards, tableFolder, classFolder, sampleTable],
   tags: [sampleTable, tableFolder],
   numbers: [tarShards, tableFolder, classFolder, sampleTable],
-  boxes: [coco, voc, yolo, labelme, masks, cvat, boxTable],
+  boxes: [coco, voc, yolo, labelme, masks, cvat, boxTable, unnamedMasks],
   points: [coco, yolo],
   outlines: [coco, labelme, yolo, cvat],
   moments: [segmentDatabase, labelStudio, boris, segmentTable],
-  masks: [coco, masks, labelme, yolo, voc, cvat],
+  masks: [coco, masks, labelme, yolo, voc, cvat, unnamedMasks],
   replies: [conversations],
   answers: [answers],
   entities: [entities],
@@ -70,7 +70,7 @@ export function writersOf(labels: LabelKind): readonly LabelWriter[] {
 }
 
 function writersIn(known: readonly SampleFormat[], labels: LabelKind = 'classes'): readonly LabelWriter[] {
-  return known.flatMap(({ writers = [] }) => writers).filter((writer) => writer.of === labels);
+  return [...new Set(known.flatMap(({ writers = [] }) => writers))].filter((writer) => writer.of === labels);
 }
 
 /** Whether this label type can be stored in tar shards next to the samples. */
@@ -105,7 +105,7 @@ export async function findData(given: DataPath, options: SampleReadOptions): Pro
   const [folder, found] = dataPath.isFile
     ? [path.dirname(dataPath.location), path.basename(dataPath.location)]
     : [dataPath.location, fileKinds((await dataPath.listing()).files) || 'nothing'];
-  const titles = new Intl.ListFormat('en', { type: 'disjunction' }).format(known.map(({ title }) => title));
+  const titles = new Intl.ListFormat('en', { type: 'disjunction' }).format(new Set(known.map(({ title }) => title)));
   const kind = labelRules(options.labels).title;
   const expected =
     known.length > 1 && !supportsTables(options.labels) ? `${kind} in one of these formats: ${titles}` : titles;

@@ -48,7 +48,7 @@ export async function detectTask(dataPath: DataPath): Promise<DetectedTask> {
   const { task, most } = dominantTask(files);
   // A YOLO dataset has one text file per image, and often one more for the classes.
   const hasImages = task !== 'videoClassification' && files.some((file) => isSampleFile(imageModality, file));
-  const annotated = hasImages ? await annotationTask(dataPath, files) : {};
+  const annotated = hasImages ? await annotationTask(dataPath) : {};
   if ('task' in annotated) return annotated;
   const listed = await taskOfDataFiles(dataPath, most === 0 ? null : task).catch((thrown: unknown) => {
     if (most === 0) throw thrown;
@@ -98,19 +98,15 @@ const extraTasks = {
 } as const;
 
 /** Returns the task for annotated images, or else the error of a format that the files resemble. */
-async function annotationTask(
-  dataPath: DataPath,
-  files: readonly string[],
-): Promise<DetectedTask | { readonly error?: unknown }> {
+async function annotationTask(dataPath: DataPath): Promise<DetectedTask | { readonly error?: unknown }> {
   let error: unknown;
   for (const format of formats.boxes) {
     const found = await findFormat(format, dataPath, 'objectDetection').catch((thrown: unknown) => {
-      // Masks are detected only by name, and a class folder could have such a name too.
-      if (format !== masks || !files.some(isClassImage)) error ??= thrown;
+      error ??= thrown;
       return null;
     });
     if (!found) continue;
-    if (format === masks) return { task: 'semanticSegmentation' };
+    if (format.title === masks.title) return { task: 'semanticSegmentation' };
     const kinds = ((await found.extraAnnotations?.()) ?? []).filter((kind) => formats[kind].includes(format));
     return { task: 'objectDetection', alternatives: Object.fromEntries(kinds.map((kind) => extraTasks[kind])) };
   }
@@ -179,7 +175,7 @@ async function taskOfFile(dataPath: DataPath): Promise<DetectedTask> {
   } else {
     if (csvFileNames.test(location) && (await findFormat(boris, dataPath, 'actionDetection')))
       return { task: 'actionDetection' };
-    const annotated = await annotationTask(dataPath, []);
+    const annotated = await annotationTask(dataPath);
     if ('task' in annotated) return annotated;
     // The annotations were recognized, but their images are missing.
     if (annotated.error instanceof ThawError && (!hasRecords || annotated.error.code === 'SourceNotFound'))

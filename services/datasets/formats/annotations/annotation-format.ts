@@ -15,23 +15,25 @@ import { readAnnotations } from './read-annotations.ts';
 import { dataFolderOf, requireSplitPaths } from './splits/data-yaml.ts';
 
 /**
- * `list` returns the images annotated in this format, or null if there are none. It throws SourceNotFound or
- * DataInvalid.
+ * `list` returns the images annotated in this format, or null if there are none. A format that is expensive to list
+ * returns a function instead, which is called only if the dataset is read. Both throw SourceNotFound or DataInvalid.
  */
 export function annotationFormat(
   title: string,
   writers: readonly LabelWriter[],
-  list: (source: AnnotationSource) => Promise<ListedImages | null>,
+  list: (source: AnnotationSource) => Promise<ListedImages | (() => Promise<ListedImages>) | null>,
 ): SampleFormat {
   return {
     title,
     writers,
     async find(dataPath, options) {
       const source = await sourceAt(dataPath, options);
-      const listed = await list(source);
-      if (!listed) return null;
-      if (listed.pictures.length === 0) throw noImagesError(listed, dataPath);
+      const found = await list(source);
+      if (!found) return null;
+      const isDeferred = typeof found === 'function';
+      if (!isDeferred) requireImages(found, dataPath);
       const read = async () => {
+        const listed = isDeferred ? requireImages(await found(), dataPath) : found;
         for (const [name, pattern] of Object.entries(exportFiles))
           skipFiles(
             source.files.filter((file) => pattern.test(file)),
@@ -42,7 +44,12 @@ export function annotationFormat(
         return readAnnotations(listed, source);
       };
       const files = async () => filesOf(source, (await read()).samples.files);
-      return { folder: source.folder, read, files, extraAnnotations: () => extraAnnotations(listed) };
+      return {
+        folder: source.folder,
+        read,
+        files,
+        ...(!isDeferred && { extraAnnotations: () => extraAnnotations(found) }),
+      };
     },
   };
 }
@@ -120,6 +127,11 @@ async function filesOf(source: AnnotationSource, images: Iterable<string>): Prom
   const here = only === undefined ? files : [only];
   const metadataFiles = [classes?.file, named].filter((file) => file !== undefined);
   return new Set([...metadataFiles, ...here.map((file) => path.join(root, file)), ...images]);
+}
+
+function requireImages(listed: ListedImages, dataPath: DataPath): ListedImages {
+  if (listed.pictures.length === 0) throw noImagesError(listed, dataPath);
+  return listed;
 }
 
 function noImagesError({ missing, searched }: ListedImages, { location, field }: DataPath): ThawError {

@@ -65,6 +65,7 @@ export async function readAnnotations(
       ...(group !== undefined && { group }),
     });
   }
+  hasObjects &&= classes.names.some((name) => name !== background);
   const invalid = hasObjects ? undefined : listed.pictures.find((image) => errors.has(image));
   if (invalid) throw errors.get(invalid);
   requireLabels(listed, { classes, mistakes, hasObjects, wanted }, field);
@@ -91,13 +92,13 @@ interface LabelSummary {
   readonly wanted: AnnotationSource['wanted'];
   readonly classes: ClassIndices;
   readonly mistakes: LabelMistakes;
-  /** Whether any image has a mask or a box to train on. */
+  /** Whether any image has a box to train on, or a mask with more than background. */
   readonly hasObjects: boolean;
 }
 
 /** Throws DataInvalid if no image has an object to train on. */
 function requireLabels(listed: ListedImages, found: LabelSummary, field: string): void {
-  if (found.hasObjects && found.classes.names.some((name) => name !== background)) return;
+  if (found.hasObjects) return;
   const { pictures: images } = listed;
   const [what, expected] = whyNone(listed, found);
   const where = `in ${plural(images.length, 'image')}, according to ${images[0]?.location}`;

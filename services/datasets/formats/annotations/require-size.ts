@@ -37,13 +37,17 @@ export function labeledSize(
  * DataInvalid.
  */
 export function requireSameAspect(image: Named, size: SampleSize, { size: declared }: ListedMask): void {
-  if (!hasSameAspect(declared, size, 3 * aspectTolerance))
-    refuse(image, size, { found: `its mask is ${textOf(declared)}`, declared });
+  if (!hasAspectOfImage(declared, size)) refuse(image, size, { found: `its mask is ${textOf(declared)}`, declared });
+}
+
+/** Whether a mask can be resized to an image without distortion. */
+export function hasAspectOfImage(mask: SampleSize, image: SampleSize): boolean {
+  return hasSameAspect(mask, image, 3 * aspectTolerance);
 }
 
 /** Requires an RLE mask to cover the whole image, at any scale. Throws DataInvalid. */
 export function requireRleSize({ id, location }: Named, size: SampleSize, runs: SampleSize): void {
-  if (hasSameAspect(runs, size, 3 * aspectTolerance)) return;
+  if (hasAspectOfImage(runs, size)) return;
   const found = `${id} has an RLE mask of size [${runs.height}, ${runs.width}]`;
   const expected = `expected [${size.height}, ${size.width}], the height and width of the upright image`;
   throw new ThawError('DataInvalid', `${location}: ${found}; ${expected}`);

@@ -8,13 +8,15 @@ import type { ListedMask, ListedObject } from '../listed-image.ts';
 export function classIndexMask({ width, height, values, names }: ListedMask, classes: ClassIndices): Mask {
   // Only values that occur in the mask count as classes.
   const numbers = new Int16Array(names.length).fill(-1);
-  const numbered = values.map((value) => {
+  const numbered = new Uint8Array(values.length);
+  for (let i = 0; i < values.length; i++) {
+    const value = values[i] as number;
     if (numbers[value] === -1) {
       const name = names[value];
       numbers[value] = name === null || name === undefined ? ignoreIndex : classes.of(name);
     }
-    return numbers[value] as number;
-  });
+    numbered[i] = numbers[value] as number;
+  }
   return { kind: 'mask', width, height, classes: numbered };
 }
 
@@ -58,4 +60,20 @@ function floodFill(
     }
   }
   return [left, top, right, bottom];
+}
+
+/**
+ * Merges two masks of one image, which must have the same size. A class covers the background, and a pixel to which the
+ * masks assign different classes is unlabeled.
+ */
+export function mergeMasks(one: ListedMask, other: ListedMask): ListedMask {
+  const names = [...new Set([...one.names, ...other.names, null])];
+  const merged = one.names.map((first) =>
+    other.names.map((second) => {
+      if (first === background || first === second) return names.indexOf(second);
+      return names.indexOf(second === background ? first : null);
+    }),
+  );
+  const values = one.values.map((value, i) => merged[value]?.[other.values[i] as number] as number);
+  return { ...one, names, values };
 }

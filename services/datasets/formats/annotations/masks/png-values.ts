@@ -31,6 +31,9 @@ const kinds: Readonly<Record<number, PngValues['kind']>> = {
 
 const alphaTypes: ReadonlySet<number> = new Set([4, 6]);
 
+/** Each chunk costs a round trip to the thread pool, and zlib's default is 16 KiB. */
+const inflatedChunkBytes = 2 ** 19;
+
 interface Header extends SampleSize {
   readonly depth: number;
   readonly type: number;
@@ -52,10 +55,11 @@ export async function pngValues(
   if (header.isInterlaced) throw new Error('an interlaced PNG; expected one that was saved without interlacing');
   const size = sizeFor(header);
   const lineBytes = Math.ceil((header.width * header.channels * header.depth) / 8);
-  const raw = await promisify(inflate)(data).catch(() => null);
+  const raw = await promisify(inflate)(data, { chunkSize: inflatedChunkBytes }).catch(() => null);
   if (!raw || raw.length < (lineBytes + 1) * header.height) throw new Error('a corrupt or truncated PNG');
   const kind = part === 'alpha' ? 'grey' : (kinds[header.type] as PngValues['kind']);
   const valueAt = part === 'alpha' ? alphaAt : colorAt;
+  const isOneByte = part === 'colour' && header.channels === 1 && header.depth === 8;
   const values = new (kind === 'colour' ? Uint32Array : Uint16Array)(size.width * size.height);
   const columns = Array.from({ length: size.width }, (_, x) => middleOf(x, size.width, header.width));
   let [previous, row] = [new Uint8Array(lineBytes), 0];
@@ -65,7 +69,9 @@ export async function pngValues(
     unfilter(line, previous, { filter: raw[start] as number, step: Math.max(1, (header.channels * header.depth) / 8) });
     previous = line;
     for (; row < size.height && middleOf(row, size.height, header.height) === y; row++) {
-      for (const [x, column] of columns.entries()) values[row * size.width + x] = valueAt(line, column, header);
+      const first = row * size.width;
+      if (isOneByte) for (let x = 0; x < size.width; x++) values[first + x] = line[columns[x] as number] as number;
+      else for (let x = 0; x < size.width; x++) values[first + x] = valueAt(line, columns[x] as number, header);
     }
   }
   const hasAlpha = alphaTypes.has(header.type);

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deflateSync } from 'node:zlib';
-import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
-import { loadImages, maskLines, photograph } from '../testing/load-images.ts';
-import { maskValues } from '../testing/mask-values.ts';
+import { temporaryFolder, writeFiles } from '../../../../../../test/support/fixtures/temporary-folder.ts';
+import { loadImages, maskLines, photograph } from '../../testing/load-images.ts';
+import { maskValues } from '../../testing/mask-values.ts';
+import type { PngValues } from '../png-values.ts';
 import { maskReader } from './binary-masks.ts';
-import type { PngValues } from './png-values.ts';
+import { summaryOf } from './mask-summary.ts';
 
 const shape = ['............', '.xoooox.....', '.owwwwoy....', '.owwwwoy....', '.xoooox.....', '............'];
 const object = ['............', '..oooo......', '.oooooo.....', '.oooooo.....', '..oooo......', '............'];
@@ -78,7 +79,6 @@ for (const [what, mask, names] of twoTone) {
 const area = ['............', '.xoooox.....', '.owwwoo.....', '.owwwoo.....', '.owwwoo.....', '............'];
 
 const numbered: readonly (readonly [what: string, mask: Buffer, names: readonly (string | null)[]])[] = [
-  ['a gray area is a class', drawn({ ...grays, w: [128] }, { rows: area }), ['128', '64', 'background']],
   ['class indices occur with unlabeled pixels', drawn({ ...grays, x: [1], y: [2] }), ['1', '2', 'background']],
   [
     '16-bit class indices occur with unlabeled pixels',
@@ -97,7 +97,17 @@ for (const [what, mask, names] of numbered) {
   });
 }
 
-test('edges and class indices are distinguished in masks outside the sample', async (context) => {
+test('a gray area is a class, and so is white next to it', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'images/a.jpg': image, 'masks/a.png': drawn({ ...grays, w: [128] }, { rows: area }) });
+  const found = await loadImages(root, 'masks');
+  assert.deepEqual(
+    [[...found.names].sort(), maskLines(found)[2]],
+    [['128', '255', '64', 'background'], 'b211122bbbbb'],
+  );
+});
+
+test('a single mask with edges is thresholded, and one with class indices is rejected', async (context) => {
   const root = await temporaryFolder(context);
   const hard = drawn({ '.': [0], o: [255] }, { rows: object });
   const names = Array.from({ length: 30 }, (_, i) => String(i).padStart(2, '0'));
@@ -105,7 +115,6 @@ test('edges and class indices are distinguished in masks outside the sample', as
     [`images/${name}.jpg`, image],
     [`masks/${name}.png`, hard],
   ]);
-  // Of 30 masks, 24 are examined, and the fifth is not.
   await writeFiles(root, { ...Object.fromEntries(files), 'masks/04.png': drawn(grays) });
   const found = await loadImages(root, 'masks');
   assert.deepEqual([maskLines(found, 4), found.names], [maskLines(found, 0), ['background', 'object']]);
@@ -119,10 +128,13 @@ test('data rules 3 keep their classes', async (context) => {
   assert.deepEqual((await loadImages(root, 'masks', 3)).names, ['background', '64', '100']);
 });
 
-/** The values that a mask is read as, after some have been examined. */
+/** Returns the values that a mask is read as, if the encoding is inferred from `examined`. */
 async function readAfter(examined: readonly PngValues[], mask: PngValues): Promise<number[]> {
-  const { read } = await maskReader(Object.keys(examined), async (file) => examined[Number(file)] ?? mask);
-  return [...(await read('last')).values];
+  const reader = maskReader(await Promise.all(examined.map((one) => summaryOf(async () => one))));
+  const summary = await summaryOf(async () => mask);
+  const { values } = await reader.read(summary, async () => mask);
+  assert.deepEqual(new Set(reader.levels(summary)), new Set(values));
+  return [...values];
 }
 
 test('grays above 63 are edges, which become white from the middle on', async () => {
@@ -152,7 +164,7 @@ test('a gray area is a class, unless it is nearly black or white in a mask with 
   }
 });
 
-test('the sampled masks decide how gray is read in other masks', async () => {
+test('the other masks decide how gray is read in a mask', async () => {
   const [hard, soft] = [maskValues([0, 255]), maskValues([0, 100, 255])];
   const withArea = maskValues(Array(9).fill(100), { width: 3 });
   assert.deepEqual(await readAfter([soft, withArea], soft), [0, 100, 255]);
@@ -190,10 +202,9 @@ test('alpha is the mask if all pixels are black, thresholded at half its maximum
       [0, 7],
     ],
   ] as const) {
-    const read = async (_: string, part?: string) =>
-      maskValues(part === 'alpha' ? opacity : values, { hasAlpha: true });
-    const { examples } = await maskReader(['a.png'], read);
-    assert.deepEqual([...(examples[0]?.values ?? [])], expected);
+    const decode = async (part?: string) => maskValues(part === 'alpha' ? opacity : values, { hasAlpha: true });
+    const summary = await summaryOf(decode);
+    assert.deepEqual([...(await maskReader([summary]).read(summary, decode)).values], expected);
   }
 });
 

@@ -1,0 +1,138 @@
+import assert from 'node:assert/strict';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { guessJob } from '../../../guessing/guess-job.ts';
+import { assertMessages } from '../../../testing/assert-messages.ts';
+import { type DatasetFiles, indexFiles } from '../../../testing/index-files.ts';
+import { drawFiles, noise, stripes } from '../testing/draw-files.ts';
+import { loadImages, maskLines } from '../testing/load-images.ts';
+import { maskSummaryFolder, summarizeMasks } from './legend/mask-summary.ts';
+
+const task = 'semanticSegmentation';
+const binary = [0, 255, 0];
+
+async function folderWith(context: TestContext, files: DatasetFiles): Promise<string> {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, files);
+  return root;
+}
+
+const guesses: readonly (readonly [what: string, filesOf: Parameters<typeof drawFiles>[1], task: string])[] = [
+  ['masks in a folder of any name', (i) => ({ [`a/${i}.png`]: noise(`${i}`), [`b/${i}.png`]: stripes(binary) }), task],
+  ['masks of gray scans', (i) => ({ [`${i}_ct.png`]: noise(`${i}`, 1), [`${i}_liver.png`]: stripes([0, 1]) }), task],
+  [
+    'a dataset that is named after masks',
+    (i) => ({ [`road masks/in/${i}.png`]: noise(`${i}`), [`road masks/out/${i}.png`]: stripes(binary) }),
+    task,
+  ],
+  ['GIF masks', (i) => ({ [`cars/${i}.png`]: noise(`${i}`), [`cut/${i}.gif`]: stripes(binary, 'gif') }), task],
+  [
+    'classes with equal file names',
+    (i) => ({ [`cat/${i}.png`]: noise(`cat ${i}`), [`dog/${i}.png`]: noise(`dog ${i}`, 1) }),
+    'imageClassification',
+  ],
+  [
+    'classes that are named after masks',
+    (i) => ({ [`with_mask/${i}.png`]: noise(`a ${i}`), [`bare/${i}.png`]: noise(`b ${i}`) }),
+    'imageClassification',
+  ],
+  [
+    'classes of black and white drawings',
+    (i) => ({ [`bar/${i}.png`]: stripes([0, 250 - i, 0]), [`edge/${i}.png`]: stripes([0, 250 - i]) }),
+    'imageClassification',
+  ],
+  [
+    'drawings that match several classes',
+    (i) => ({
+      [`cat/${i}.png`]: noise(`a ${i}`),
+      [`dog/${i}.png`]: noise(`b ${i}`),
+      [`logo/${i}.png`]: stripes(binary),
+    }),
+    'imageClassification',
+  ],
+];
+
+for (const [what, filesOf, expected] of guesses) {
+  test(`the task is ${expected} for ${what}`, async (context) => {
+    assert.equal((await guessJob(await folderWith(context, await drawFiles(6, filesOf)))).task, expected);
+  });
+}
+
+test('masks that cannot be used are rejected instead of becoming a class', async (context) => {
+  const cases: readonly (readonly [Parameters<typeof drawFiles>[1], RegExp])[] = [
+    [(i) => ({ [`a/${i}.png`]: noise(`${i}`), [`b/${i}.jpg`]: stripes([0, 255], 'jpeg') }), /b\/0\.jpg, .*JPEG/],
+    [(i) => ({ [`a/x${i}.png`]: noise(`${i}`), [`gt/${i + 10}.png`]: stripes(binary) }), /gt\/10\.png and a\/x0\.png/],
+    [
+      (i) => ({ [`A/${i}.png`]: noise(`a${i}`), [`B/${i}.png`]: noise(`b${i}`), [`label/${i}.png`]: stripes(binary) }),
+      /label\/0\.png matches several images.*data\.ignore/,
+    ],
+  ];
+  for (const [filesOf, message] of cases)
+    await assert.rejects(guessJob(await folderWith(context, await drawFiles(6, filesOf))), {
+      code: 'DataInvalid',
+      message,
+    });
+});
+
+test('TIFF masks keep their class indices', async (context) => {
+  const files = await drawFiles(1, () => ({ 'a.png': noise('a'), 'a_mask.tif': stripes([0, 1, 2], 'tiff') }));
+  assert.equal(maskLines(await loadImages(await folderWith(context, files), 'masks'))[0], 'bbbb11112222');
+});
+
+test('masks of one type are merged, and their conflicts are unlabeled', async (context) => {
+  const files = await drawFiles(4, (i) => ({
+    [`scan (${i}).png`]: noise(`${i}`),
+    [`scan (${i})_mask.png`]: stripes([0, 0, 1, 1]),
+    ...(i === 0 && { 'scan (0)_mask_1.png': stripes([2, 0, 0, 2]) }),
+  }));
+  const found = await loadImages(await folderWith(context, files), 'masks');
+  assert.deepEqual([maskLines(found)[0], maskLines(found, 1)[0]], ['222bbb111???', 'bbbbbb111111']);
+  assertMessages(found.warnings, [/pixel values/]);
+});
+
+test('of several types of masks, one is read and the others are reported', async (context) => {
+  const files = await drawFiles(20, (i) => ({
+    [`images/${i}.png`]: noise(`${i}`),
+    [`instance/${i}.png`]: stripes([0, 1, 2, 3]),
+    [`semantic/${i}.png`]: stripes([0, 1]),
+  }));
+  const { manifest, warnings } = await indexFiles(context, task, files);
+  assert.deepEqual(manifest.classes, ['background', 'object']);
+  assertMessages(warnings, [/20 files such as instance\/0\.png.*further masks.*semantic\/0\.png.*data\.ignore/]);
+  const other = await indexFiles(context, task, files, { ignore: ['semantic/'] });
+  assert.deepEqual(other.manifest.classes, ['background', '1', '2', '3']);
+});
+
+test('the legend comes from every mask', async (context) => {
+  const files = await drawFiles(60, (i) => ({
+    [`images/${100 + i}.png`]: noise(`${i}`),
+    [`masks/${100 + i}.png`]: stripes(i === 1 || i === 58 ? binary : [0]),
+  }));
+  const found = await loadImages(await folderWith(context, files), 'masks');
+  assert.deepEqual([found.names, maskLines(found, 58)[0]], [['background', 'object'], 'bbbboooobbbb']);
+});
+
+test('an odd mask is a bad sample', async (context) => {
+  const files = await drawFiles(40, (i) => ({
+    [`images/${i}.png`]: noise(`${i}`),
+    [`masks/${i}.png`]: stripes(i === 0 ? [0, 2, 255] : binary),
+  }));
+  const { manifest, missing } = await indexFiles(context, task, files, { maxBadSamples: 0.1 });
+  assert.deepEqual([manifest.classes, missing], [['background', 'object'], ['images/0.png']]);
+});
+
+test('summaries are cached by content, and a damaged entry is computed again', async (context) => {
+  const options = { root: '/data', cacheDirectory: await temporaryFolder(context) };
+  const mask = { location: 'a.png', bytes: () => stripes([0, 7]) };
+  const values = async () => (await summarizeMasks([mask], options)).get(mask)?.values;
+  assert.deepEqual(await values(), [0, 7]);
+  const folder = path.join(options.cacheDirectory, maskSummaryFolder);
+  const file = path.join(folder, ...(await readdir(folder)));
+  const line = await readFile(file, 'utf8');
+  await writeFile(file, line.replace('[0,7]', '[0,8]'));
+  assert.deepEqual(await values(), [0, 8]);
+  await writeFile(file, line.slice(0, -9));
+  assert.deepEqual(await values(), [0, 7]);
+});
