@@ -114,7 +114,7 @@ async function dataFolder(dataPath: DataPath): Promise<DataPath> {
 }
 
 /** Files that annotation tools write: labels, class names and split lists. */
-const labelFiles = /\.(txt|names|jsonl?|[ct]sv|xml|ya?ml)$/i;
+const labelFiles = /\.(txt|names|jsonl?|[ct]sv|parquet|xml|ya?ml)$/i;
 
 /**
  * Returns all files of the dataset: the folder's images and labels (or the single annotation file), images stored

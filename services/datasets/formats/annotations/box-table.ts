@@ -1,13 +1,15 @@
-// Reads bounding boxes from CSV and JSON tables, with one row per box or per image. A row without a box declares a
+// Reads bounding boxes from CSV, JSON and Parquet tables, with one row per box or per image. A row without a box declares a
 // background image. A folder may have one table for each split.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { openParquet, parquetFileNames, type RowGroupCache } from '../records/parquet-file.ts';
 import type { SplitFile } from '../records/split-files.ts';
 import { joinedFileWarnings, useSplitFiles } from '../records/split-files.ts';
 import { FileFinder } from '../shared/find-file.ts';
-import { splitNamed, splitsOfFiles, wordsOf } from '../shared/split-names.ts';
+import { splitNamed, wordsOf } from '../shared/split-names.ts';
 import { annotationFormat } from './annotation-format.ts';
+import { embeddedImage, findTables } from './annotation-tables.ts';
 import { boxConvention } from './box-tables/box-convention.ts';
 import { boxRecords, isBoxTable } from './box-tables/box-records.ts';
 import type { BoxRow } from './box-tables/box-rows.ts';
@@ -17,31 +19,24 @@ import type { AnnotationSource, ListedImage } from './listed-image.ts';
 import { splitOfPath } from './pair-files.ts';
 import { haveSplits, predefinedSplitWarnings } from './splits/predefined-splits.ts';
 
-/** Maximum number of tables in a folder that are opened before one matches. */
-const openedMax = 16;
-
 export const boxTable = annotationFormat('a table of boxes', [], async (source) => {
-  const { root, only, ledger } = source;
-  const candidates =
-    only === undefined ? source.files.filter((file) => /\.([ct]sv|jsonl|ndjson)$/i.test(file)) : [only];
-  const names: string[] = [];
-  for (const [i, name] of candidates.entries())
-    if ((i < openedMax || names.length > 0) && (await isBoxTable(name, source))) names.push(name);
-  if (names.length === 0) return null;
-  const splits = splitsOfFiles(names);
-  const tables = [...(splits?.keys() ?? names)].map((name) => ({
-    name,
-    file: path.join(root, name),
-    set: splits?.get(name),
-  }));
+  const { ledger } = source;
+  const tables = await findTables(source, /\.([ct]sv|jsonl|ndjson|parquet)$/i, (name) => isBoxTable(name, source));
+  if (tables.length === 0) return null;
   const found: Found = { images: new Map(), missing: new Set() };
   const reader = new BoxRowReader(source);
+  const rowGroups: RowGroupCache = new Map();
   for (const table of tables) {
+    const parquet = parquetFileNames.test(table.name) ? await openParquet(table.file, rowGroups) : undefined;
     const rows: BoxRow[] = [];
     for (const { object, line, place } of await boxRecords(table.file, source)) {
       const position = { file: table.file, line: place ?? line };
       const row = ledger.parseRow(position, () => reader.read(object, `${position.file}:${position.line}`));
-      if (row) rows.push(row);
+      if (!row) continue;
+      if (parquet?.embedded.includes(row.column)) {
+        const image = embeddedImage(table, parquet, { column: row.column, line });
+        found.images.set(row.location, { ...row, ...image, set: row.set ?? table.set });
+      } else rows.push(row);
     }
     addRows(rows, table, source, found);
   }
@@ -69,8 +64,8 @@ export const boxTable = annotationFormat('a table of boxes', [], async (source) 
 });
 
 interface Found {
-  /** The images by absolute path. */
-  readonly images: Map<string, BoxRow & Pick<ListedImage, 'id' | 'file'>>;
+  /** The images by absolute path, or by table and row if they are embedded. */
+  readonly images: Map<string, BoxRow & Pick<ListedImage, 'id' | 'file' | 'embedded'>>;
   readonly missing: Set<string>;
   searched?: string;
 }

@@ -66,8 +66,10 @@ export interface ListedSkeleton {
 export interface ListedImage {
   /** Path of the image relative to the source's root. */
   readonly id: string;
-  /** Absolute path of the image. */
+  /** Absolute path of the image, or of the table that embeds it. */
   readonly file: string;
+  /** Reads an embedded image; undefined if its cell is empty. Fast only in the order of the listing. */
+  readonly embedded?: (() => Promise<Uint8Array | undefined>) | undefined;
   /** The file that lists the image, for messages. */
   readonly location: string;
   readonly set?: SplitName | undefined;

@@ -22,7 +22,7 @@ import { haveSplits } from './splits/predefined-splits.ts';
 /** Throws DataInvalid for invalid annotations, or if no image has an object to train on. */
 export async function readAnnotations(
   listed: ListedImages,
-  { root, field, of, wanted, ledger, mayMiss, dataRules }: AnnotationSource,
+  { root, field, of, wanted, ledger, mayMiss, dataRules, written }: AnnotationSource,
 ): Promise<ListedSamples> {
   const samples = new SampleList(root);
   if (wanted === 'points') samples.skeleton = skeletonIn(listed, field);
@@ -37,15 +37,17 @@ export async function readAnnotations(
     return null;
   };
   const readLabels = async (image: ListedImage) => {
-    const size = await of.sizeOf?.(image.file);
+    const bytes = await image.embedded?.();
+    if (image.embedded && !bytes) return { image, size: unknownSize, labels: reject(image, emptyCellError(image)) };
+    const size = await of.sizeOf?.(bytes ?? image.file);
     // An unreadable image is reported later, when it is decoded.
     const labels: ListedAnnotations | null = size
       ? await image.read(size).catch((thrown) => reject(image, thrown))
       : { kind: 'objects', objects: [] };
-    return { picture: image, size: size ?? { width: 1, height: 1 }, labels };
+    return { image, size: size ?? unknownSize, labels, bytes };
   };
   let hasObjects = false;
-  for await (const { picture: image, size, labels } of mapConcurrently(listed.pictures, readLabels, listed.atOnce)) {
+  for await (const { image, size, labels, bytes } of mapConcurrently(listed.pictures, readLabels, listed.atOnce)) {
     const { id, file, set, group } = image;
     let regions: Annotations | null = null;
     try {
@@ -61,6 +63,7 @@ export async function readAnnotations(
     hasObjects ||= regions.kind !== 'boxes' || regions.boxes.some(isTrainable);
     samples.push({
       ...{ id, file, label: '', regions: packAnnotations(regions) },
+      ...(bytes && written?.add(bytes)),
       ...(hasSets && set && { set }),
       ...(group !== undefined && { group }),
     });
@@ -74,6 +77,15 @@ export async function readAnnotations(
   for (const id of listed.missing) samples.missing.push(id);
   const unused = unusedWarnings(classes.unused(listed.names));
   return { samples, warnings: [...listed.warnings, ...unused, ...mistakes.warnings] };
+}
+
+const unknownSize = { width: 1, height: 1 };
+
+function emptyCellError({ location }: ListedImage): ThawError {
+  return new ThawError(
+    'DataInvalid',
+    `${location}: found no image; expected its bytes, or the path of an existing file`,
+  );
 }
 
 /** Throws DataInvalid if the dataset defines no keypoints. */

@@ -1,6 +1,9 @@
 // Reads Parquet files as the Hugging Face hub stores datasets. Class indices become the names in the file's metadata,
 // and embedded files are read one row group at a time.
 
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { knownFile } from '@thaw/common/text/known-files.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
@@ -11,9 +14,12 @@ import { headOf } from './read-text.ts';
 
 export const parquetFileNames = /\.parquet$/i;
 
+/** The value of a cell with an embedded file in a record. */
+export const embeddedFile = 'embedded file';
+
 export interface ParquetFile {
   readonly columns: readonly string[];
-  /** The rows with JSON values. An embedded file appears as the string "embedded file". */
+  /** The rows with JSON values. A file appears as `embeddedFile`, or as its path if its column has no bytes. */
   readonly records: readonly Fields[];
   /** The columns of embedded files. */
   readonly embedded: readonly string[];
@@ -21,48 +27,120 @@ export interface ParquetFile {
   bytesAt(column: string, row: number): Promise<Uint8Array | undefined>;
 }
 
+export interface OpenedParquet extends Omit<ParquetFile, 'records'> {
+  /** The columns of files, whether embedded or given by path. */
+  readonly fileColumns: readonly string[];
+  readRecords(): Promise<Fields[]>;
+}
+
+/** The most recently decoded row group of each column. The shards of a dataset share one cache to limit memory use. */
+export type RowGroupCache = Map<string, { readonly key: string; readonly rows: Promise<readonly Fields[]> }>;
+
 /** Maximum uncompressed size of the columns that are decoded at once. */
 const decodedBytesMax = 2 ** 30;
 const rowsMax = 20_000_000;
 
 /** Throws DataInvalid, as does `bytesAt`. */
 export async function readParquet(location: string): Promise<ParquetFile> {
+  const { columns, embedded, bytesAt, readRecords } = await openParquet(location);
+  return { columns, embedded, bytesAt, records: await readRecords() };
+}
+
+/** Reads the schema of a file. Throws DataInvalid, as do the methods. */
+export async function openParquet(location: string, cache: RowGroupCache = new Map()): Promise<OpenedParquet> {
   // Imported lazily, so that other formats start faster.
   const { asyncBufferFromFile, parquetMetadataAsync, parquetReadObjects, parquetSchema } = await import('hyparquet');
   const { compressors } = await import('hyparquet-compressors');
   const refuse = (cause: unknown) => refuseFile(location, cause);
   const file = await asyncBufferFromFile(location).catch(refuse);
   const metadata = await parquetMetadataAsync(file).catch(refuse);
-  const read = (columns: string[], rowStart: number, rowEnd: number) =>
+  const groups = rowGroupsOf(metadata);
+  const read = (columns: string[], { start: rowStart, end: rowEnd }: RowGroup) =>
     parquetReadObjects({ file, metadata, compressors, columns, rowStart, rowEnd, utf8: false }).catch(refuse);
   const { children } = parquetSchema(metadata);
   const columns = children.map(({ element }) => element.name);
-  const embedded = children.flatMap(({ element, children: inner }) => {
+  const fileColumns = children.flatMap(({ element, children: inner }) => {
     const isBinary = element.type === 'BYTE_ARRAY' && !element.converted_type && !element.logical_type;
     return isBinary || inner.some((one) => one.element.name === 'bytes') ? [element.name] : [];
   });
-  const plain = columns.filter((name) => !embedded.includes(name));
-  requireSize(metadata, plain, location);
-  const features = featuresOf(metadata);
-  const placeholders = Object.fromEntries(embedded.map((name) => [name, 'embedded file']));
-  const records: Fields[] = [];
-  const groups: { readonly start: number; readonly end: number }[] = [];
-  for (const { num_rows: count } of metadata.row_groups) {
-    const [start, end] = [records.length, records.length + Number(count)];
-    groups.push({ start, end });
-    const rows = plain.length > 0 ? await read(plain, start, end) : Array.from({ length: end - start }, () => ({}));
-    for (const row of rows) records.push({ ...placeholders, ...(jsonValue(row, features) as Fields) });
-  }
-  let cached = { column: '', start: 0, rows: [] as readonly Fields[] };
-  const bytesAt: ParquetFile['bytesAt'] = async (column, row) => {
-    if (column !== cached.column || !cached.rows[row - cached.start]) {
-      const { start = 0, end = 0 } = groups.find((group) => row < group.end) ?? {};
-      cached = { column, start, rows: await read([column], start, end) };
-    }
-    const cell = cached.rows[row - cached.start]?.[column];
-    return [cell, Object(cell).bytes].find((one) => one instanceof Uint8Array);
+  const hasOnlyPaths = async (column: string): Promise<boolean> => {
+    if (!mayLackBytes(metadata, column)) return false;
+    for (const group of groups) if ((await read([column], group)).some((row) => bytesIn(row[column]))) return false;
+    return true;
   };
-  return { columns, records, embedded, bytesAt };
+  const embedded: string[] = [];
+  for (const column of fileColumns) if (!(await hasOnlyPaths(column))) embedded.push(column);
+  const plain = columns.filter((name) => !embedded.includes(name));
+  const readRecords = async (): Promise<Fields[]> => {
+    requireSize(metadata, plain, location);
+    const features = featuresOf(metadata);
+    const placeholders = Object.fromEntries(embedded.map((name) => [name, embeddedFile]));
+    const byPath = fileColumns.filter((name) => plain.includes(name));
+    const records: Fields[] = [];
+    for (const group of groups) {
+      const rows = plain.length > 0 ? await read(plain, group) : Array(group.end - group.start).fill({});
+      for (const row of rows) {
+        for (const name of byPath) row[name] = pathIn(row[name], location);
+        records.push({ ...placeholders, ...(jsonValue(row, features) as Fields) });
+      }
+    }
+    return records;
+  };
+  const bytesAt: ParquetFile['bytesAt'] = async (column, row) => {
+    const group = groups.find(({ end }) => row < end) ?? { start: 0, end: 0 };
+    const key = `${location} ${group.start}`;
+    if (cache.get(column)?.key !== key) cache.set(column, { key, rows: read([column], group) });
+    const cell = (await cache.get(column)?.rows)?.[row - group.start]?.[column];
+    return bytesIn(cell) ?? linkedBytes(cell, location);
+  };
+  return { columns, fileColumns, embedded, bytesAt, readRecords };
+}
+
+interface RowGroup {
+  readonly start: number;
+  readonly end: number;
+}
+
+function rowGroupsOf(metadata: FileMetaData): RowGroup[] {
+  let end = 0;
+  return metadata.row_groups.map(({ num_rows: count }) => {
+    const start = end;
+    end += Number(count);
+    return { start, end };
+  });
+}
+
+/** Maximum size of a column chunk without values, not counting one byte per row. */
+const emptyChunkBytesMax = 1024;
+
+/** Whether a column's `bytes` field is so small that it may be null in every row. */
+function mayLackBytes({ row_groups: groups }: FileMetaData, column: string): boolean {
+  return groups.every((group) =>
+    group.columns.some(
+      ({ meta_data: chunk }) =>
+        chunk?.path_in_schema.join('/') === `${column}/bytes` &&
+        chunk.total_uncompressed_size <= emptyChunkBytesMax + Number(group.num_rows),
+    ),
+  );
+}
+
+/** Returns the content of a cell that is binary, or has the form {bytes, path} of the `datasets` library. */
+function bytesIn(cell: unknown): Uint8Array | undefined {
+  return [cell, Object(cell).bytes].find((one) => one instanceof Uint8Array);
+}
+
+/** Returns a cell's path relative to the table's folder. The hub stores tables in data/, below the paths' base. */
+function pathIn(cell: unknown, table: string): string | null {
+  const listed: unknown = Object(cell).path;
+  if (typeof listed !== 'string') return null;
+  const exists = (name: string): boolean => existsSync(path.resolve(path.dirname(table), name));
+  return [listed, `../${listed}`, `../../${listed}`].find(exists) ?? listed;
+}
+
+/** Reads the file that a cell refers to, in a column whose other cells have bytes. */
+async function linkedBytes(cell: unknown, table: string): Promise<Uint8Array | undefined> {
+  const listed = pathIn(cell, table);
+  return listed ? readFile(path.resolve(path.dirname(table), listed)).catch(() => undefined) : undefined;
 }
 
 async function refuseFile(file: string, cause: unknown): Promise<never> {

@@ -9,7 +9,7 @@ import { isBitmap, readBitmap } from './bitmap.ts';
  * Returns null for a file that is not an image; decoding reports that later. The format is detected from the content,
  * not the extension.
  */
-export async function imageSize(file: string): Promise<SampleSize | null> {
+export async function imageSize(file: string | Uint8Array): Promise<SampleSize | null> {
   try {
     return sizeOf((await sharp(file, { limitInputPixels: false }).metadata()).autoOrient);
   } catch {
@@ -17,9 +17,9 @@ export async function imageSize(file: string): Promise<SampleSize | null> {
   }
 }
 
-async function bitmapSize(file: string): Promise<SampleSize | null> {
+async function bitmapSize(file: string | Uint8Array): Promise<SampleSize | null> {
   try {
-    const bytes = await readFile(file);
+    const bytes = typeof file === 'string' ? await readFile(file) : file;
     return isBitmap(bytes) ? sizeOf(readBitmap(bytes)) : null;
   } catch {
     return null;

@@ -2,7 +2,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
-import type { AnnotationSource, Edges } from '../listed-image.ts';
+import type { AnnotationSource, Edges, ListedImage } from '../listed-image.ts';
 import { areaOf, isWithin } from '../object-bounds.ts';
 import type { BoxLayout } from './box-columns.ts';
 import type { BoxRow, TableBox } from './box-rows.ts';
@@ -27,14 +27,14 @@ const conclusiveBoxesMin = 20;
 
 /** Throws DataInvalid if most boxes fit their images in no layout. */
 export async function boxConvention(
-  images: readonly (BoxRow & { readonly file: string })[],
+  images: readonly (BoxRow & Pick<ListedImage, 'file' | 'embedded'>)[],
   { of }: AnnotationSource,
 ): Promise<BoxConvention> {
   const labeled = images.filter(({ boxes }) => boxes.length > 0);
   const step = Math.ceil(labeled.length / measuredImagesMax);
   const measured: { readonly box: TableBox; readonly size: SampleSize }[] = [];
   for (const image of labeled.filter((_, i) => i % step === 0)) {
-    const size = image.size ?? (await of.sizeOf?.(image.file));
+    const size = image.size ?? (await of.sizeOf?.((await image.embedded?.()) ?? image.file));
     if (size) for (const box of image.boxes) measured.push({ box, size });
   }
   const isNormalized =

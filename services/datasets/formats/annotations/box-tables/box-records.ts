@@ -3,9 +3,11 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { InputLedger } from '../../accounting/input-ledger.ts';
+import { nullIfInvalid } from '../../accounting/invalid-rows.ts';
 import { isSampleFile } from '../../data-path.ts';
 import type { ListedObject } from '../../records/json-objects.ts';
 import { jsonFileNames } from '../../records/json-objects.ts';
+import { openParquet, parquetFileNames } from '../../records/parquet-file.ts';
 import { readRecords } from '../../records/read-records.ts';
 import { headOf, textOf } from '../../records/read-text.ts';
 import { numberIn } from '../../shared/cell-values.ts';
@@ -17,14 +19,11 @@ import { hasBoxes } from './box-rows.ts';
 
 /** Whether a file below the source's root is a table of boxes. Only its start is read unless that suggests boxes. */
 export async function isBoxTable(name: string, source: AnnotationSource): Promise<boolean> {
-  if (!/\.([ct]sv|jsonl?|ndjson)$/i.test(name)) return false;
+  if (!/\.([ct]sv|jsonl?|ndjson|parquet)$/i.test(name)) return false;
   const file = path.join(source.root, name);
   const head = await headText(file);
   if (lacksHeader(head, source)) return true;
-  const keys = jsonFileNames.test(name)
-    ? Array.from(head.matchAll(/"([^"]+)"\s*:/g), ([, key = '']) => key)
-    : (head.split('\n', 1)[0] ?? '').split(/[,;\t|]/);
-  const columns = boxColumns(keys, source);
+  const columns = boxColumns(await columnNames(file, head), source);
   const isOneObject = /\.json$/i.test(name) && head.startsWith('{');
   if (isOneObject || (!columns.coordinates && columns.nested === undefined)) return false;
   try {
@@ -42,6 +41,12 @@ export async function isBoxTable(name: string, source: AnnotationSource): Promis
 
 const inspectedRowsMax = 1000;
 
+async function columnNames(file: string, head: string): Promise<readonly string[]> {
+  if (parquetFileNames.test(file)) return (await openParquet(file).catch(nullIfInvalid))?.columns ?? [];
+  if (jsonFileNames.test(file)) return Array.from(head.matchAll(/"([^"]+)"\s*:/g), ([, key = '']) => key);
+  return (head.split('\n', 1)[0] ?? '').split(/[,;\t|]/);
+}
+
 /** The columns of keras-retinanet's files, which have no header. */
 const defaultHeader = ['path', 'xmin', 'ymin', 'xmax', 'ymax', 'class'];
 
@@ -57,6 +62,7 @@ export async function boxRecords(file: string, source: AnnotationSource): Promis
 }
 
 async function headText(file: string): Promise<string> {
+  if (parquetFileNames.test(file)) return '';
   // Without its zero bytes, UTF-16 shows its ASCII column names.
   return (await headOf(file))
     .toString()

@@ -8,6 +8,7 @@ import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { noGrouping } from '../../../splits/likely-groups.ts';
 import { isMetadataField } from '../../accounting/metadata.ts';
 import { isSampleFile } from '../../data-path.ts';
+import { embeddedFile } from '../../records/parquet-file.ts';
 import { booleanIn, isEmptyValue, numberIn, structureIn } from '../../shared/cell-values.ts';
 import { splitNamed } from '../../shared/split-names.ts';
 import { normalizeClassName } from '../classes/reserved-classes.ts';
@@ -16,8 +17,10 @@ import type { BoxColumns } from './box-columns.ts';
 import { boxColumns } from './box-columns.ts';
 
 export interface BoxRow extends Pick<ListedImage, 'location' | 'set' | 'group'> {
-  /** The image's path as listed. */
+  /** The image's path as listed, or `embeddedFile`. */
   readonly image: string;
+  /** The column of the image. */
+  readonly column: string;
   /** The image size according to the table. */
   readonly size: SampleSize | undefined;
   readonly boxes: TableBox[];
@@ -81,6 +84,7 @@ export class BoxRowReader {
     const size = width > 0 && height > 0 ? { width, height } : undefined;
     return {
       image,
+      column: columns.path ?? '',
       location,
       set,
       size,
@@ -139,7 +143,7 @@ export class BoxRowReader {
     if (known) return known;
     const source = this.#source;
     let columns = boxColumns(header, source, parent !== undefined);
-    const hasPath = parent || source.columns?.path || isSampleFile(source.of, String(record[columns.path ?? '']));
+    const hasPath = parent || source.columns?.path || isImageCell(record[columns.path ?? ''], source);
     if (!hasPath) {
       const named = { ...source.columns, path: fileColumn(record, source) };
       columns = boxColumns(header, { ...source, columns: named });
@@ -153,8 +157,12 @@ export class BoxRowReader {
   }
 }
 
-function fileColumn(record: Fields, { of }: AnnotationSource): string | undefined {
-  return Object.entries(record).find(([, value]) => typeof value === 'string' && isSampleFile(of, value))?.[0];
+function fileColumn(record: Fields, source: AnnotationSource): string | undefined {
+  return Object.keys(record).find((name) => isImageCell(record[name], source));
+}
+
+function isImageCell(value: unknown, { of }: AnnotationSource): boolean {
+  return typeof value === 'string' && (value === embeddedFile || isSampleFile(of, value));
 }
 
 /** Returns the only unused column that contains names. Throws DataInvalid if there are several. */

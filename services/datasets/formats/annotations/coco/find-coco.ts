@@ -19,7 +19,7 @@ const keypointsFileName = /(^|\/)person_keypoints_[^/]*\.json$/;
 const openedMax = 16;
 
 export const coco = annotationFormat('COCO', [cocoWriter, boxTasks], async (source) => {
-  if (/\.(xml|[ct]sv|jsonl|ndjson)$/i.test(source.only ?? '')) return null;
+  if (/\.(xml|[ct]sv|jsonl|ndjson|parquet)$/i.test(source.only ?? '')) return null;
   if (source.only !== undefined && (await isBoxTable(source.only, source))) return null;
   const names = source.only === undefined ? candidateFiles(source) : [source.only];
   const lists: CocoFile[] = [];

@@ -6,6 +6,7 @@ import { annotationFormat } from '../annotation-format.ts';
 import { namesInCvat } from '../cvat.ts';
 import type { AnnotationSource } from '../listed-image.ts';
 import { listMaskFiles } from './mask-files.ts';
+import { findMaskTables } from './mask-table.ts';
 import { looks } from './pairing/file-series.ts';
 import { findMasks, matchSeries } from './pairing/find-masks.ts';
 import { isCalledMask } from './pairing/path-words.ts';
@@ -14,7 +15,7 @@ import { maskWriter } from './write-masks.ts';
 
 const title = 'PNG masks';
 
-/** Datasets in which the names of some files announce masks. */
+/** Datasets in which the names of some files or Parquet columns announce masks. */
 export const masks = annotationFormat(title, [maskWriter], async (source) => {
   rejectPerObjectMasks(source);
   const published = await publishedDataset(source);
@@ -26,7 +27,7 @@ export const masks = annotationFormat(title, [maskWriter], async (source) => {
     return () => listMaskFiles(matchSeries(needed, [series]), source, published);
   }
   const named = await namedMasks(files, source);
-  if (named.size === 0) return null;
+  if (named.size === 0) return findMaskTables(source);
   const needed = files.filter((file) => !published?.extras?.test(file));
   const found = await findMasks(needed, { source, isNamed: (file) => named.has(file) });
   return found && (() => listMaskFiles(found, source, published));
