@@ -65,7 +65,7 @@ export async function readLabeledData(data: string, options: DataOptions): Promi
     cacheDirectory,
     ledger: new InputLedger({ ignore }),
   };
-  const sampleOptions = { labels: kind, of: modalityOf(options.task), ...reading };
+  const sampleOptions = { labels: kind, of: modalityOf(options.task), modelClasses: labels, ...reading };
   const { samples, column, warnings, areParts } = await listPieces(location, 'DATA', sampleOptions);
   const labelWarnings = [...missingWarnings(column), ...misplacedWarnings(column, { missingMax: 1, labels: kind })];
   for (const warning of [...warnings, ...labelWarnings]) warn?.(warning);

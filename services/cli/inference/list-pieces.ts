@@ -22,8 +22,8 @@ export async function listPieces(location: string, field: string, { cacheDirecto
   // Imported lazily, so that other commands start faster.
   const { listSamplesAt } = await import('@thaw/datasets/list-samples.ts');
   const { listWithExtraction: listWriting } = await import('@thaw/datasets/extracted-samples.ts');
-  const { labels, columns, endMark, hasPairs } = options;
-  const source = JSON.stringify([location, labels, columns, endMark, hasPairs, options.ledger?.ignore.patterns]);
+  const { labels, columns, endMark, hasPairs, modelClasses, ledger } = options;
+  const source = JSON.stringify([location, labels, columns, endMark, hasPairs, modelClasses, ledger?.ignore.patterns]);
   const lengths = new DurationCache(cacheDirectory);
   const { samples, ...found } = await listWriting(cacheDirectory, source, (written) =>
     listSamplesAt(location, field, { ...options, mayLackNamed: true, lengths, written, cacheDirectory }),

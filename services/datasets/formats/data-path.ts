@@ -66,6 +66,11 @@ export class DataPath {
     return this.#above;
   }
 
+  /** This path without the filters on its listing. */
+  get unfiltered(): DataPath {
+    return this.#unfiltered?.unfiltered ?? this;
+  }
+
   /** Returns another folder of the same dataset. */
   folderAt(location: string): DataPath {
     return new DataPath(location, { field: this.field, isFile: false }).filtered(this.#filter);

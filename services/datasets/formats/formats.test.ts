@@ -6,6 +6,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { listSamplesAt } from '../list-samples.ts';
 import { DataPath } from './data-path.ts';
 import { findData, formats, supportsTables, supportsTars, writersOf } from './formats.ts';
+import { splitFlags } from './joins/split-flags.ts';
 import { sampleTable, tableFolder } from './tables/table-formats.ts';
 
 type Task = Parameters<typeof modalityOf>[0];
@@ -119,7 +120,7 @@ test('texts without labels in folders that are splits are rejected, so that nobo
 test('each label type is read from all formats that support it, most informative first', () => {
   const [inTars, tables, list] = ['tar shards', tableFolder.title, sampleTable.title];
   for (const [kind, ...titles] of [
-    ['classes', inTars, tables, 'one folder per class', list],
+    ['classes', inTars, splitFlags.title, tables, 'one folder per class', list],
     ['numbers', inTars, tables, 'one folder per class', list],
     ['none', inTars, tables, 'texts', list],
     ['boxes', 'COCO', 'Pascal VOC', 'YOLO', 'LabelMe', 'PNG masks', 'CVAT', 'a table of boxes', 'PNG masks'],

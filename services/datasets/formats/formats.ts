@@ -9,6 +9,7 @@ import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { SampleListing } from '../sample-list.ts';
 import { InputLedger } from './accounting/input-ledger.ts';
 import { withInvalidRows } from './accounting/invalid-rows.ts';
+import { type ColumnRole, tableRoles, unusedColumnWarnings } from './accounting/named-columns.ts';
 import { accountForFiles, withoutIgnoredFiles } from './accounting/unused-files.ts';
 import { boris } from './actions/boris.ts';
 import { labelStudio } from './actions/label-studio.ts';
@@ -27,9 +28,13 @@ import { entities } from './entities/list-entities.ts';
 import { classFolder } from './folders/class-folder.ts';
 import { fileKinds } from './folders/file-kinds.ts';
 import { withFrameFiles, withFrameFolders } from './folders/frame-folders.ts';
+import { splitFlags } from './joins/split-flags.ts';
 import type { LabelWriter } from './label-writer.ts';
 import { answers } from './question-answering/list-answers.ts';
 import { findDatasetCard } from './records/dataset-card.ts';
+import { parquetFileNames } from './records/parquet-file.ts';
+import { recordFileNames } from './records/read-records.ts';
+
 import type { FoundData, SampleFormat, SampleReadOptions } from './sample-format.ts';
 import { sampleTable, tableFolder } from './tables/table-formats.ts';
 import { tarShards } from './tars/tar-shards.ts';
@@ -37,7 +42,7 @@ import { plainTexts } from './texts/plain-texts.ts';
 
 /** If several formats match a path, the first one wins: each list starts with the most informative format. */
 export const formats = {
-  classes: [tarShards, tableFolder, classFolder, sampleTable],
+  classes: [tarShards, splitFlags, tableFolder, classFolder, sampleTable],
   tags: [sampleTable, tableFolder],
   numbers: [tarShards, tableFolder, classFolder, sampleTable],
   boxes: [coco, voc, yolo, labelme, masks, cvat, boxTable, unnamedMasks],
@@ -58,6 +63,18 @@ export const formats = {
 export const detectableFormats = (Object.entries(formats) as [LabelKind, readonly SampleFormat[]][]).flatMap(
   ([labels, known]) => known.flatMap(({ title, begins }) => (begins ? [{ labels, title, begins }] : [])),
 );
+
+/** The fields of `data.columns` that the formats use, apart from tables of samples. Other formats have no columns. */
+const columnRoles = new Map<SampleFormat, readonly ColumnRole[]>([
+  [tarShards, ['path', 'label']],
+  [masks, ['path', 'label']],
+  [boxTable, ['path', 'label', 'split']],
+  [boris, ['path', 'label', 'separator', 'split', 'start', 'end']],
+  [segmentTable, ['path', 'label', 'separator', 'split', 'start', 'end']],
+  [conversations, ['text', 'textPair', 'label', 'split']],
+  [entities, ['text', 'label', 'split']],
+  [answers, ['split']],
+]);
 
 /** Whether this label type can be stored in a table column, as remote sources require. */
 export function supportsTables(labels: LabelKind = 'classes'): boolean {
@@ -90,6 +107,7 @@ export async function findData(given: DataPath, options: SampleReadOptions): Pro
     if (!found) continue;
     const [writer] = writersIn([format], options.labels);
     const read = async (): Promise<SampleListing> => {
+      const columnWarnings = await accountForColumnNames(format, dataPath, options);
       const listed = await withInvalidRows(ledger, found.read);
       ledger.describe({ format: format.title });
       const folder = found.folder ?? dataPath;
@@ -98,7 +116,7 @@ export async function findData(given: DataPath, options: SampleReadOptions): Pro
         accountForFiles({ root: folder.location, files, samples: listed.samples.files }, ledger);
       }
       listed.samples.labelForm ??= writer?.name;
-      return listed;
+      return { ...listed, warnings: [...columnWarnings, ...listed.warnings] };
     };
     return { ...found, read, files: () => filesOf(found, dataPath) };
   }
@@ -117,4 +135,20 @@ async function filesOf(found: FoundData, { location }: DataPath): Promise<string
   const files = await withFrameFiles(await found.files());
   const card = await findDatasetCard(location);
   return card ? [...files, card.file] : files;
+}
+
+async function accountForColumnNames(format: SampleFormat, dataPath: DataPath, options: SampleReadOptions) {
+  if (!options.columns) return [];
+  const { location, field, isFile } = dataPath;
+  const files = isFile ? [location] : [...(await dataPath.listing()).files];
+  const tables = files.filter((file) => recordFileNames.some((names) => names.test(file)));
+  // Masks are either files of their own, or columns of Parquet files.
+  const hasColumns = format !== masks || tables.some((file) => parquetFileNames.test(file));
+  const roles = [sampleTable, tableFolder].includes(format)
+    ? tableRoles(options)
+    : (hasColumns && columnRoles.get(format)) || [];
+  return unusedColumnWarnings(
+    { title: format.title, roles, location, field, tables: supportsTables(options.labels) ? tables : [] },
+    options,
+  );
 }

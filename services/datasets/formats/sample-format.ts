@@ -55,6 +55,8 @@ export interface SampleReadOptions {
   readonly columns?: ColumnNames | undefined;
   /** Whether these columns may be missing, because the names were specified for another table. */
   readonly mayLackNamed?: boolean | undefined;
+  /** The classes of an existing model, which decide how the label -1 and class codes are read. */
+  readonly modelClasses?: readonly string[] | undefined;
   /** Whether an existing model takes text pairs. For a new model, this is inferred from the table. */
   readonly hasPairs?: boolean | undefined;
   /** Encoding of tables that are not Unicode. */

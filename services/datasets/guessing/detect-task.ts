@@ -3,6 +3,7 @@
 import path from 'node:path';
 import { manualPage } from '@thaw/common/environment/manual-page.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { taskNames } from '@thaw/common/task-names.ts';
@@ -20,29 +21,30 @@ import { classFolder } from '../formats/folders/class-folder.ts';
 import { fileKinds } from '../formats/folders/file-kinds.ts';
 import { areInVideoFolders, hasVideoFolders } from '../formats/folders/frame-groups.ts';
 import { detectableFormats, formats } from '../formats/formats.ts';
+import { DatasetFiles } from '../formats/joins/dataset-files.ts';
+import { findTables, mainTable } from '../formats/joins/find-tables.ts';
+import { splitFlags } from '../formats/joins/split-flags.ts';
 import { parquetFileNames } from '../formats/records/parquet-file.ts';
 import { csvFileNames, readRecords, recordFileNames } from '../formats/records/read-records.ts';
 import { headOf } from '../formats/records/read-text.ts';
-import type { SplitFile } from '../formats/records/split-files.ts';
 import { splitFilesAt } from '../formats/records/split-files.ts';
 import type { FoundData, SampleFormat } from '../formats/sample-format.ts';
 import { structureIn } from '../formats/shared/cell-values.ts';
-import { tablesIn } from '../formats/tables/table-formats.ts';
 import { firstRows } from '../formats/tables/table-rows.ts';
 import { defaultPairColumns } from '../formats/tables/text-pairs.ts';
 import { isTar } from '../formats/tars/tar-names.ts';
 import { firstTarMembers } from '../formats/tars/tar-shards.ts';
-import type { DetectedTask } from './guess-table.ts';
+import type { DetectedTask, TableHints } from './guess-table.ts';
 import { guessTable } from './guess-table.ts';
 
 const nameTask = `name the task with --task (${manualPage('data.md')})`;
 
-/** Throws SourceNotFound or DataInvalid. */
-export async function detectTask(dataPath: DataPath): Promise<DetectedTask> {
+/** `named` has the columns that the user named. Throws SourceNotFound or DataInvalid. */
+export async function detectTask(dataPath: DataPath, named?: ColumnNames): Promise<DetectedTask> {
   const inTars = await taskInTars(dataPath);
   // The reader explains what a tar without samples contains.
   if (inTars || isTar(dataPath.location)) return { task: inTars ?? 'imageClassification' };
-  if (dataPath.isFile) return taskOfFile(dataPath);
+  if (dataPath.isFile) return taskOfFile(dataPath, { named });
   const all = [...(await dataPath.listing()).files];
   const files = all.filter((file) => !isMetadataFile(file));
   const { task, most } = dominantTask(files);
@@ -50,7 +52,8 @@ export async function detectTask(dataPath: DataPath): Promise<DetectedTask> {
   const hasImages = task !== 'videoClassification' && files.some((file) => isSampleFile(imageModality, file));
   const annotated = hasImages ? await annotationTask(dataPath) : {};
   if ('task' in annotated) return annotated;
-  const listed = await taskOfDataFiles(dataPath, most === 0 ? null : task).catch((thrown: unknown) => {
+  if (most > 0 && (await findFormat(splitFlags, dataPath, task))) return { task };
+  const listed = await taskOfDataFiles(dataPath, most === 0 ? null : task, named).catch((thrown: unknown) => {
     if (most === 0) throw thrown;
     return nullIfInvalid(thrown);
   });
@@ -135,35 +138,41 @@ async function hasFrameFolders(dataPath: DataPath, files: readonly string[]): Pr
 }
 
 /** Returns the task of a folder's tables or CoNLL files. `dominant` is the task that its sample files suggest. */
-async function taskOfDataFiles(dataPath: DataPath, dominant: TaskName | null): Promise<DetectedTask | null> {
+async function taskOfDataFiles(
+  dataPath: DataPath,
+  dominant: TaskName | null,
+  named: ColumnNames | undefined,
+): Promise<DetectedTask | null> {
   const hasMedia = dominant !== null && !modalityOf(dominant).canBeInline;
-  const tables = await tablesIn(dataPath, { of: modalityOf(dominant ?? 'textClassification') });
-  const table = mainFile(tables, dataPath);
+  const of = modalityOf(dominant ?? 'textClassification');
+  const { chosen, rival } = await findTables(dataPath, { of, columns: named });
+  if (rival && dominant) {
+    const found = `the folder names were chosen as labels, but ${rival.name} names the same files`;
+    return { task: dominant, doubt: `${found}; to use one of its columns, set data.columns: {label: NAME}` };
+  }
+  const { field } = dataPath;
+  const table = mainTable(chosen);
   if (table) {
-    const found = await taskOfFile(table);
+    const dataset = await DatasetFiles.at(dataPath);
+    const found = await taskOfFile(new DataPath(table.file, { field, isFile: true }), { named, dataset });
     // Texts in class folders and a folder of images may both have unrelated tables.
-    const isUnrelated = hasMedia && modalityOf(found.task).canBeInline && !tables[0]?.set;
+    const isUnrelated = hasMedia && modalityOf(found.task).canBeInline && !table.set;
     return isUnrelated ? null : found;
   }
-  const tagged = hasMedia ? undefined : mainFile(await splitFilesAt(dataPath, entityFileNames), dataPath);
-  return tagged && beginsWithTags(String(await headOf(tagged.location))) ? { task: 'tokenClassification' } : null;
+  const tagged = hasMedia ? undefined : mainTable(await splitFilesAt(dataPath, entityFileNames));
+  return tagged && beginsWithTags(String(await headOf(tagged.file))) ? { task: 'tokenClassification' } : null;
 }
 
-/** Returns the file that represents a dataset of several files. */
-export function mainFile(files: readonly SplitFile[], { field }: DataPath): DataPath | undefined {
-  const main = files.find(({ set }) => set === 'train') ?? files[0];
-  return main && new DataPath(main.file, { field, isFile: true });
-}
-
-async function taskOfFile(dataPath: DataPath): Promise<DetectedTask> {
+async function taskOfFile(dataPath: DataPath, hints: TableHints): Promise<DetectedTask> {
   const { location, field } = dataPath;
   const head = parquetFileNames.test(location) ? '' : String(await headOf(location));
   if (beginsWithTags(head)) return { task: 'tokenClassification' };
   const hasRecords = recordFileNames.some((names) => names.test(location));
   if (!hasRecords && !/\.(xml|ya?ml)$/i.test(location)) {
-    const table = await guessTable(location, field).catch(nullIfInvalid);
+    const table = await guessTable(location, field, hints).catch(nullIfInvalid);
     const isText = /\.txt$/i.test(location);
     // Prose can have as many commas in every line, but not as many tabs or semicolons.
+    if (table && !modalityOf(table.task).canBeInline) return table;
     if (
       table &&
       (isText || path.extname(location) === '') &&
@@ -180,7 +189,7 @@ async function taskOfFile(dataPath: DataPath): Promise<DetectedTask> {
     // The annotations were recognized, but their images are missing.
     if (annotated.error instanceof ThawError && (!hasRecords || annotated.error.code === 'SourceNotFound'))
       throw annotated.error;
-    if (hasRecords) return taskOfRecords(dataPath);
+    if (hasRecords) return taskOfRecords(dataPath, hints);
   }
   const expected = `expected a folder, a CSV, JSONL or Parquet file, or a job file; or ${nameTask}`;
   throw new ThawError('DataInvalid', `${location}: found a file; ${expected}`);
@@ -189,7 +198,7 @@ async function taskOfFile(dataPath: DataPath): Promise<DetectedTask> {
 /** Number of records that decide the format, so that one odd record does not. */
 const inspectedMax = 100;
 
-async function taskOfRecords({ location, field }: DataPath): Promise<DetectedTask> {
+async function taskOfRecords({ location, field }: DataPath, hints: TableHints): Promise<DetectedTask> {
   const ledger = new InputLedger({ skipsRows: true });
   const read = firstRows(await readRecords(location, { field, of: anySample, ledger }), inspectedMax);
   const [invalid] = ledger.takeInvalidRows();
@@ -210,7 +219,7 @@ async function taskOfRecords({ location, field }: DataPath): Promise<DetectedTas
   const isFree = ({ answer, context }: Fields) => typeof answer === 'string' && !String(context).includes(answer);
   if (task === 'questionAnswering' && 2 * records.filter(isFree).length > records.length) return { task: 'chat' };
   if (task && !isLabeledPair) return { task };
-  const table = await guessTable(location, field).catch((thrown: unknown) => {
+  const table = await guessTable(location, field, hints).catch((thrown: unknown) => {
     if (!(thrown instanceof ThawError)) throw thrown;
     throw new ThawError(thrown.code, `${thrown.message}; for other data, ${nameTask}`, { cause: thrown });
   });

@@ -3,6 +3,7 @@
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resolveSplit } from '@thaw/common/job/resolve.ts';
+import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
@@ -17,14 +18,17 @@ import { unusedWarnings } from '../formats/accounting/unused-warnings.ts';
 import { boxTable } from '../formats/annotations/box-table.ts';
 import { DataPath, isSampleFile } from '../formats/data-path.ts';
 import { findData, supportsTables } from '../formats/formats.ts';
+import { DatasetFiles } from '../formats/joins/dataset-files.ts';
+import { findTables, mainTable } from '../formats/joins/find-tables.ts';
+import { splitFlags } from '../formats/joins/split-flags.ts';
 import { missingText } from '../formats/tables/missing.ts';
-import { tablesIn } from '../formats/tables/table-formats.ts';
 import { tarsAt } from '../formats/tars/tar-shards.ts';
 import type { SampleList } from '../sample-list.ts';
 import { assignSplits, completeReading } from '../splits/assign-splits.ts';
 import { requireClasses } from '../splits/class-checks.ts';
 import { labelWarnings } from '../splits/label-checks.ts';
-import { detectTask, mainFile } from './detect-task.ts';
+import { detectTask } from './detect-task.ts';
+import { openLabelError, requireExplained } from './explain-dataset.ts';
 import type { DetectedTask } from './guess-table.ts';
 import { guessTable } from './guess-table.ts';
 
@@ -48,12 +52,17 @@ export interface GuessedJob extends DetectedTask {
   readonly warnings: readonly string[];
 }
 
-/** Guesses the job for an absolute path, and its task unless one is given. Throws SourceNotFound or DataInvalid. */
-export async function guessJob(location: string, given?: TaskName): Promise<GuessedJob> {
+/**
+ * Guesses the job for an absolute path, apart from the task and the columns that are given. Throws SourceNotFound, or
+ * DataInvalid if no job explains the dataset.
+ */
+export async function guessJob(location: string, given?: TaskName, named?: ColumnNames): Promise<GuessedJob> {
   const dataPath = await DataPath.at(location, 'spec.data.source');
-  const { task, columns, alternatives, doubt } = given
-    ? await withColumns(dataPath, given)
-    : await detectTask(dataPath);
+  const detected = given ? await withColumns(dataPath, given, named) : await detectTask(dataPath, named);
+  const { task, alternatives, doubt, labelCandidates } = detected;
+  const columns = named ? { ...detected.columns, ...named } : detected.columns;
+  const proposal = { dataPath, task, columns, isTaskGiven: given !== undefined, modelFor };
+  if (labelCandidates) throw openLabelError(proposal, labelCandidates);
   const [of, { labels }] = [modalityOf(task), objectiveOf(task)];
   const ledger = new InputLedger({ skipsRows: true });
   const chat = task === 'chat' ? new ChatSize(location) : undefined;
@@ -66,6 +75,7 @@ export async function guessJob(location: string, given?: TaskName): Promise<Gues
       samples.missing.length > 0 ? 'SourceNotFound' : 'DataInvalid',
       `${location}: ${missingText(samples)}`,
     );
+  requireExplained(proposal, samples, ledger);
   if (labelRules(labels).stored === 'class' && isComplete) requireClasses(samples.labels, samples, location);
   const splits = assignSplits(samples, { split: resolveSplit({}), of, labels });
   // A job that names the column would skip samples that have no value in it.
@@ -96,14 +106,18 @@ export async function guessJob(location: string, given?: TaskName): Promise<Gues
 }
 
 /** Guesses the columns for a given task. If that fails, the task's reader reports what it expects. */
-async function withColumns(dataPath: DataPath, task: TaskName): Promise<DetectedTask> {
+async function withColumns(dataPath: DataPath, task: TaskName, named: ColumnNames | undefined): Promise<DetectedTask> {
   const { labels } = objectiveOf(task);
   const of = modalityOf(task);
   const isPlain =
     (labelRules(labels).isUnlabeled && isSampleFile(of, dataPath.location)) || (await tarsAt(dataPath, of));
   if (isPlain || !supportsTables(labels)) return { task };
-  const table = dataPath.isFile ? dataPath : mainFile(await tablesIn(dataPath, { labels, of }), dataPath);
-  return (table && (await guessTable(table.location, table.field, task).catch(nullIfInvalid))) ?? { task };
+  const { isFile, location, field } = dataPath;
+  if (!isFile && (await splitFlags.find(dataPath, { labels, of, ledger: new InputLedger() }))) return { task };
+  const file = isFile ? location : mainTable((await findTables(dataPath, { labels, of, columns: named })).chosen)?.file;
+  if (file === undefined) return { task };
+  const dataset = isFile ? undefined : await DatasetFiles.at(dataPath);
+  return (await guessTable(file, field, { given: task, named, dataset }).catch(nullIfInvalid)) ?? { task };
 }
 
 type Description = (

@@ -8,8 +8,8 @@ import { guessTable } from './guess-table.ts';
 async function guessed(context: TestContext, ...lines: readonly string[]) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'list.csv': `${lines.join('\n')}\n` });
-  const { task, columns } = await guessTable(path.join(folder, 'list.csv'), 'the data');
-  return { task, ...(columns && { columns }) };
+  const { task, columns, labelCandidates } = await guessTable(path.join(folder, 'list.csv'), 'the data');
+  return { task, ...(columns && { columns }), ...(labelCandidates && { labelCandidates }) };
 }
 
 test('the longest column has the texts, and the one with the fewest values the classes', async (context) => {
@@ -39,7 +39,7 @@ test('files of images and of videos decide the task, and a column called label t
   });
   assert.deepEqual(await list('mp4', 'kind'), {
     task: 'videoClassification',
-    columns: { path: 'path', label: 'side' },
+    labelCandidates: ['side', 'kind'],
   });
 });
 
@@ -104,7 +104,6 @@ const tables: readonly (readonly [what: string, header: string, cells: readonly 
   ['labels in a column of classes decide', 'path,label,seen', ['#.png,a,x|y', '#.png,b,x'], 'imageClassification'],
   ['a usual name in the plural decides', 'path,tags,seen', ['#.png,a|b,x|y', '#.png,a,x'], 'imageTagging'],
   ['a column without a name has no labels', 'path,,seen', ['#.png,a|b,x|y', '#.png,a,x'], 'imageTagging', { path: 'path', label: 'seen' }],
-  ['two columns of flags leave it open', 'path,a,b,seen', ['#.png,1,0,x|y', '#.png,0,1,x'], 'imageClassification', { path: 'path', label: 'a' }],
   ['texts are not their own labels', 'text,kind', ['"Hi, you",a', 'Hi,b'], 'textClassification', { text: 'text', label: 'kind' }],
 ]; // biome-ignore format: a table
 
@@ -119,3 +118,11 @@ for (const [what, header, cells, task, columns] of tables) {
     assert.match((await guessJob(path.join(folder, 'list.csv'))).found, /^4 \D+ 2 (classes|labels)$/);
   });
 }
+
+test('two columns of flags are not multi-label data, and leave the label open', async (context) => {
+  const rows = ['0.png,1,0,x|y', '1.png,0,1,x', '2.png,1,1,x|y', '3.png,0,1,x'];
+  assert.deepEqual(await guessed(context, 'path,a,b,seen', ...rows), {
+    task: 'imageClassification',
+    labelCandidates: ['a', 'b', 'seen'],
+  });
+});

@@ -3,21 +3,23 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { anySample, modalityOf } from '@thaw/common/tasks.ts';
 import { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { isMetadataField } from '../formats/accounting/metadata.ts';
 import { isSampleFile } from '../formats/data-path.ts';
+import { anyMedia, DatasetFiles } from '../formats/joins/dataset-files.ts';
+import { evidentLabel, fileColumn } from '../formats/joins/evident-columns.ts';
 import { splitNamed, wordsOf } from '../formats/shared/split-names.ts';
+import { areTypically } from '../formats/shared/typical.ts';
 import { columnKey, commonColumnNames, isTimeColumn } from '../formats/tables/column-names.ts';
 import { readRows } from '../formats/tables/csv-rows.ts';
-import { listedFiles } from '../formats/tables/listed-files.ts';
 import { positionalName } from '../formats/tables/missing-header.ts';
 import { parseNumber } from '../formats/tables/numbers/parse-number.ts';
 import type { CsvRows } from '../formats/tables/table-rows.ts';
 import { defaultPairColumns, otherTexts } from '../formats/tables/text-pairs.ts';
 import { columnText, isFileProperty } from '../formats/tables/unused-columns.ts';
+import { hasTimedLabels } from '../formats/tags/timed-labels.ts';
 import { areMeasurements } from '../splits/label-checks.ts';
 import { guessTags } from './guess-tags.ts';
 
@@ -37,6 +39,8 @@ export interface DetectedTask {
   readonly alternatives?: Partial<Record<TaskName, string>>;
   /** A sentence about a guess that the user should check. */
   readonly doubt?: string | undefined;
+  /** The columns that could be the label, if the user has to choose. */
+  readonly labelCandidates?: readonly string[];
 }
 
 interface Column {
@@ -46,18 +50,31 @@ interface Column {
   readonly distinct: readonly string[];
 }
 
+export interface TableHints {
+  /** The task, if the user chose it. */
+  readonly given?: TaskName | undefined;
+  /** The columns that the user named. */
+  readonly named?: ColumnNames | undefined;
+  /** The files of the dataset's folder; absent for a single table. */
+  readonly dataset?: DatasetFiles | undefined;
+}
+
 /** Guesses the columns, and the task unless one is given. Throws DataInvalid without a sample or label column. */
 export async function guessTable(
   file: string,
   field: string,
-  given?: TaskName,
+  hints: TableHints = {},
 ): Promise<DetectedTask & { readonly separator?: string | undefined }> {
   const ledger = new InputLedger({ skipsRows: true });
-  const table = await readRows({ file, field, encoding: undefined, of: anySample, ledger, mayLackHeader: true });
+  const { given, named = {}, dataset = DatasetFiles.near(file) } = hints;
+  const namesFile =
+    given && modalityOf(given).canBeInline ? undefined : (value: string) => dataset.names(value, anyMedia);
+  const of = { ...anySample, canBeInline: !namesFile };
+  const table = await readRows({ file, field, encoding: undefined, of, ledger, mayLackHeader: true, namesFile });
   const rows = [...table.rows];
   const invalid = ledger.takeInvalidRows();
   if (invalid.length > rows.length) throw new ThawError('DataInvalid', String(invalid[0]?.problem));
-  const guessed = guessRows({ ...table, rows }, { file, field, given });
+  const guessed = guessRows({ ...table, rows }, { file, field, given, named, dataset, isInFolder: !!hints.dataset });
   if (!guessed) {
     const expected = 'expected a column of texts or files, and a column of labels';
     throw new ThawError('DataInvalid', `${file}: found columns ${table.header.join(', ')}; ${expected}`);
@@ -71,26 +88,39 @@ interface TableSource {
   readonly file: string;
   readonly field: string;
   readonly given: TaskName | undefined;
+  readonly named: ColumnNames;
+  readonly dataset: DatasetFiles;
+  /** Whether the user chose the folder, so that its files belong to the dataset. */
+  readonly isInFolder: boolean;
 }
 
 function guessRows(table: CsvRows, source: TableSource): DetectedTask | null {
-  const { file, field, given } = source;
+  const { file, field, given, named } = source;
   const all = table.header.flatMap((name, index): Column[] => {
     const values = Array.from(table.rows, (row) => row.values[index] ?? '').filter((value) => value !== '');
     return name === '' ? [] : [{ name, values, distinct: [...new Set(values)] }];
   });
   const { family, columns } = sampleColumns(all, table, source);
   if (!columns) return null;
+  if (table.hasOnlyPaths) return { task: given ?? family.classes };
   const others = all.filter(({ name }) => !Object.values(columns).includes(name));
   const hasOnlyTexts = family === families.text && !columns.textPair && others.every(isBookkeeping);
   if (given ? given === 'languageModeling' : hasOnlyTexts)
     return { task: 'languageModeling', columns: { text: columns.text } };
+  const evident = named.label ?? (family === families.text ? undefined : evidentLabel(table, columns));
+  const known = { ...columns, ...(evident !== undefined && { label: evident }) };
+  if (!given && family === families.video && hasTimedLabels(table, table.header.indexOf(evident ?? '')))
+    return { task: family.tags, columns: known };
   const mayTag = given ? given === family.tags : !columns.textPair;
-  const tagged = mayTag ? guessTags(table, { file, field, task: family.tags, columns }) : null;
+  const tagged = mayTag ? guessTags(table, { file, field, task: family.tags, columns: known }) : null;
   if (tagged || given === family.tags)
-    return { task: family.tags, columns: { ...columns, ...(tagged?.label && { label: tagged.label }) } };
-  const { label, doubt } = labelColumn(others, given !== undefined && given === family.numbers);
+    return { task: family.tags, columns: { ...known, ...(tagged?.label && { label: tagged.label }) } };
+  const certain = others.find(({ name }) => name === evident);
+  const { label, doubt, rivals } = certain
+    ? { label: certain }
+    : labelColumn(others, !!given && given === family.numbers);
   if (!label) return null;
+  if (rivals && family !== families.text) return { task: given ?? family.classes, columns, labelCandidates: rivals };
   return {
     ...(given ? { task: given } : taskOf(label, family, table.header)),
     columns: { ...columns, label: label.name },
@@ -101,21 +131,32 @@ function guessRows(table: CsvRows, source: TableSource): DetectedTask | null {
 function sampleColumns(
   all: readonly Column[],
   table: CsvRows,
-  { file, given }: TableSource,
+  { given, named, dataset, isInFolder }: TableSource,
 ): { readonly family: Family; readonly columns?: ColumnNames } {
   const fits = ({ classes }: Family): boolean => !given || modalityOf(given) === modalityOf(classes);
-  // Names without an extension are the last resort, because any column of numbers can match unrelated images.
-  const hasSamples =
-    all.some((column) => containsFiles(column, anySample, null)) || (!given && otherTexts(table, new Set()).length > 0);
   const { header, binary } = table;
-  for (const family of [families.image, families.video].filter(fits)) {
+  const media = [families.image, families.video].filter((family) => fits(family) && named.text === undefined);
+  for (const family of media) {
     const embedded = binary?.embedded.find((name) => given || /video|clip/i.test(name) === (family === families.video));
-    const files = all.filter((column) => containsFiles(column, modalityOf(family.classes), hasSamples ? null : file));
+    const files = all.filter(({ values }) =>
+      areTypically(values, (one) => isSampleFile(modalityOf(family.classes), one)),
+    );
     const name = embedded ?? (namedColumn(files, commonColumnNames('path')) ?? files[0])?.name;
-    if (name !== undefined) return { family, columns: { path: name } };
+    if (name !== undefined) return { family, columns: { path: named.path ?? name } };
   }
+  // Next to a single table of texts, a few unrelated images can match a column of numbers.
+  const shareMin = isInFolder || given || otherTexts(table, new Set()).length === 0 ? 0 : 0.5;
+  const [joined] = media
+    .flatMap((family) => {
+      const found = fileColumn(table, dataset.media(modalityOf(family.classes)));
+      return found && found.share > shareMin ? [{ family, ...found }] : [];
+    })
+    // Videos win a tie, because the images may be their thumbnails.
+    .sort((a, b) => b.files - a.files || Number(b.family === families.video) - Number(a.family === families.video));
+  if (joined) return { family: joined.family, columns: { path: named.path ?? header[joined.column] } };
   const family = families.text;
   if (!fits(family)) return { family };
+  if (named.text !== undefined) return { family, columns: { text: named.text, textPair: named.textPair } };
   const unnamed = header[0] === positionalName(0) ? otherTexts(table, new Set()) : [];
   const [text, textPair] =
     defaultPairColumns(header)?.map((index) => header[index]) ?? (unnamed.length === 2 ? unnamed : []);
@@ -123,7 +164,9 @@ function sampleColumns(
   const texts = all.filter((column) => !isNumeric(column) && !labelNames.flat().includes(columnKey(column.name)));
   const [longest] = texts.toSorted((a, b) => characterCount(b) - characterCount(a));
   const chosen = namedColumn(texts, commonColumnNames('text').slice(0, 1)) ?? longest;
-  const role = chosen?.values.every((value) => isSampleFile(modalityOf(family.classes), value)) ? 'path' : 'text';
+  const role = areTypically(chosen?.values ?? [], (value) => isSampleFile(modalityOf(family.classes), value))
+    ? 'path'
+    : 'text';
   return { family, ...(chosen && { columns: { [role]: chosen.name } }) };
 }
 
@@ -133,7 +176,7 @@ const labelNames = [['label'], ['labels', 'class', 'labelname', 'classname', 'cl
 function labelColumn(
   columns: readonly Column[],
   wantsNumbers: boolean,
-): { readonly label?: Column | undefined; readonly doubt?: string } {
+): { readonly label?: Column | undefined; readonly doubt?: string; readonly rivals?: readonly string[] } {
   const certain = namedColumn(
     columns.filter((column) => column.values.length > 0 && (!wantsNumbers || isNumeric(column))),
     labelNames,
@@ -150,10 +193,14 @@ function labelColumn(
     .toSorted((a, b) => (wantsNumbers ? -1 : 1) * (a.distinct.length - b.distinct.length));
   const named = namedColumn(candidates, commonColumnNames('label'));
   if (named) return { label: named };
-  const [label] = candidates.filter((column) => !isBookkeeping(column));
+  const likely = candidates.filter((column) => !isBookkeeping(column));
+  const [label] = likely;
   if (!label || columns.every((column) => column === label || isBookkeeping(column))) return { label };
   return {
     label,
+    ...(likely.some((one) => !areEquivalent(one, label)) && {
+      rivals: columns.filter((one) => likely.includes(one)).map(({ name }) => name),
+    }),
     doubt: `no column is named like a label, so ${columnText(label.name)} was chosen by its values; check data.columns.label`,
   };
 }
@@ -189,30 +236,16 @@ function isBookkeeping({ name, values, distinct }: Column): boolean {
   return isSplit || isGroup || isMetadata || isTimeColumn(name) || isFileProperty(name);
 }
 
-/** The fraction of a column's values that decides its type, so that a few bad rows do not. */
-const typicalMin = 0.9;
-
-function areTypically(values: readonly string[], test: (value: string) => unknown): boolean {
-  const head = values.slice(0, 1000);
-  return head.length > 0 && head.filter(test).length >= typicalMin * head.length;
-}
-
 function isNumeric({ values }: Column): boolean {
   return areTypically(values, parseNumber);
 }
 
-/** Number of extensionless names to look up on disk. */
-const lookupsMax = 8;
-
-/** Whether a column contains file paths, judging by their extensions or by the files near the `table`. */
-function containsFiles({ values, distinct }: Column, of: SampleFiles, table: string | null): boolean {
-  if (areTypically(values, (value) => isSampleFile(of, value))) return true;
-  const names = distinct.slice(0, lookupsMax);
-  if (table === null || names.length < Math.min(lookupsMax, values.length / 2)) return false;
-  const files = listedFiles(table, () => names, { of });
-  return 2 * names.filter((name) => isSampleFile(of, files.find(name) ?? '')).length > names.length;
-}
-
 function characterCount({ values }: Column): number {
   return values.reduce((sum, value) => sum + value.length, 0);
+}
+
+/** Whether two columns are notations of the same classes. */
+function areEquivalent(one: Column, other: Column): boolean {
+  const pairs = new Set(one.values.map((value, i) => `${value}\n${other.values[i]}`));
+  return pairs.size === one.distinct.length && pairs.size === other.distinct.length;
 }

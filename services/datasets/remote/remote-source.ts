@@ -10,6 +10,8 @@ import type { ListedObject } from '@thaw/fetching/list-objects.ts';
 import { type RemoteFile, readRemote } from '@thaw/fetching/read-remote.ts';
 import { type BucketRoot, bucketRoot, type RemoteRoot, webRoot } from '@thaw/fetching/remote-root.ts';
 import { withInvalidRows } from '../formats/accounting/invalid-rows.ts';
+import { unusedColumnWarnings } from '../formats/accounting/named-columns.ts';
+import { classFolder } from '../formats/folders/class-folder.ts';
 import { supportsTars } from '../formats/formats.ts';
 import { parquetFileNames } from '../formats/records/parquet-file.ts';
 import { readSampleTable } from '../formats/tables/sample-table.ts';
@@ -56,11 +58,23 @@ export async function listRemote(spec: DataSpec, options: RemoteOptions): Promis
     throw new ThawError('DataInvalid', `${field}: found no .tar in ${source}; expected tar shards, or no format`);
   }
   const root = bucketRoot(source, field, s3);
+  const columnWarnings = unusedColumnWarnings(
+    { title: classFolder.title, roles: [], location: root.shown, field },
+    { columns: spec.columns, dataRules },
+  );
   fetching?.(`the listing of ${root.shown}`);
   const { samples, warnings, bytes, looks } = await readBucketFolder(root, { field, of: spec.of, dataRules, ledger });
   const looked = { bytes: Float64Array.from(bytes), looks: digestsOf(looks), isFromServer: true };
   const { shown } = root;
-  return { place: shown, format: 'imageFolder', samples, warnings, looked, root: shown, remote: filesOf(root, true) };
+  return {
+    place: shown,
+    format: 'imageFolder',
+    samples,
+    warnings: [...columnWarnings, ...warnings],
+    looked,
+    root: shown,
+    remote: filesOf(root, true),
+  };
 }
 
 async function readBucketTable(spec: DataSpec, { s3 = {}, ...options }: RemoteOptions): Promise<RemoteListing> {

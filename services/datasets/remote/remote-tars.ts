@@ -61,6 +61,7 @@ export async function listRemoteTars(spec: DataSpec, options: RemoteOptions): Pr
     otherFiles: [...files].filter((file) => !byName.has(file)),
     of,
     columns,
+    labels,
     hasLabels,
     ledger,
     dataRules,

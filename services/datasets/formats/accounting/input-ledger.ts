@@ -51,6 +51,8 @@ const invalidRowsMax = 100_000;
 
 export class InputLedger {
   readonly ignore: IgnoreList;
+  /** Relative paths of the files that no reader declared, other than metadata. */
+  readonly unclaimedFiles = new Set<string>();
   readonly #skipsRows: boolean;
   readonly #entries = new Map<string, LedgerEntry>();
   readonly #usedFiles = new Set<string>();
@@ -72,9 +74,20 @@ export class InputLedger {
     this.#sources = { ...sources, ...this.#sources };
   }
 
+  /** Adds a clause to the description of the labels or splits. */
+  extend(source: 'labels' | 'splits', clause: string): void {
+    const known = this.#sources[source];
+    if (!known?.includes(clause))
+      this.#sources = { ...this.#sources, [source]: known ? `${known}, ${clause}` : clause };
+  }
+
   /** Declares that a file is read, by its absolute path or URL. The samples' own files need no declaration. */
   useFile(file: string): void {
     this.#usedFiles.add(file);
+  }
+
+  get usedFiles(): ReadonlySet<string> {
+    return this.#usedFiles;
   }
 
   isUsed(file: string): boolean {

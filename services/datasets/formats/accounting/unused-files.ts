@@ -50,6 +50,7 @@ export function accountForFiles(folder: ReadFolder, ledger: InputLedger): void {
   }
   const groups = new Map<string, { readonly location: string; count: number }>();
   for (const file of others) {
+    ledger.unclaimedFiles.add(file);
     const glob = globsOf(file).find((one) => !usedGlobs.has(one)) ?? file;
     const group = groups.get(glob) ?? { location: file, count: 0 };
     group.count += 1;

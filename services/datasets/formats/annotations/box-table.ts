@@ -5,7 +5,7 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { openParquet, parquetFileNames, type RowGroupCache } from '../records/parquet-file.ts';
 import type { SplitFile } from '../records/split-files.ts';
-import { joinedFileWarnings, useSplitFiles } from '../records/split-files.ts';
+import { splitFileWarnings, useSplitFiles } from '../records/split-files.ts';
 import { FileFinder } from '../shared/find-file.ts';
 import { splitNamed, wordsOf } from '../shared/split-names.ts';
 import { annotationFormat } from './annotation-format.ts';
@@ -59,7 +59,7 @@ export const boxTable = annotationFormat('a table of boxes', [], async (source) 
       },
     }),
   );
-  warnings.push(...joinedFileWarnings(tables), ...predefinedSplitWarnings(images));
+  warnings.push(...splitFileWarnings(tables, source.ledger), ...predefinedSplitWarnings(images));
   return { pictures, names: [], missing: [...found.missing], searched: found.searched, warnings };
 });
 

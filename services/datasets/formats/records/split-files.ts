@@ -9,6 +9,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
 import { isMetadataFile } from '../accounting/metadata.ts';
+import { shardGapWarnings } from '../accounting/shard-gaps.ts';
 import type { DataPath } from '../data-path.ts';
 import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
 import { splitFilesText, splitInName, splitNamed, splitsOfFiles } from '../shared/split-names.ts';
@@ -111,8 +112,14 @@ export function accountForOwnSplit({ file, set }: Omit<SplitFile, 'name'>, value
   ledger.skip({ kind: 'field', name: 'split', value, location: file, remedy: 'the file names define the splits' });
 }
 
+/** Warns about the files of a folder that are read as one dataset: about missing shards, and about unrelated files. */
+export function splitFileWarnings(files: readonly SplitFile[], ledger: InputLedger): string[] {
+  const names = files.map(({ name }) => name);
+  return [...joinedFileWarnings(files), ...shardGapWarnings(names, ledger)];
+}
+
 /** Warns about files that are joined although they are not shards, because they may be alternatives or copies. */
-export function joinedFileWarnings(files: readonly SplitFile[]): string[] {
+function joinedFileWarnings(files: readonly SplitFile[]): string[] {
   const stemOf = ({ name }: SplitFile): string => (/fold/i.test(name) ? name : name.replace(/[\da-f]{16}|\d+/g, ''));
   for (const set of [undefined, ...splitNames]) {
     const [first, ...others] = files.filter((file) => file.set === set);
@@ -142,7 +149,8 @@ export function splitFileFormat({ names, read, ...format }: SplitFileFormat): Sa
       useSplitFiles(files, options.ledger);
       const readAll = async () => {
         const listing = await read(files, dataPath, options);
-        return { ...listing, warnings: [...joinedFileWarnings(files), ...listing.warnings] };
+        const warnings = dataPath.isFile ? [] : splitFileWarnings(files, options.ledger);
+        return { ...listing, warnings: [...warnings, ...listing.warnings] };
       };
       return {
         hasColumns: true,

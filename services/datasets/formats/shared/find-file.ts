@@ -151,8 +151,11 @@ const suffixPartsMax = 4;
 /** Limits of the walk, because a table may be in a home folder. */
 const [walkedEntriesMax, walkedDepthMax] = [300_000, 5];
 
-/** Lists the files below a folder, breadth first. Unreadable folders count as empty. */
-function* filesBelow(root: string): Generator<string> {
+/**
+ * Lists the files below a folder, breadth first. Unreadable folders count as empty. Files with one of the `wanted`
+ * extensions do not count against the limit.
+ */
+export function* filesBelow(root: string, wanted?: ReadonlySet<string>): Generator<string> {
   const queue = [{ folder: root, depth: 0 }];
   const visited = new Set<string>();
   let count = 0;
@@ -160,7 +163,7 @@ function* filesBelow(root: string): Generator<string> {
     if (count > walkedEntriesMax) return;
     for (const entry of unvisitedEntries(folder, visited)) {
       const file = path.join(folder, entry.name);
-      count += 1;
+      if (!wanted?.has(path.extname(entry.name).toLowerCase())) count += 1;
       if (!(entry.isSymbolicLink() ? isFolder(file) : entry.isDirectory())) yield file;
       else if (depth < walkedDepthMax) queue.push({ folder: file, depth: depth + 1 });
     }
@@ -183,14 +186,14 @@ function isFolder(location: string): boolean {
 }
 
 /** Returns one spelling for equivalent paths. */
-function pathKey(name: string): string {
+export function pathKey(name: string): string {
   return path.posix.normalize(decoded(name).replaceAll('\\', '/'));
 }
 
 /**
  * Returns the names to try: the path as written, its base name, and the base name without Label Studio's upload prefix.
  */
-function namesOf(name: string): string[] {
+export function namesOf(name: string): string[] {
   const written = name.replaceAll('\\', '/');
   const last = written.slice(written.lastIndexOf('/') + 1);
   const plain = [written, last, last.replace(/^[0-9a-f]{8}-/, '')];

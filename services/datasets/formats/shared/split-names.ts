@@ -20,9 +20,9 @@ const byAlias = (aliases: Partial<Record<SplitName, string>>): ReadonlyMap<strin
 const splits = byAlias({ train: 'train training', validation: 'val valid validation', test: 'test testing' });
 /** The names that data rules 4 and earlier do not know. CoNLL-2003 has testa and testb. */
 const laterSplits = byAlias({
-  train: 'trainset',
-  validation: 'dev devel eval validate valset devset testa',
-  test: 'holdout heldout testset testb',
+  train: 'trainset trainlist',
+  validation: 'dev devel eval validate valset vallist devset testa',
+  test: 'holdout heldout testset testlist testb',
 });
 
 /** Returns the split that any word of a name or path refers to, as in seg_train, TestImages or val/000.tar. */

@@ -39,6 +39,8 @@ interface CsvSource {
   readonly ledger?: InputLedger | undefined;
   /** Whether to name the columns by position if the first line is a sample. */
   readonly mayLackHeader?: boolean;
+  /** Whether a value without an extension names one of the dataset's files, and so is not a column name. */
+  readonly namesFile?: ((value: string) => boolean) | undefined;
 }
 
 const separators = [',', ';', '\t', '|'];
@@ -78,7 +80,7 @@ async function textRows(source: CsvSource & { readonly ledger: InputLedger }): P
   if (other) return { ...other, warnings };
   const { body, ...detected } = tableIn(text, !isByEarlierRules);
   const mayLackHeader = source.mayLackHeader && !isReadBy(4, source.dataRules);
-  const headerless = mayLackHeader ? headerlessTable(body, ['\t', detected.separator, ';'], source.of) : null;
+  const headerless = mayLackHeader ? headerlessTable(body, ['\t', detected.separator, ';'], source) : null;
   const { separator } = headerless ?? detected;
   const written = { [Symbol.iterator]: () => separatedRows(body, separator) };
   const mayEnclose = body.includes('"') && !isByEarlierRules;

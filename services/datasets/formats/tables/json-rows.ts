@@ -8,6 +8,7 @@ import { InputLedger } from '../accounting/input-ledger.ts';
 import type { ListedObject } from '../records/json-objects.ts';
 import { objectsOf } from '../records/json-objects.ts';
 import type { ParquetFile } from '../records/parquet-file.ts';
+import { areExceptions } from '../shared/typical.ts';
 import { accountForChoices, taskColumns } from './label-studio-tasks.ts';
 import type { CsvRows, Row } from './table-rows.ts';
 import { firstRows } from './table-rows.ts';
@@ -57,11 +58,16 @@ export function objectRows(text: string, { file, dataRules, ledger = new InputLe
   };
 }
 
-/** Returns the fields of the first object, and those that it lacks although most others have them. An id is optional. */
+/**
+ * Returns the fields of the first object, and those that it lacks although most others have them. An id is optional.
+ * A field that would change how all rows are read does not count if only the first object has it.
+ */
 function columnsOf(first: Fields, others: readonly Fields[]): string[] {
   const isCommon = (key: string): boolean => 2 * others.filter((one) => key in one).length > others.length + 1;
   const common = others.flatMap(Object.keys).filter((key) => key !== 'id' && isCommon(key));
-  return [...new Set([...Object.keys(first), ...common])];
+  const isOdd = (key: string): boolean =>
+    /^(id|split|start|end)$/.test(key) && areExceptions(1, others.length + 1) && !others.some((one) => key in one);
+  return [...new Set([...Object.keys(first).filter((key) => !isOdd(key)), ...common])];
 }
 
 export function parquetRows({ columns: header, records, ...binary }: ParquetFile): CsvRows {

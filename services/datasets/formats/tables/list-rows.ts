@@ -12,12 +12,14 @@ import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
 import type { ListedSample } from '../../sample-list.ts';
 import { SampleList } from '../../sample-list.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
+import type { DatasetFiles } from '../joins/dataset-files.ts';
+import type { ListedFiles } from '../joins/listed-files.ts';
 import type { ReaderOptions, SampleReadOptions } from '../sample-format.ts';
+import { isMinusOne, skipMinusOne, type TrainingLabels } from '../shared/minus-one.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import type { TagIndices } from '../tags/tag-indices.ts';
 import type { TableColumns, TimeRangeColumns } from './column-names.ts';
 import { structureText } from './json-rows.ts';
-import type { ListedFiles } from './listed-files.ts';
 import { isBlankRow, isUnlabeled, lackingColumn } from './missing.ts';
 import { whyNoValue } from './missing-values.ts';
 import { notANumberText } from './numbers/number-labels.ts';
@@ -28,6 +30,10 @@ import { parseTimeRange } from './time-ranges.ts';
 export interface TableReadOptions extends SampleReadOptions {
   /** For a remote table: its content, and the base URL of its paths. */
   readonly remote?: { readonly bytes: Uint8Array; readonly root: string };
+  /** The files that the rows can name. Default: those near the table. */
+  readonly dataset?: DatasetFiles | undefined;
+  /** Returns the labels that decide what -1 means, if the table is one of several. */
+  readonly trainingLabels?: (() => Promise<TrainingLabels>) | undefined;
 }
 
 interface OpenedTable {
@@ -39,11 +45,13 @@ interface OpenedTable {
   readonly tags: TagIndices | null;
   /** Null unless the samples are local files. */
   readonly files: ListedFiles | null;
+  /** Whether the label -1 means no label. Called at most once. */
+  skipsMinusOne(): Promise<boolean>;
 }
 
 const rowsPerYield = 10_000;
 
-/** Returns the samples with their line numbers. Throws DataInvalid. */
+/** Returns the samples, and the position of each JSON object on its line. Throws DataInvalid. */
 export async function listRows(table: OpenedTable, reading: TableReadOptions & ReaderOptions) {
   const { file, root, list, columns, tags, files } = table;
   const { mayMiss, remote, written, ledger } = reading;
@@ -54,18 +62,22 @@ export async function listRows(table: OpenedTable, reading: TableReadOptions & R
   const embedded = written && binary?.embedded.includes(sampleColumn) ? binary : undefined;
   const csv = { file, header, isRemote: remote !== undefined };
   let unlabeled = 0;
+  let skipsMinusOne: boolean | undefined;
   for (const row of rows) {
     const { line, place } = row;
     if (isBlankRow(row, columns) || isUnlabeled(row, columns)) {
-      const isBlank = isBlankRow(row, columns);
-      ledger.skip({
-        kind: 'row',
-        name: isBlank ? 'blank' : 'unlabeled',
-        location: `${file}:${line}`,
-        isMetadata: isBlank,
-      });
-      if (!isBlank) unlabeled += 1;
+      const isMetadata = isBlankRow(row, columns);
+      ledger.skip({ kind: 'row', name: isMetadata ? 'blank' : 'unlabeled', location: `${file}:${line}`, isMetadata });
+      if (!isMetadata) unlabeled += 1;
       continue;
+    }
+    if (isMinusOne(row.values[columns.label ?? -1])) {
+      skipsMinusOne ??= await table.skipsMinusOne();
+      if (skipsMinusOne) {
+        skipMinusOne(`${file}:${line}`, ledger);
+        unlabeled += 1;
+        continue;
+      }
     }
     const bytes = embedded && (await embedded.bytesAt(sampleColumn, line - 1));
     const lacking = embedded && !bytes ? columns.path : lackingColumn(row, columns);
@@ -81,13 +93,15 @@ export async function listRows(table: OpenedTable, reading: TableReadOptions & R
     });
     if (!parsed) continue;
     const listed = tags ? tags.tagged(parsed) : parsed;
-    const found = files?.find(row.values[columns.path] as string) ?? null;
-    if (!columns.hasInlineSamples && isIgnored(found ?? listed.file, root, ledger)) continue;
+    const found = files?.find(row) ?? null;
+    if (!columns.hasInlineSamples && isIgnored(found ?? listed.file, [root, files?.match?.root], ledger)) continue;
     const sample = columns.hasInlineSamples
       ? { ...listed, file, ...written?.add(bytes ?? textOf(row, columns)) }
       : remote
         ? { ...listed, file: fileBelow(remote.root, listed.file, { file, row }) }
-        : ledger.parseRow({ file, line }, () => asOnDisk(listed, found, { file, row }));
+        : found !== null && files?.match?.needsIds && !listed.stretch
+          ? { ...listed, id: found.slice(path.join(files.match.root, path.sep).length), file: found }
+          : ledger.parseRow({ file, line }, () => asOnDisk(listed, found, { file, row }));
     if (!sample) continue;
     if (mayMiss && files && found === null) read.missing.push(sample.id);
     else {
@@ -99,13 +113,19 @@ export async function listRows(table: OpenedTable, reading: TableReadOptions & R
     if (lines.length % rowsPerYield === 0) await turn();
   }
   if (read.missing.length > 0) read.searched = files?.searched;
-  return { read, lines, locations, unlabeled };
+  read.lists.push({ file, lines, separator: list.separator });
+  return { read, locations, unlabeled };
 }
 
-/** Counts a row whose file matches `data.ignore`. The paths of a remote table are already relative. */
-function isIgnored(file: string, root: string, ledger: InputLedger): boolean {
+/**
+ * Counts a row whose file matches `data.ignore`, relative to one of the `roots`. The paths of a remote table are
+ * already relative.
+ */
+function isIgnored(file: string, roots: readonly (string | undefined)[], ledger: InputLedger): boolean {
   if (ledger.ignore.isEmpty) return false;
-  const name = ledger.ignore.patternOf(path.isAbsolute(file) ? path.relative(root, file) : file);
+  const [name] = roots.flatMap(
+    (root) => (root && ledger.ignore.patternOf(path.isAbsolute(file) ? path.relative(root, file) : file)) ?? [],
+  );
   if (name !== undefined) ledger.skip({ kind: 'row', name, location: file });
   return name !== undefined;
 }

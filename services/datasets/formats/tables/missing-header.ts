@@ -13,18 +13,23 @@ import { firstRows } from './table-rows.ts';
 const [rowsMax, rowsMin] = [200, 4];
 const regularRowsMin = 0.9;
 
+interface KnownFiles {
+  readonly of: SampleFiles;
+  readonly namesFile?: ((value: string) => boolean) | undefined;
+}
+
 /** Returns the first delimiter with which the table has no header, and names for its columns; otherwise null. */
 export function headerlessTable(
   text: string,
   separators: readonly string[],
-  of: SampleFiles,
+  files: KnownFiles,
 ): { readonly separator: string; readonly header: readonly string[] } | null {
   for (const separator of new Set(separators)) {
     const rows = firstRows(separatedRows(text, separator), rowsMax).map(({ values }) => values);
     const [first = [], ...others] = rows;
     const regular = others.filter(({ length }) => length === first.length);
     if (first.length < 2 || regular.length < Math.max(rowsMin, regularRowsMin * others.length)) continue;
-    if (isSample(first, regular, of)) return { separator, header: first.map((_, index) => positionalName(index)) };
+    if (isSample(first, regular, files)) return { separator, header: first.map((_, index) => positionalName(index)) };
   }
   return null;
 }
@@ -35,7 +40,11 @@ export function positionalName(index: number): string {
 }
 
 /** A sample names a file, or has a text next to a label that is like those below it. */
-function isSample(row: readonly string[], others: readonly (readonly string[])[], of: SampleFiles): boolean {
+function isSample(
+  row: readonly string[],
+  others: readonly (readonly string[])[],
+  { of, namesFile }: KnownFiles,
+): boolean {
   const distinct = others.filter((other) => other.some((cell, index) => cell !== row[index]));
   const isLabel = row.map(
     (cell, index) => cell !== '' && (numberIn(cell) !== undefined || distinct.some((other) => other[index] === cell)),
@@ -43,7 +52,12 @@ function isSample(row: readonly string[], others: readonly (readonly string[])[]
   const names = (['path', 'text', 'label'] as const).flatMap(commonColumnNames).flat();
   if (row.some((cell, index) => !isLabel[index] && names.includes(columnKey(cell)))) return false;
   const isText = (cell: string): boolean => /\S\s+\S+\s+\S|[.!?。]$|\P{ASCII}{8}/u.test(cell);
-  return row.some((cell) => isSampleFile(of, cell)) || (isLabel.includes(true) && row.some(isText));
+  if (row.some((cell) => isSampleFile(of, cell)) || (isLabel.includes(true) && row.some(isText))) return true;
+  // The first row's own file may be missing; then its other cells must repeat below it.
+  const isFileColumn = (cell: string, index: number): boolean =>
+    (!!namesFile?.(cell) || (/\d/.test(cell) && isLabel.every((is, other) => is || other === index))) &&
+    2 * others.filter((other) => namesFile?.(other[index] ?? '')).length > others.length;
+  return namesFile !== undefined && row.some(isFileColumn);
 }
 
 /** Names the roles in a headerless table with two columns: the one with more distinct values has the samples. */

@@ -93,7 +93,11 @@ const refused: readonly (readonly [what: string, text: string, message: RegExp, 
     'path,label,split\n1.png,cat,soon\n',
     /set\.csv:2: split: found "soon"; expected train, validation, test/,
   ],
-  ['one file twice', 'path,label\n1.png,cat\n./1.png,cat\n', /set\.csv:3: the file ".*1\.png" is also on line 2/],
+  [
+    'one file with two labels',
+    'path,label\n1.png,cat\n./1.png,dog\n',
+    /set\.csv:3: ".*1\.png" is also on line 2, .*"cat"/,
+  ],
   ['a short row', 'path,label\n1.png,cat\n2.png\n', /set\.csv:3: found 1 value; expected 2, /],
   ['an open quote in the last row', 'path,label\n1.png,cat\n"2, b.png,cat\n', /set\.csv:3: found 3 values; expected 2/],
   [
@@ -178,7 +182,7 @@ for (const [what, text, message] of [
     /:2: invalid time range from "3" to "1"; expected seconds/,
   ],
   ['a time of day', 'path,label,start,end\na.mp4,run,0:01,0:02\n', /:2: invalid time range from "0:01" to "0:02"/],
-  ['one twice', 'path,label,start,end\na.mp4,run,1,2\na.mp4,jump,1,2\n', /:3: the id "a.mp4 1-2" is also on line 2/],
+  ['one twice', 'path,label,start,end\na.mp4,run,1,2\na.mp4,jump,1,2\n', /:3: "a.mp4 1-2" is also on line 2, .*"run"/],
 ] as const) {
   test(`rejected: ${what}`, async (context) => {
     await assert.rejects(listed(context, text, undefined, clipModality), { code: 'DataInvalid', message });

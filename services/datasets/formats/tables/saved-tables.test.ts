@@ -64,7 +64,7 @@ const forms: readonly (readonly [what: string, saved: string | Buffer, form?: Fo
   [
     'without its header',
     plain.slice(plain.indexOf('\n') + 1),
-    { refused: /found columns .*; expected a column "path"/ },
+    { refused: /found columns column 1, .*; expected a column "label"/ },
   ],
   ['with a comma too many', plain.replace('Tee', 'Tee, dog'), { refused: /list\.csv:3: found 4 values; expected 3, / }],
   ['with absolute Windows paths', ofEach((line, i) => (i ? `C:\\${line}` : line))],

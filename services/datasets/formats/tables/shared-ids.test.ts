@@ -16,7 +16,8 @@ test('inline texts that share an id are identified by line, and keep their group
   const samples = Object.assign(new SampleList('/d', written), { groupColumn: 'group', annotationClasses: ['calm'] });
   const [lines, places] = [new CountList(), new TextList()];
   for (const line of [2, 4]) lines.push(line);
-  const named = withUniqueIds(samples, { file: '/d/a.csv', root: '/d', lines, locations: places, column: 'id' });
+  samples.lists.push({ file: '/d/a.csv', lines });
+  const named = withUniqueIds(samples, { root: '/d', locations: places, column: 'id' });
   assert.deepEqual(
     Array.from(named, ({ id, likelyGroup }) => `${id} of ${likelyGroup}`),
     ['a.csv:2 of a', 'a.csv:4 of a'],

@@ -2,16 +2,13 @@
 // in one split, like samples with the same "group" value.
 
 import path from 'node:path';
-import type { CountList, TextList } from '@thaw/common/data/columns.ts';
+import type { TextList } from '@thaw/common/data/columns.ts';
 import { mayRepeat } from '@thaw/common/text/text-key.ts';
-import { SampleList } from '../../sample-list.ts';
+import { SampleList, type SourceTable } from '../../sample-list.ts';
 
 interface IdSource {
-  readonly file: string;
   /** The folder that paths are relative to. */
   readonly root: string;
-  /** Line number of each sample. */
-  readonly lines: CountList;
   /** For each sample, "LINE.N" if it is the Nth JSON object on its line; empty if it is the first. */
   readonly locations: TextList;
   /** Name of the column that the ids come from. */
@@ -21,9 +18,13 @@ interface IdSource {
 /**
  * If ids repeat, returns the samples with unique ids and the original ids as groups. Otherwise returns them unchanged.
  */
-export function withUniqueIds(samples: SampleList, { file, root, lines, locations, column }: IdSource): SampleList {
+export function withUniqueIds(samples: SampleList, { root, locations, column }: IdSource): SampleList {
   if (!mayRepeat(samples.ids) || new Set(samples.ids).size === samples.length) return samples;
+  const table = samples.lists[0] as SourceTable;
+  const { file, lines } = table;
   const named = new SampleList(root);
+  named.lists.push(table);
+  named.searched = samples.searched;
   named.groupColumn = samples.groupColumn ?? column;
   named.annotationClasses = samples.annotationClasses;
   for (const id of samples.missing) named.missing.push(id);

@@ -145,6 +145,6 @@ test('an empty start is rejected with the name of its column', async (context) =
 
 test('the error for a duplicate file mentions unreadable time columns', async (context) => {
   await assert.rejects(read(context, 'path,label,start_frame,end_frame\na.mp4,run,0,20\na.mp4,run,20,40\n'), {
-    message: /list\.csv:3: .*"a\.mp4" .*line 2; .*whole files.*"start_frame"/,
+    message: /list\.csv:3: .*"a\.mp4" .*line 2, .*whole files.*"start_frame"/,
   });
 });

@@ -18,7 +18,7 @@ import {
 } from './column-names.ts';
 import { completeRows } from './missing.ts';
 import { positionalName } from './missing-header.ts';
-import type { CsvRows, Row } from './table-rows.ts';
+import { type CsvRows, cellsOf, firstRows, type Row } from './table-rows.ts';
 import { defaultPairColumns, type PairColumns } from './text-pairs.ts';
 import { asSplitColumn, notSeconds, unusedTimeWarnings } from './unused-columns.ts';
 
@@ -72,6 +72,11 @@ export function findColumns({ header, rows, binary }: CsvRows, options: ColumnOp
   if (binary?.embedded.includes(labelName)) {
     const expected = 'expected classes or numbers; for segmentation, save the images and masks as files';
     throw new ThawError('DataInvalid', `${file}: found embedded files in the column "${labelName}"; ${expected}`);
+  }
+  if (indices.label !== undefined && [indices.path, indices.textPair].includes(indices.label)) {
+    const roles = `{${indices.hasInlineSamples ? 'text' : 'path'}: NAME, label: NAME}`;
+    const found = `the column "${labelName}" would be both the input and the label`;
+    throw new ThawError('DataInvalid', `${file}: ${found}; name two different columns in data.columns: ${roles}`);
   }
   const completeTable = { header, rows: completeRows(rows, indices) };
   // If the header has exactly "path" and "label", case matters: a column "ID" is the user's own data.
@@ -178,7 +183,7 @@ function namedColumn(column: NamedColumn, header: readonly string[], options: Co
 }
 
 /** Returns the column with exactly this name, or the only case-insensitive match. */
-function columnOf(column: string, header: readonly string[]): number | undefined {
+export function columnOf(column: string, header: readonly string[]): number | undefined {
   const exact = header.indexOf(column);
   if (exact >= 0) return exact;
   const key = nameKey(column).toLowerCase();
@@ -210,9 +215,13 @@ function aliasedColumn(
   return undefined;
 }
 
+/** Number of values that decide whether a column contains paths. */
+const probedCells = 101;
+
 function holdsFiles(rows: Iterable<Row>, index: number, { extensions }: SampleFiles): boolean {
-  for (const { values } of rows) return extensions.has(path.extname(values[index] ?? '').toLowerCase());
-  return false;
+  const isFile = (value: string): boolean => extensions.has(path.extname(value).toLowerCase());
+  const head = firstRows(cellsOf(rows, index), probedCells);
+  return 2 * head.filter(isFile).length > head.length;
 }
 
 /** Returns the time range columns. Without them, each file is one sample. */

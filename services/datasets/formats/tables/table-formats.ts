@@ -4,20 +4,26 @@
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
-import type { SampleListing } from '../../sample-list.ts';
+import type { SampleList, SampleListing } from '../../sample-list.ts';
 import { nullIfInvalid } from '../accounting/invalid-rows.ts';
-import { isMetadataFile } from '../accounting/metadata.ts';
 import { type DataPath, isSampleFile } from '../data-path.ts';
+import { accountForAlternatives } from '../joins/alternative-splits.ts';
+import { answerTables, filesOfRows } from '../joins/annotation-tables.ts';
+import { nameClasses, withoutBrackets } from '../joins/class-list.ts';
+import { anyMedia, DatasetFiles } from '../joins/dataset-files.ts';
+import { type FoundTables, findTables, mainTable } from '../joins/find-tables.ts';
+import { foldersByLabel } from '../joins/folder-classes.ts';
 import { textClassTasks } from '../label-studio/write-tasks.ts';
 import type { ListingPart } from '../merge-listings.ts';
 import { mergeListings } from '../merge-listings.ts';
-import { recordFileNames } from '../records/read-records.ts';
 import type { SplitFile } from '../records/split-files.ts';
-import { accountForOwnSplit, joinedFileWarnings, splitFilesAt, useSplitFiles } from '../records/split-files.ts';
-import type { ReaderOptions, SampleFormat, SampleReadOptions } from '../sample-format.ts';
-import { splitInName, splitNamed, wordsOf } from '../shared/split-names.ts';
-import { openTable, readSampleTable } from './sample-table.ts';
+import { accountForOwnSplit, splitFileWarnings, useSplitFiles } from '../records/split-files.ts';
+import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
+import { isMinusOne, type TrainingLabels } from '../shared/minus-one.ts';
+import type { TableReadOptions } from './list-rows.ts';
+import { openTable, trainingLabelsOf } from './open-table.ts';
+import { withoutSharedRows } from './repeated-rows.ts';
+import { readSampleTable } from './sample-table.ts';
 import { csvWriter, doccanoClassWriter } from './write-table.ts';
 
 export const sampleTable: SampleFormat = {
@@ -30,105 +36,130 @@ export const sampleTable: SampleFormat = {
   },
 };
 
+type FolderOptions = TableReadOptions & ReaderOptions & { readonly dataset: DatasetFiles };
+
 export const tableFolder: SampleFormat = {
   title: 'a folder with one such file per split',
-  async find(dataPath, options) {
-    if (dataPath.isFile || isReadBy(4, options.dataRules)) return null;
-    const tables = await tablesIn(dataPath, options);
-    const [first] = tables;
+  async find(dataPath, given) {
+    if (dataPath.isFile || isReadBy(4, given.dataRules)) return null;
+    const tables = await findTables(dataPath, given);
+    const [first] = tables.chosen;
     if (!first) return null;
+    const options = { ...given, dataset: await DatasetFiles.at(dataPath) };
     // A folder may contain unrelated JSON files.
-    if (!first.set && first.name.endsWith('.json') && !(await tryTable(first.file, dataPath.field, options)))
-      return null;
+    const mayBeUnrelated = !first.set && first.name.endsWith('.json') && tables.joined.length === 0;
+    if (mayBeUnrelated && !(await tryTable(first.file, dataPath.field, options))) return null;
     const read = () => readTables(tables, dataPath, options);
-    const files = async () => new Set([...tables.map(({ file }) => file), ...(await read()).samples.files]);
+    const files = async () => {
+      const { samples } = await read();
+      const declared = [...options.ledger.usedFiles].filter((file) => !isSampleFile(anyMedia, file));
+      return new Set([...declared, ...samples.files]);
+    };
     return { read, files, hasColumns: true };
   },
 };
 
-/** Returns the tables of a folder; none if its sample files are a dataset by themselves. Throws DataInvalid. */
-export async function tablesIn(dataPath: DataPath, { of, labels }: SampleReadOptions): Promise<SplitFile[]> {
-  const { files } = await dataPath.listing();
-  if (labelRules(labels).isUnlabeled) {
-    for (const file of files) if (isSampleFile(of, file) && !isMetadataFile(file)) return [];
-  } else if (labelRules(labels).stored !== 'classSet' && hasClassFolders(files, of)) return [];
-  const tables = await splitFilesAt(dataPath, recordFileNames);
-  // A .txt file is a table only if it is named after a split, such as train.txt.
-  return tables.length > 0 ? tables : (await splitFilesAt(dataPath, [/^[^/]*\.txt$/i])).filter(({ set }) => set);
+interface LabeledTable extends SplitFile {
+  readonly options: FolderOptions;
 }
 
-/** Whether sample files are in at least two folders that are not named after splits. */
-function hasClassFolders(files: Iterable<string>, of: SampleFiles): boolean {
-  const classes = new Set<string>();
-  let last = '';
-  for (const file of files) {
-    const folder = file.slice(0, file.lastIndexOf('/') + 1);
-    if (folder === last || !isSampleFile(of, file)) continue;
-    last = folder;
-    const name = folder.split('/').find((part) => !isSplitFolder(part));
-    if (name && classes.add(name).size > 1) return true;
-  }
-  return false;
-}
-
-/** Whether a folder is named like train or test_images, unlike the class freight_train. */
-function isSplitFolder(name: string): boolean {
-  const others = wordsOf(name).filter((word) => !splitNamed(word));
-  return (
-    splitInName(name) !== undefined &&
-    others.every((word) => /^(set|data|jpe?g|png|(image|img|photo|video|clip|file)s?)$/.test(word))
-  );
-}
-
-async function readTables(
-  all: readonly SplitFile[],
-  { location, field }: DataPath,
-  options: ReaderOptions,
-): Promise<SampleListing> {
-  const { ledger } = options;
-  const labeled: SplitFile[] = [];
-  for (const table of all) {
-    if (table.set === 'test' && (await lacksLabels(table.file, field, options))) {
-      ledger.useFile(table.file);
-      ledger.skip({
-        kind: 'file',
-        name: table.name,
-        location: table.name,
-        remedy: 'a test set needs labels, in the same column as the training set',
-      });
-    } else labeled.push(table);
-  }
+async function readTables(found: FoundTables, dataPath: DataPath, options: FolderOptions): Promise<SampleListing> {
+  const { location, field } = dataPath;
+  const { ledger, dataset, modelClasses, of } = options;
+  const labeled = await labeledTables(found, field, options);
   const hasSplits = new Set(labeled.map(({ set }) => set)).size > 1;
   const tables = labeled.map((table) => (hasSplits ? table : { ...table, set: undefined }));
   useSplitFiles(tables, ledger);
+  accountForAlternatives(found, ledger);
+  let training: Promise<TrainingLabels> | undefined;
+  const trainingLabels = () => {
+    training ??= readTrainingLabels(tables, field);
+    return training;
+  };
   const parts: ListingPart[] = [];
-  for (const { file, name, set } of tables) {
+  for (const { file, name, set, options: own } of tables) {
     const prefix = `${path.basename(name)}:`;
     const idOf = (id: string): string => `${name}:${id.startsWith(prefix) ? id.slice(prefix.length) : id}`;
-    const listing = await readSampleTable(file, field, options);
+    const listing = await readSampleTable(file, field, { ...own, trainingLabels });
     for (const sample of listing.samples) accountForOwnSplit({ file, set }, sample.set, ledger);
     parts.push({ name, set, idOf, listing });
   }
-  const merged = mergeListings(location, parts, field);
-  // pandas writes integers with .0 in a table that has a missing value.
-  const labels = new Set(tables.length > 1 ? merged.samples.labels : []);
-  merged.samples.rename((label) =>
-    /^\d+\.0$/.test(label) && labels.has(label.slice(0, -2)) ? label.slice(0, -2) : label,
-  );
+  const isPathList = ({ name }: SplitFile) => found.joined.some((one) => one.name === name && one.table.hasOnlyPaths);
+  if (tables.some(isPathList)) for (const { listing } of parts) labelByFolders(listing.samples);
+  const merged = mergeListings(location, hasSplits ? withoutSharedRows(parts, location, ledger) : parts, field);
+  if (tables.length > 1) unifyNotations(merged.samples);
+  if (!of.canBeInline && labelRules(options.labels).stored !== 'number')
+    await nameClasses(merged.samples, { dataset, ledger, modelClasses, column: options.columns?.label ?? '' });
   merged.samples.labelForm ??= csvWriter.name;
-  return { ...merged, warnings: [...joinedFileWarnings(tables), ...merged.warnings] };
+  return { ...merged, warnings: [...splitFileWarnings(found.chosen, ledger), ...merged.warnings] };
+}
+
+/** Replaces a test table without labels by the table with its answers, or else reports it. */
+async function labeledTables(found: FoundTables, field: string, options: FolderOptions): Promise<LabeledTable[]> {
+  const { ledger } = options;
+  const labeled = new Map<string, LabeledTable>();
+  for (const table of found.chosen) {
+    const { file, name, set } = table;
+    if (labeled.has(name)) continue;
+    if (set !== 'test' || !(await lacksLabels(file, field, options))) {
+      labeled.set(name, { ...table, options });
+      continue;
+    }
+    ledger.useFile(file);
+    // The answers have their own column names, or none.
+    const own = { ...options, mayLackNamed: true };
+    const [answers] = answerTables(found.joined, table);
+    if (answers && (await tryTable(answers.file, field, own))) labeled.set(answers.name, { ...answers, options: own });
+    else skipTestSet(table, found, options);
+  }
+  return [...labeled.values()];
+}
+
+/** Reports a test table without labels. The warning covers the files that the table names. */
+function skipTestSet({ name }: SplitFile, { joined }: FoundTables, { ledger, dataset, of }: FolderOptions): void {
+  const remedy = 'a test set needs labels, in the same column as the training set';
+  ledger.skip({ kind: 'file', name, location: name, remedy });
+  const table = joined.find((one) => one.name === name);
+  for (const file of new Set(table && filesOfRows(table, dataset.media(of)))) {
+    if (file === undefined) continue;
+    ledger.useFile(path.join(dataset.listed.root, file));
+    ledger.skip({ kind: 'file', name: `the files of ${name}`, location: file, isMetadata: true });
+  }
+}
+
+async function readTrainingLabels(tables: readonly LabeledTable[], field: string): Promise<TrainingLabels> {
+  const training = tables.filter(({ set }) => set === mainTable(tables)?.set);
+  const opened = await Promise.all(training.map(({ file, options }) => tryTable(file, field, options)));
+  return trainingLabelsOf(opened.filter((table) => table !== null));
+}
+
+/** Replaces class codes by the folders that they stand for, as in the training lists of UCF101. */
+function labelByFolders(samples: SampleList): void {
+  const folders = foldersByLabel(samples);
+  if (folders) samples.rename((label) => folders.get(label) ?? label);
+}
+
+/** Merges the notations of a class in different tables. pandas writes 1.0 for 1 in a table with a missing value. */
+function unifyNotations(samples: SampleList): void {
+  const labels = new Set(samples.labels);
+  samples.rename((label) => {
+    const plain = withoutBrackets(label).replace(/^(\d+)\.0$/, '$1');
+    return labels.has(plain) ? plain : label;
+  });
 }
 
 /** Whether a table has samples but withholds their labels, like the test set of a competition. */
-async function lacksLabels(file: string, field: string, options: ReaderOptions): Promise<boolean> {
+async function lacksLabels(file: string, field: string, options: FolderOptions): Promise<boolean> {
   const table = await tryTable(file, field, options);
   if (!table) return (await tryTable(file, field, { ...options, labels: 'none' })) !== null;
   const { label } = table.known;
-  for (const { values } of table.list.rows)
-    if (label === undefined || !['', '-1', '-1.0', '[]'].includes(values[label] ?? '')) return false;
+  for (const { values } of table.list.rows) {
+    const cell = values[label ?? -1];
+    if (cell === undefined || !(cell === '' || cell === '[]' || isMinusOne(cell))) return false;
+  }
   return true;
 }
 
-function tryTable(file: string, field: string, options: ReaderOptions) {
+function tryTable(file: string, field: string, options: FolderOptions) {
   return openTable(file, field, { ...options, ledger: options.ledger.scratch() }).catch(nullIfInvalid);
 }

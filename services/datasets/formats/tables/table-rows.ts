@@ -1,4 +1,5 @@
-// The row types of tables, and a reader for the headerless `PATH LABEL` files of many video and image datasets.
+// The row types of tables, and a reader for the headerless `PATH LABEL` and `PATH` files of many video and image
+// datasets.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -6,6 +7,7 @@ import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import type { ParquetFile } from '../records/parquet-file.ts';
 import { linesOf } from '../records/text-lines.ts';
+import { areTypically } from '../shared/typical.ts';
 
 export interface Row {
   readonly values: readonly string[];
@@ -36,12 +38,19 @@ export interface CsvRows {
   readonly labelForm?: string;
   /** Whether the rows are conversations, which need the chat task. */
   readonly areConversations?: boolean;
+  /** Whether the file is a plain list of paths, without a header or labels. */
+  readonly hasOnlyPaths?: true;
 }
 
 /** Returns a row with only these columns. */
 export function withColumns(row: Row, indices: readonly number[]): Row {
   const structures = [...(row.structures ?? [])].map(([index, value]) => [indices.indexOf(index), value] as const);
   return { ...row, values: indices.map((index) => row.values[index] ?? ''), structures: new Map(structures) };
+}
+
+/** Yields the non-empty cells of a column. */
+export function* cellsOf(rows: Iterable<Row>, column: number): Generator<string> {
+  for (const { values } of rows) if (values[column]) yield values[column];
 }
 
 /** Returns the first `count` rows or records. */
@@ -55,21 +64,42 @@ interface ListSource {
   readonly ledger?: InputLedger | undefined;
   readonly file: string;
   readonly of: SampleFiles;
+  /** Whether a value without an extension names one of the dataset's files. */
+  readonly namesFile?: ((value: string) => boolean) | undefined;
 }
 
-/** Returns the rows of a `PATH LABEL` file; null if the file has a header. Iterating the rows can throw DataInvalid. */
+/** Number of leading lines that decide whether a file has a header. */
+const headLines = 20;
+
+/**
+ * Returns the rows of a `PATH LABEL` or `PATH` file; null if the file has a header. Iterating the rows can throw
+ * DataInvalid.
+ */
 export function pathLabelRows(text: string, source: ListSource): CsvRows | null {
-  const [first = ''] = text.trimStart().split('\n', 1);
-  const [location = ''] = splitPathAndLabel(first) ?? [];
-  if (!source.of.extensions.has(path.extname(location).toLowerCase())) {
+  const head = firstRows(linesOf(text), headLines).map(({ content }) => content.trim());
+  const [first = ''] = head;
+  const hasExtension = (name: string): boolean => source.of.extensions.has(path.extname(name).toLowerCase());
+  const isFile = (name = ''): boolean => hasExtension(name) || (/^[^\s,;|]+$/.test(name) && !!source.namesFile?.(name));
+  const isLabeled = (line: string): boolean => isFile(splitPathAndLabel(line)?.[0]);
+  // A first line with a path is no header, even if it lacks the label that the other lines have.
+  const isFirstLabeled = hasExtension(splitPathAndLabel(first)?.[0] ?? '');
+  if (
+    isFirstLabeled ||
+    (!/[,;|\t]/.test(first) && (isLabeled(first) || isFile(first)) && areTypically(head, isLabeled))
+  ) {
+    const rows = { [Symbol.iterator]: () => labeledRows(text, source) };
+    return { format: 'lines of paths and labels', header: ['path', 'label'], rows };
+  }
+  // Files may be missing, so half of the lines suffice.
+  const paths = /[,;|\t]/.test(first) || /^(path|id|file|image|video)\w*$/i.test(first) ? [] : head.filter(isFile);
+  if (source.of.canBeInline || 2 * paths.length <= head.length || (!isFile(first) && !first.includes('/'))) {
     refuseOther(first, source);
     return null;
   }
-  return {
-    format: 'lines of paths and labels',
-    header: ['path', 'label'],
-    rows: { [Symbol.iterator]: () => labeledRows(text, source) },
+  const rows = function* (): Generator<Row> {
+    for (const { content, line } of linesOf(text)) yield { values: [content.trim()], line };
   };
+  return { format: 'lines of paths', header: ['path'], rows: { [Symbol.iterator]: rows }, hasOnlyPaths: true };
 }
 
 /** Rejects formats of other frameworks that resemble `PATH LABEL`. Throws DataInvalid. */

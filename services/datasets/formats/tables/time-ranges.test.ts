@@ -45,6 +45,6 @@ test('eight evenly spaced files are probed for their duration, and invalid times
   const rows = Array.from({ length: 20 }, (_, line) => ({ values: ['2', '1', String(line)], line }));
   const asked: string[] = [];
   const columns = { path: 2, stretch: { start: 0, end: 1, isCertain: false } } as never;
-  assert.equal(await areRangesInFiles(rows, columns, async (file) => asked.push(file)), null);
+  assert.equal(await areRangesInFiles(rows, columns, async ({ values }) => asked.push(String(values[2]))), null);
   assert.equal(asked.join(), '0,2,5,7,10,12,15,17');
 });

@@ -1,7 +1,7 @@
 // Parses time ranges in tables, and decides whether they refer to the listed files.
 
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
-import { mayRepeat } from '@thaw/common/text/text-key.ts';
+import { areExceptions, spread } from '../shared/typical.ts';
 import type { TableColumns, TimeRangeColumns } from './column-names.ts';
 import type { Row } from './table-rows.ts';
 
@@ -25,7 +25,8 @@ export function parseTimeRange(start: string, end: string): TimeRange | null {
   return timeRange.start >= 0 && last > timeRange.start && last < secondsMax ? timeRange : null;
 }
 
-const probedFilesMax = 8;
+/** Number of files to probe, and the number for a second look if a single file disagrees. */
+const [probedFiles, probedFilesMax] = [8, 40];
 
 /**
  * Whether the times are ranges within the listed files. Public datasets often list where each clip was trimmed from a
@@ -33,22 +34,28 @@ const probedFilesMax = 8;
  */
 export async function areRangesInFiles(
   rows: Iterable<Row>,
-  columns: TableColumns & { readonly stretch: TimeRangeColumns },
-  secondsOf: (location: string) => Promise<number | null>,
+  { path, stretch }: TableColumns & { readonly stretch: TimeRangeColumns },
+  secondsOf: (row: Row) => Promise<number | null>,
 ): Promise<boolean | null> {
-  const listed = Array.from(rows, ({ values }) => values);
-  const locations = listed.map((values) => values[columns.path] ?? '');
-  // A file is listed twice only if the rows are different ranges of it.
-  if (mayRepeat(locations) && new Set(locations).size < locations.length) return true;
-  let known: boolean | null = null;
-  const count = Math.min(probedFilesMax, listed.length);
-  for (let i = 0; i < count; i++) {
-    const values = listed[Math.floor((i * listed.length) / count)] as readonly string[];
-    const timeRange = parseTimeRange(values[columns.stretch.start] ?? '', values[columns.stretch.end] ?? '');
-    const seconds = await secondsOf(values[columns.path] ?? '');
-    if (!timeRange || seconds === null) continue;
-    if (seconds <= (timeRange.start + (timeRange.end ?? timeRange.start)) / 2) return false;
-    known = true;
-  }
-  return known;
+  const listed = [...rows];
+  const files = new Set(listed.map(({ values }) => values[path]));
+  const rangeKey = ({ values }: Row): string => `${values[path]} ${values[stretch.start]} ${values[stretch.end]}`;
+  const ranges = files.size < listed.length ? new Set(listed.map(rangeKey)).size : files.size;
+  // A trimmed clip has only one range.
+  if (ranges > files.size && !areExceptions(ranges - files.size, ranges)) return true;
+  const probe = async (count: number) => {
+    const found = { known: 0, outside: 0 };
+    for (const row of spread(listed, count)) {
+      const range = parseTimeRange(row.values[stretch.start] ?? '', row.values[stretch.end] ?? '');
+      const seconds = await secondsOf(row);
+      if (!range || seconds === null) continue;
+      found.known += 1;
+      if (seconds <= (range.start + (range.end ?? range.start)) / 2) found.outside += 1;
+    }
+    return found;
+  };
+  const first = await probe(probedFiles);
+  const { known, outside } = first.outside === 1 && listed.length > probedFiles ? await probe(probedFilesMax) : first;
+  if (known === 0) return ranges > files.size || null;
+  return areExceptions(outside, known);
 }

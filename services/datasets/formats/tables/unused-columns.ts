@@ -1,7 +1,9 @@
 // Accounts for the columns of a table of samples, and explains how to enable those that look meaningful.
 
+import type { ListedFiles } from '../joins/listed-files.ts';
 import type { ReaderOptions } from '../sample-format.ts';
 import { splitNamed } from '../shared/split-names.ts';
+import { areTypically } from '../shared/typical.ts';
 import { accountForColumns } from './account-columns.ts';
 import type { TableColumns } from './column-names.ts';
 import {
@@ -12,21 +14,22 @@ import {
   nonSecondTimeColumns,
   timeKey,
 } from './column-names.ts';
-import type { CsvRows } from './table-rows.ts';
+import { type CsvRows, cellsOf } from './table-rows.ts';
 import { otherTexts } from './text-pairs.ts';
 import { secondsFrom } from './time-ranges.ts';
 
-/** Returns the column index if the column contains only split names. */
+/** Returns the column index if the column contains split names. */
 export function asSplitColumn({ rows }: CsvRows, index: number | undefined): number | undefined {
   if (index === undefined) return undefined;
-  for (const { values } of rows) if (!splitNamed(values[index] ?? '')) return undefined;
-  return index;
+  const cells = function* (): Generator<string> {
+    for (const { values } of rows) yield values[index] ?? '';
+  };
+  return areTypically(cells(), (cell) => splitNamed(cell)) ? index : undefined;
 }
 
 interface TableAccount extends Pick<ReaderOptions, 'ledger' | 'of'> {
   readonly file: string;
-  /** Whether the files are not at their listed paths. */
-  readonly areSearched: boolean;
+  readonly match: ListedFiles['match'];
 }
 
 /** Properties of a file that Thaw reads from the file itself. */
@@ -37,19 +40,17 @@ const boxColumns = /^([xy](min|max|[12]|center)|b?box(es)?[xywh]?|objects)$/;
 export function accountForTable(
   table: CsvRows,
   columns: TableColumns,
-  { file, ledger, of, areSearched }: TableAccount,
+  { file, ledger, of, match }: TableAccount,
 ): void {
   const { header, format = 'CSV' } = table;
   const { path: sample, textPair, label, id, split, group, likelyGroup, stretch, hasInlineSamples } = columns;
   const named = (index: number): string => columnText(header[index] as string);
   const range = stretch ? `, from "${header[stretch.start]}" to "${header[stretch.end]}"` : '';
+  const matched = match ? `, matched by name${match.areTrimmed ? ' and times' : ''}` : '';
   const pair = `text pairs in the columns "${header[sample]}" and "${header[textPair ?? -1]}"`;
   ledger.describe({
     format,
-    input:
-      textPair === undefined
-        ? `${of.noun}s in ${named(sample)}${range}${areSearched ? ', matched by name' : ''}`
-        : pair,
+    input: textPair === undefined ? `${of.noun}s in ${named(sample)}${range}${matched}` : pair,
     ...(label !== undefined && { labels: named(label) }),
     ...(split !== undefined && { splits: named(split) }),
   });
@@ -62,16 +63,18 @@ export function accountForTable(
       return `to use it as the splits, set data.columns: {split: "${name}"}`;
     if (texts.includes(name))
       return `for text pairs, set data.columns: {text: "${header[sample]}", textPair: "${name}"}`;
-    return !of.canBeInline && boxColumns.test(columnKey(name))
+    return !of.canBeInline && !of.hasTimeRanges && boxColumns.test(columnKey(name))
       ? 'to train on boxes, use task: objectDetection'
       : undefined;
   };
   // `thaw label` writes the probability. Time and group columns have their own warnings where they matter.
+  // Something-Something fills each class template with placeholders to make a caption, which it calls label.
   const isMetadata = (name: string): boolean =>
     name === 'probability' ||
     (of.hasTimeRanges && isTimeColumn(name)) ||
     groupColumnNames.has(columnKey(name)) ||
     (!of.canBeInline && isFileProperty(name)) ||
+    (header[label ?? -1] === 'template' && ['label', 'placeholders'].includes(name)) ||
     restatesLabel(table, name, label);
   accountForColumns(table, { file, ledger, used, isMetadata, remedyFor });
 }
@@ -116,11 +119,16 @@ export function unusedTimeWarnings(list: CsvRows): string[] {
   return [`using whole files, because ${found.join(' and ')} cannot be read as time ranges: ${expected}`];
 }
 
-/** Returns a column's first value that is not a time in seconds. An empty value is a valid open end. */
+/**
+ * Returns a column's first value that is not a time in seconds, unless such values are rare exceptions. An empty value
+ * is a valid open end.
+ */
 export function notSeconds({ rows }: CsvRows, index: number): string | undefined {
-  for (const { values } of rows) {
-    const value = values[index] ?? '';
-    if (value !== '' && !(secondsFrom(value) >= 0)) return value;
-  }
-  return undefined;
+  let first: string | undefined;
+  const isTime = (value: string): boolean => {
+    if (secondsFrom(value) >= 0) return true;
+    first ??= value;
+    return false;
+  };
+  return areTypically(cellsOf(rows, index), isTime) ? undefined : first;
 }

@@ -4,6 +4,7 @@ import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { booleanIn, structureIn } from '../shared/cell-values.ts';
+import { areExceptions } from '../shared/typical.ts';
 import type { Row } from '../tables/table-rows.ts';
 
 /** Common label separators. The space is excluded, because it can be part of a name. */
@@ -18,21 +19,29 @@ interface LabelCells {
   readonly dataRules?: EarlierRules | undefined;
 }
 
-/** Detects the label separator; null if no cell has several labels. Throws DataInvalid if two separators occur. */
+/**
+ * Detects the label separator; null if no cell has several labels. A separator in a few odd cells does not count next
+ * to a common one. Throws DataInvalid if two separators are common.
+ */
 export function findSeparator({ rows, place, column, dataRules }: LabelCells): string | null {
-  const found = new Map<string, string>();
-  let [areNumbers, haveSpaces] = [true, false];
+  const seen = new Map<string, { readonly example: string; count: number }>();
+  let [cells, numberCells, spacedCells] = [0, 0, 0];
   for (const { values, structures } of rows) {
     const cell = (values[place] ?? '').trim();
     if (cell === '' || structures?.has(place) || listIn(cell, dataRules)) continue;
-    for (const one of separators) if (!found.has(one) && cell.includes(one)) found.set(one, cell);
-    areNumbers &&= /^\d+( +\d+)*$/.test(cell);
-    haveSpaces ||= cell.includes(' ');
+    for (const one of separators.filter((separator) => cell.includes(separator)))
+      seen.set(one, { example: seen.get(one)?.example ?? cell, count: (seen.get(one)?.count ?? 0) + 1 });
+    cells += 1;
+    if (!/^\d+( +\d+)*$/.test(cell)) continue;
+    numberCells += 1;
+    if (cell.includes(' ')) spacedCells += 1;
   }
-  const [first, second] = found.keys();
-  if (first === undefined) return areNumbers && haveSpaces ? ' ' : null;
-  if (second === undefined) return first;
-  const examples = [...found].map(([one, cell]) => `${JSON.stringify(one)} as in "${cell}"`).join(' and ');
+  const most = Math.max(0, ...Array.from(seen.values(), ({ count }) => count));
+  if (spacedCells > most && areExceptions(cells - numberCells, cells)) return ' ';
+  const found = [...seen].filter(([, { count }]) => !areExceptions(count, count + most));
+  const [first, second] = found.map(([separator]) => separator);
+  if (second === undefined) return first ?? null;
+  const examples = found.map(([one, { example }]) => `${JSON.stringify(one)} as in "${example}"`).join(' and ');
   const expected = `expected one label separator; choose it with data.columns: {separator: ${JSON.stringify(first)}}`;
   throw new ThawError('DataInvalid', `${column}: found ${examples}; ${expected}`);
 }

@@ -16,6 +16,7 @@ import type { CsvRows, Row } from '../tables/table-rows.ts';
 import { firstRows } from '../tables/table-rows.ts';
 import { columnText } from '../tables/unused-columns.ts';
 import { findSeparator, readTags, tagsInList } from './read-tags.ts';
+import { hasTimedLabels, timedLabelsIn } from './timed-labels.ts';
 
 interface TaggedRows {
   readonly rows: Iterable<Row>;
@@ -40,11 +41,15 @@ export function taggedRows(
   const positions = isReadBy(4, dataRules) ? null : multiHotNames(rows, columnIndex);
   if (positions)
     ledger.describe({ labels: `multi-hot vectors in ${columnText(header[columnIndex] as string)}, named by position` });
+  const hasTimes = !isReadBy(4, dataRules) && hasTimedLabels({ rows }, columnIndex);
+  if (hasTimes)
+    ledger.extend('labels', `${columnText(header[columnIndex] as string)}, without the start and end times`);
   const notation = {
+    hasTimes,
     file,
     dataRules,
     positions,
-    separator: positions ? null : (given.separator ?? findSeparator(cells)),
+    separator: positions || hasTimes ? null : (given.separator ?? findSeparator(cells)),
   };
   const read = function* (): Generator<Row> {
     for (const row of rows) {
@@ -57,6 +62,8 @@ export function taggedRows(
 
 interface CellNotation extends Pick<ListSource, 'file' | 'dataRules'> {
   readonly separator: string | null;
+  /** Whether each label is followed by its start and end. */
+  readonly hasTimes: boolean;
   /** The label at each position, if the cells are multi-hot vectors. */
   readonly positions: readonly string[] | null;
 }
@@ -65,7 +72,7 @@ interface CellNotation extends Pick<ListSource, 'file' | 'dataRules'> {
 function withTags(
   row: Row,
   { label, path }: TableColumns,
-  { file, separator, positions, dataRules }: CellNotation,
+  { file, separator, positions, hasTimes, dataRules }: CellNotation,
 ): Row {
   const index = label as number;
   const { values, structures, line } = row;
@@ -75,16 +82,24 @@ function withTags(
     ? multiHotTags(row, index, positions)
     : structure
       ? tagsInList(structure)
-      : readTags(cell, separator, dataRules);
+      : hasTimes
+        ? timedTags(cell)
+        : readTags(cell, separator, dataRules);
   const refuse = (found: string, expected: string): never => {
     throw new ThawError('DataInvalid', `${file}:${line}: found ${found}; expected ${expected}`);
   };
+  if (hasTimes && !tags) refuse(JSON.stringify(structure ?? cell), 'a label, a start and an end for each action');
   if (positions && !tags) refuse(JSON.stringify(structure ?? cell), `${positions.length} values of 0 or 1`);
   if (!tags) return refuse(structureText(structure as object), 'a list of labels, such as ["run", "jump"]');
   const wrong = tags.find((tag) => whyNoValue(tag) !== null);
   if (wrong !== undefined) refuse(`the label "${wrong}", ${whyNoValue(wrong)}`, 'labels, or an empty cell for none');
   const others = new Map([...(structures ?? [])].filter(([column]) => column !== index));
   return { ...row, values: values.with(index, JSON.stringify(tags)), ...(structures && { structures: others }) };
+}
+
+function timedTags(cell: string): readonly string[] | null {
+  const actions = timedLabelsIn(cell);
+  return actions && [...new Set(actions.map(({ name }) => name))];
 }
 
 /** The first row of a sample that has several rows. `tags` collects the labels of all of them. */

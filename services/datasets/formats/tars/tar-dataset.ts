@@ -3,11 +3,15 @@
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { mapConcurrently } from '../../map-concurrently.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import type { SkippedInput } from '../accounting/input-ledger.ts';
+import { shardGapWarnings } from '../accounting/shard-gaps.ts';
 import type { ClassList } from '../annotations/classes/class-list.ts';
 import type { ReaderOptions } from '../sample-format.ts';
+import { filterSamples } from '../shared/filter-samples.ts';
+import { isMinusOne, isMinusOneUnlabeled, skipMinusOne } from '../shared/minus-one.ts';
 import { skipFiles } from '../shared/skip-files.ts';
 import { splitFilesText, splitInName, splitNamed, splitsOfFiles } from '../shared/split-names.ts';
 import type { TarSource } from './tar-index-cache.ts';
@@ -21,7 +25,9 @@ interface ReadTar extends TarSamples {
   readonly name: string;
 }
 
-export interface TarDataset extends TarOptions, Pick<ReaderOptions, 'ledger' | 'mayMiss' | 'cacheDirectory'> {
+export interface TarDataset
+  extends TarOptions,
+    Pick<ReaderOptions, 'labels' | 'modelClasses' | 'ledger' | 'mayMiss' | 'cacheDirectory'> {
   /** The job field to name in errors. */
   readonly field: string;
   /** The folder or URL that contains the tars. */
@@ -40,7 +46,7 @@ export interface TarDataset extends TarOptions, Pick<ReaderOptions, 'ledger' | '
 /** Lists the samples of all tars. Throws SourceNotFound or DataInvalid. */
 export async function listTars(about: TarDataset): Promise<SampleListing> {
   const { field, root, names, ledger, without = [] } = about;
-  const samples = new SampleList(root);
+  const all = new SampleList(root);
   const sets = splitsOf(names, about);
   const samplesOf = await tarReader(about, { root, cacheDirectory: about.cacheDirectory });
   const read = async (name: string): Promise<ReadTar> => ({ name, ...(await samplesOf(await about.open(name))) });
@@ -56,10 +62,16 @@ export async function listTars(about: TarDataset): Promise<SampleListing> {
       const found = `${name} has its labels in ${labelledBy}, but ${first.name} in ${first.labelledBy}`;
       throw new ThawError('DataInvalid', `${field}: ${root}: ${found}; choose with data.columns: {label: EXTENSION}`);
     }
-    addSamples(tar, sets.get(name), { samples, unused }, about);
+    addSamples(tar, sets.get(name), { samples: all, unused }, about);
   }
-  if (samples.length === 0) throw nothingFound(samples, unused, about);
-  if (first?.labelledBy === '.txt') rejectCaptions(samples, about);
+  if (all.length === 0) throw nothingFound(all, unused, about);
+  if (first?.labelledBy === '.txt') rejectCaptions(all, about);
+  ledger.describe({
+    format: 'tar shards',
+    ...(first?.labelledBy && { labels: first.labelledBy }),
+    ...(sets.size > 0 && { splits: splitFilesText(sets) }),
+  });
+  const samples = withoutUnlabeled(all, first?.labelledBy ?? '', about);
   for (const one of unused) ledger.skip(one);
   for (const name of names) ledger.useFile(fileAt(root, name));
   const stems = new Set(names.map((name) => name.replace(/\.tar$/i, '')));
@@ -69,12 +81,21 @@ export async function listTars(about: TarDataset): Promise<SampleListing> {
     nameClasses(samples, about.classes);
     ledger.useFile(about.classes.file);
   }
-  ledger.describe({
-    format: 'tar shards',
-    ...(first?.labelledBy && { labels: first.labelledBy }),
-    ...(sets.size > 0 && { splits: splitFilesText(sets) }),
+  return { samples, warnings: names.length > 1 ? shardGapWarnings(names, ledger) : [] };
+}
+
+/** Leaves out the samples with the label -1, unless it is a class. `column` describes the source of the labels. */
+function withoutUnlabeled(samples: SampleList, column: string, about: TarDataset): SampleList {
+  const hasClasses = labelRules(about.labels).stored === 'class' && !isReadBy(4, about.dataRules);
+  if (!hasClasses || !samples.labels.some(isMinusOne)) return samples;
+  const labels = function* (): Generator<string> {
+    for (const { label, set = 'train' } of samples) if (set === 'train') yield label;
+  };
+  if (!isMinusOneUnlabeled({ labels: labels(), column }, about)) return samples;
+  return filterSamples(samples, about.root, ({ id, label }) => {
+    if (isMinusOne(label)) skipMinusOne(id, about.ledger);
+    return !isMinusOne(label);
   });
-  return { samples, warnings: [] };
 }
 
 /** Files that img2dataset, timm, OpenCLIP and DALI write for each tar, and for all of them. */

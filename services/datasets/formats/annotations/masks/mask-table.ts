@@ -4,7 +4,7 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { nullIfInvalid } from '../../accounting/invalid-rows.ts';
 import { type OpenedParquet, openParquet, parquetFileNames, type RowGroupCache } from '../../records/parquet-file.ts';
-import { joinedFileWarnings, type SplitFile, useSplitFiles } from '../../records/split-files.ts';
+import { type SplitFile, splitFileWarnings, useSplitFiles } from '../../records/split-files.ts';
 import { splitNamed, wordsOf } from '../../shared/split-names.ts';
 import { embeddedImage, findTables } from '../annotation-tables.ts';
 import { isBoxTable } from '../box-tables/box-records.ts';
@@ -75,7 +75,7 @@ async function listTables(tables: readonly SplitFile[], source: AnnotationSource
     pictures: rows.map(({ mask, ...image }) => ({ ...image, read: () => read([mask]) })),
     names: legend.names,
     missing: [],
-    warnings: [...(legend.warnings ?? []), ...joinedFileWarnings(tables), ...predefinedSplitWarnings(rows)],
+    warnings: [...(legend.warnings ?? []), ...splitFileWarnings(tables, ledger), ...predefinedSplitWarnings(rows)],
     whyEmpty,
     atOnce: masksAtOnce,
   };

@@ -1,0 +1,78 @@
+// The files that a table can refer to: those of the dataset's folder, or those near a single table. They are listed and
+// indexed on first use, because most tables need no search.
+
+import path from 'node:path';
+import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import { modalities } from '@thaw/common/tasks.ts';
+import { type DataPath, isSampleFile } from '../data-path.ts';
+import { filesBelow } from '../shared/find-file.ts';
+import { MediaIndex, namings } from './media-index.ts';
+
+/** The images and videos. */
+export const anyMedia = {
+  extensions: new Set(modalities.flatMap(({ extensions, canBeInline }) => (canBeInline ? [] : [...extensions]))),
+};
+
+interface Listed {
+  /** Absolute path of the folder. */
+  readonly root: string;
+  /** Paths relative to the root, including those in `data.ignore`. */
+  readonly files: Iterable<string>;
+}
+
+/** Folders of annotations, whose media are next to them. The parent of any other folder may hold unrelated data. */
+const annotationFolder = /(annotations?|labels|splits|lists?|meta(data)?|csvs?)$/i;
+
+export class DatasetFiles {
+  readonly #list: () => Listed;
+  readonly #indexes = new Map<string, MediaIndex>();
+  #listed: Listed | undefined;
+
+  constructor(list: () => Listed) {
+    this.#list = list;
+  }
+
+  /** Returns the files of a folder, or those near a file. Throws SourceNotFound or DataInvalid. */
+  static async at(dataPath: DataPath): Promise<DatasetFiles> {
+    if (dataPath.isFile) return DatasetFiles.near(dataPath.location);
+    const listing = await dataPath.unfiltered.listing();
+    const known = byListing.get(listing) ?? new DatasetFiles(() => ({ root: dataPath.location, files: listing.files }));
+    byListing.set(listing, known);
+    return known;
+  }
+
+  /** Returns the files below a table's folder, or below the parent of an annotation folder without media. */
+  static near(table: string): DatasetFiles {
+    const below = (root: string) => {
+      const start = path.join(root, path.sep).length;
+      return { root, files: Array.from(filesBelow(root, anyMedia.extensions), (file) => file.slice(start)) };
+    };
+    return new DatasetFiles(() => {
+      const own = below(path.dirname(table));
+      const isApart =
+        annotationFolder.test(path.basename(own.root)) && !own.files.some((file) => isSampleFile(anyMedia, file));
+      return isApart ? below(path.dirname(own.root)) : own;
+    });
+  }
+
+  get listed(): Listed {
+    this.#listed ??= this.#list();
+    return this.#listed;
+  }
+
+  /** Whether a value is the name of one of a modality's files, with or without folders and extension. */
+  names(value: string, of: Pick<SampleFiles, 'extensions'>): boolean {
+    return value !== '' && namings.some((naming) => this.media(of).named(value, naming).length > 0);
+  }
+
+  /** Returns the index of a modality's files. */
+  media({ extensions }: Pick<SampleFiles, 'extensions'>): MediaIndex {
+    const key = [...extensions].join();
+    const index = this.#indexes.get(key) ?? new MediaIndex(this.listed.files, extensions);
+    this.#indexes.set(key, index);
+    return index;
+  }
+}
+
+/** Detecting the task and reading the dataset share one index. */
+const byListing = new WeakMap<object, DatasetFiles>();

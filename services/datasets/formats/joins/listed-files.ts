@@ -1,0 +1,86 @@
+// Resolves the paths in a local table of samples. They are relative to the table's folder, unless most files are not
+// there: then the rows are matched to the dataset's files by name.
+
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import type { ReaderOptions } from '../sample-format.ts';
+import { FilesOnDisk } from '../shared/files-on-disk.ts';
+import { splitInName, splitNamed } from '../shared/split-names.ts';
+import { spread } from '../shared/typical.ts';
+import { isTimeColumn } from '../tables/column-names.ts';
+import type { CsvRows, Row } from '../tables/table-rows.ts';
+import { cellsOf } from '../tables/table-rows.ts';
+import type { DatasetFiles } from './dataset-files.ts';
+import { matchRows } from './match-rows.ts';
+
+export interface ListedFiles {
+  /** Returns the absolute path of a row's file as it is spelled on disk; null if the file is missing. */
+  find(row: Row): string | null;
+  /** Where files were looked for, as a phrase to follow "searched". */
+  readonly searched: string;
+  /** Present if the files are not at their listed paths. */
+  readonly match?: {
+    /** The folder that was searched. */
+    readonly root: string;
+    /** Whether the file names end with the times at which the clips were trimmed from longer videos. */
+    readonly areTrimmed: boolean;
+    /** Whether the listed names cannot serve as sample ids, because one name can have several files. */
+    readonly needsIds: boolean;
+  };
+}
+
+export interface ListingTable extends Pick<CsvRows, 'header' | 'rows'> {
+  readonly file: string;
+  /** Index of the column that names the files. */
+  readonly column: number;
+  readonly dataset: DatasetFiles;
+}
+
+/** Number of evenly spaced rows whose paths are tried on disk. */
+const probedRows = 200;
+
+export function listedFiles(
+  table: ListingTable,
+  { of, dataRules, ledger }: Pick<ReaderOptions, 'of' | 'dataRules' | 'ledger'>,
+): ListedFiles {
+  const { file, column } = table;
+  const folder = path.dirname(file);
+  const onDisk = new FilesOnDisk(isReadBy(3, dataRules) ? undefined : of.extensions);
+  const at = (name: string): string | null => {
+    const written = path.resolve(folder, name);
+    // A folder that cannot be listed may still have the file.
+    return onDisk.find(written) ?? (existsSync(written) ? written : null);
+  };
+  const asWritten = (name = '') => at(name) ?? (name.includes('\\') ? at(name.replaceAll('\\', '/')) : null);
+  const direct = { find: ({ values }: Row) => asWritten(values[column]), searched: folder };
+  if (isReadBy(4, dataRules)) return direct;
+  const probed = spread([...cellsOf(table.rows, column)], probedRows);
+  const present = probed.filter(asWritten).length;
+  if (2 * present >= probed.length) return direct;
+  const rows = [...table.rows];
+  const { root } = table.dataset.listed;
+  const { files, naming, repeatsNames, ambiguity } = matchRows(table.dataset.media(of), {
+    rows: rows.map(({ values }) => values),
+    column,
+    hasTimes: table.header.some(isTimeColumn),
+    split: splitInName(path.basename(file)) ?? splitNamed(path.basename(folder)),
+    isIgnored: (one) => ledger.ignore.patternOf(one) !== undefined,
+  });
+  // If few rows have a namesake and several paths exist as written, the other files are simply missing.
+  const isPartial = 2 * files.filter(Boolean).length <= rows.length;
+  if (isPartial && rows.filter(direct.find).length > 1) return direct;
+  const byRow = new Map(rows.map(({ place, line }, i) => [place ?? line, files[i]]));
+  const prefix = path.join(root, path.sep);
+  const find = (row: Row): string | null => {
+    const matched = byRow.get(row.place ?? row.line);
+    // Only a path can lead out of the searched folder.
+    const mayExist = present > 0 || (matched === undefined && /[/\\]/.test(row.values[column] ?? ''));
+    return (mayExist ? direct.find(row) : null) ?? (matched === undefined ? null : prefix + matched);
+  };
+  return {
+    find,
+    searched: `${root} and its subfolders${ambiguity ? `, where ${ambiguity}` : ''}`,
+    match: { root, areTrimmed: naming === 'times', needsIds: naming === 'times' || repeatsNames },
+  };
+}

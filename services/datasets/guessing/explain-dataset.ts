@@ -1,0 +1,104 @@
+// Rejects a guessed job that does not explain its dataset. Each error says what was found, and shows the lines of a job
+// file that would settle it.
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import { listText } from '@thaw/common/text/list-text.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
+import type { InputLedger } from '../formats/accounting/input-ledger.ts';
+import { type DataPath, isSampleFile } from '../formats/data-path.ts';
+import { classFolder } from '../formats/folders/class-folder.ts';
+import { anyMedia } from '../formats/joins/dataset-files.ts';
+import { splitInName } from '../formats/shared/split-names.ts';
+import type { SampleList } from '../sample-list.ts';
+import { pairedFolders } from './paired-folders.ts';
+
+export interface Proposal {
+  readonly dataPath: DataPath;
+  readonly task: TaskName;
+  readonly columns: ColumnNames | undefined;
+  /** Whether the user chose the task. */
+  readonly isTaskGiven: boolean;
+  /** Returns the default model for a task. */
+  modelFor(task: TaskName): string;
+}
+
+const namedMax = 8;
+
+/** Returns the error for a table in which several columns could be the label. */
+export function openLabelError(proposal: Proposal, candidates: readonly string[]): ThawError {
+  const names = listText(
+    candidates.map((name) => JSON.stringify(name)),
+    namedMax,
+  );
+  const found = `found a table of ${modalityOf(proposal.task).noun}s in which several columns could be the label (${names})`;
+  const columns = flowText({ ...proposal.columns, label: 'NAME' });
+  return unexplained(proposal, `${found}; name one of them in a job file`, [`columns: ${columns}`]);
+}
+
+/** Checks the samples that the proposed job lists. Throws DataInvalid. */
+export function requireExplained(proposal: Proposal, samples: SampleList, ledger: InputLedger): void {
+  if (proposal.dataPath.isFile) return;
+  if (!proposal.isTaskGiven && ledger.reading.format === classFolder.title) requireClassFolders(proposal, samples);
+  requireUsedMedia(proposal, samples, ledger);
+}
+
+function requireClassFolders(proposal: Proposal, samples: SampleList): void {
+  const pair = proposal.task === 'imageClassification' ? pairedFolders(samples) : null;
+  if (!pair) return;
+  const found = `the folders "${pair.images}" and "${pair.masks}" look like images and their masks, and not like classes`;
+  const remedy = 'if they are classes, use --task imageClassification; for masks with the names of their images, write';
+  throw unexplained({ ...proposal, task: 'semanticSegmentation' }, `${found}; ${remedy}`, []);
+}
+
+/** Fewer unused files may be illustrations or examples. */
+const unusedMediaMin = 10;
+
+function requireUsedMedia(proposal: Proposal, samples: SampleList, ledger: InputLedger): void {
+  const { task, isTaskGiven, columns } = proposal;
+  const of = modalityOf(task);
+  if (of.canBeInline && isTaskGiven) return;
+  const media = isTaskGiven ? of : anyMedia;
+  const unused = [...ledger.unclaimedFiles].filter((file) => isSampleFile(media, file) && !isWithheld(file));
+  const [example] = unused;
+  if (example === undefined || unused.length < unusedMediaMin) return;
+  // A table of texts is probably about the files if there is one for every other row.
+  if (unused.length <= (of.canBeInline ? samples.length / 2 : new Set(samples.files).size)) return;
+  const mediaTask = isSampleFile(imageModality, example) ? 'imageClassification' : 'videoClassification';
+  const left = `${plural(unused.length, mediaTask === 'imageClassification' ? 'image' : 'video')} unused`;
+  const source = ledger.reading.input ?? ledger.reading.format;
+  const found = `${task} would read ${plural(samples.length, of.noun)} (${source}) and leave ${left}, such as ${example}`;
+  if (of.canBeInline) {
+    const remedy = `if the texts are the input, use --task ${task}; otherwise add a column with the path of each file, and name it in a job file`;
+    throw unexplained({ ...proposal, task: mediaTask }, `${found}; ${remedy}`, ['columns: {path: NAME, label: NAME}']);
+  }
+  const locations = new Set(unused);
+  const globs = ledger.entries.filter(({ kind, location }) => kind === 'file' && locations.has(location));
+  const names = globs.slice(0, namedMax).map(({ name }) => JSON.stringify(name));
+  const ignore = globs.length > namedMax ? [] : [`ignore: [${names.join(', ')}]`];
+  const fields = [...(columns ? [`columns: ${flowText(columns)}`] : []), ...ignore];
+  throw unexplained(proposal, `${found}; add their labels, or train without them with a job file`, fields);
+}
+
+/** Whether a file's path marks it as a sample that is distributed without a label. */
+function isWithheld(file: string): boolean {
+  return splitInName(file) === 'test' || /unlabell?ed/i.test(file);
+}
+
+/** `fields` are the lines of the job's `data` section after its source. */
+function unexplained({ dataPath, task, modelFor }: Proposal, problem: string, fields: readonly string[]): ThawError {
+  const data = [`source: ${JSON.stringify(`file:${dataPath.location}`)}`, ...fields].map((line) => `  ${line}`);
+  const lines = [`task: ${task}`, `model: ${modelFor(task)}`, 'data:', ...data].map((line) => `  ${line}`);
+  return new ThawError('DataInvalid', [`${dataPath.location}: ${problem}:`, ...lines].join('\n'));
+}
+
+function flowText(columns: ColumnNames): string {
+  const quoted = (name: unknown): string => (name === 'NAME' ? name : JSON.stringify(name));
+  const fields = Object.entries(columns).flatMap(([role, name]) =>
+    name === undefined ? [] : [`${role}: ${quoted(name)}`],
+  );
+  return `{${fields.join(', ')}}`;
+}
