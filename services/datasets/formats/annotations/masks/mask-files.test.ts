@@ -105,6 +105,15 @@ test('of several types of masks, one is read and the others are reported', async
   assert.deepEqual(other.manifest.classes, ['background', '1', '2', '3']);
 });
 
+test('masks that are named differently than the ones read are reported as masks', async (context) => {
+  const files = await drawFiles(20, (i) => ({
+    [`images/${i}_training.png`]: noise(`${i}`),
+    [`manual/${i}_manual1.png`]: stripes(binary),
+    [`mask/${i}_training_mask.png`]: stripes(binary),
+  }));
+  assertMessages((await indexFiles(context, task, files)).warnings, [/manual\/0_manual1\.png.*further masks/]);
+});
+
 test('the legend comes from every mask', async (context) => {
   const files = await drawFiles(60, (i) => ({
     [`images/${100 + i}.png`]: noise(`${i}`),

@@ -96,7 +96,9 @@ function accountForOthers(
   published: PublishedDataset | undefined,
 ): void {
   const [[example] = []] = masksOf.values();
-  const remedy = `they are further masks of images; to read them instead of masks such as ${example}, list those in data.ignore`;
+  const remedy =
+    `they are further masks of the images, next to masks such as ${example}; ` +
+    'list the unwanted type in data.ignore, or combine the masks of an image with one pixel value per class';
   skipFiles(alternatives, source, { name: 'further masks', remedy });
   skipFiles([...ambiguous], source, { name: 'ambiguous masks', remedy: 'a mask must match only one image' });
   const isVoc = /SegmentationClass/.test(example ?? '');

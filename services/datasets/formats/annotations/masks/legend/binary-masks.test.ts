@@ -151,6 +151,12 @@ test('grays above 63 are edges, which become white from the middle on', async ()
   }
 });
 
+test('a mask of one bit is black and white next to masks of eight bits', async () => {
+  const oneBit = maskValues([0, 1], { white: 1 });
+  assert.deepEqual(await readAfter([oneBit, maskValues([0, 255])], oneBit), [0, 255]);
+  assert.deepEqual(await readAfter([oneBit, maskValues([0, 1, 2, 255])], oneBit), [0, 1]);
+});
+
 test('a gray area is a class, unless it is nearly black or white in a mask with JPEG artifacts', async () => {
   for (const [level, lightest, expected] of [
     [31, 239, 0],

@@ -62,7 +62,7 @@ function layerReader(masks: readonly MaskSummary[]): MaskReader | undefined {
 function edgeReader(masks: readonly MaskSummary[]): MaskReader | undefined {
   const outliers = outliersMax(masks.length);
   const count = (has: (mask: MaskSummary) => boolean): number => masks.filter(has).length;
-  // A 1-bit mask has class indices.
+  // Masks of one bit have class indices, unless other masks of the dataset have white.
   if (!masks.some((mask) => mask.white > 1 && mask.values.includes(mask.white))) return undefined;
   const areFromJpeg = count(hasJpegArtifacts) > outliers;
   const hasOnlyEdges = (mask: MaskSummary): boolean => isGrayOnlyAtEdges(mask, areFromJpeg || hasJpegArtifacts(mask));
@@ -74,9 +74,7 @@ function edgeReader(masks: readonly MaskSummary[]): MaskReader | undefined {
   if ((withAreas > outliers && !isAntialiased) || (withIndices > outliers && soft <= outliers)) return undefined;
   // An outlier with class indices keeps its values, which the legend rejects.
   const isBinary = (mask: MaskSummary): boolean =>
-    hasOnlyEdges(mask) &&
-    mask.white > 1 &&
-    (soft > outliers || mask.values.some((value) => brightness(value, mask) > classIndexMax));
+    hasOnlyEdges(mask) && (soft > outliers || mask.values.some((value) => brightness(value, mask) > classIndexMax));
   const isObjectIn = (mask: MaskSummary) => (value: number) => brightness(value, mask) > white / 2;
   return {
     levels: (mask) => (isBinary(mask) ? binaryLevels(mask.values, isObjectIn(mask)) : eightBitReader.levels(mask)),

@@ -131,12 +131,16 @@ function areBinary(masks: MaskLevels, top: number): boolean {
   return agreeing > others.length && others.length <= outliersMax(masks.length);
 }
 
+/** White is an object if it occurs this many times more often on plain black than next to class indices. */
+const aloneRatioMin = 10;
+
 /** By convention, 255 marks unlabeled pixels next to class indices. Anywhere else, it is the brightest class. */
 function isWhiteAClass(masks: MaskLevels): boolean {
   const withWhite = masks.filter((levels) => levels.includes(white));
   const withIndices = withWhite.filter((levels) => levels.some((level) => level > 0 && level !== white));
-  const alone = withWhite.length - withIndices.length;
-  return areSpread(commonLevels(masks)) || alone > Math.max(withIndices.length, masks.length / 2);
+  const alone = countWith(withWhite, 0) - countWith(withIndices, 0);
+  const isBinaryObject = alone > Math.max(outliersMax(masks.length), aloneRatioMin * withIndices.length);
+  return isBinaryObject || areSpread(commonLevels(masks));
 }
 
 /** Minimum typical distance between gray levels that were chosen to be distinguishable by eye. */

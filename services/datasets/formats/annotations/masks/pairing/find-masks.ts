@@ -47,7 +47,14 @@ export function matchSeries(
 ): FoundMasks & { files: readonly string[] } {
   const isMask = new Set(series.flatMap((one) => one.files));
   const [images, masks] = [files.filter((file) => !isMask.has(file)), files.filter((file) => isMask.has(file))];
-  return { files, images, series, ...matchPaths(masks.length === 0 ? [] : images, masks) };
+  const { imagesOf: together, ambiguous } = matchPaths(masks.length === 0 ? [] : images, masks);
+  const imagesOf = new Map(together);
+  // The words of one series can hide the roles from another, as 21_training_mask.gif does for 21_manual.gif.
+  const isUnmatched = (file: string): boolean => !together.has(file) && !ambiguous.has(file);
+  const unmatched = series.flatMap((one) => (!one.isNamed && one.files.every(isUnmatched) ? one.files : []));
+  if (together.size > 0 && unmatched.length > 0)
+    for (const [mask, found] of matchPaths(images, unmatched).imagesOf) imagesOf.set(mask, found);
+  return { files, images, series, imagesOf, ambiguous };
 }
 
 /** Returns the matches without the series that turn out to be images. */
