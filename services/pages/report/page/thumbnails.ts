@@ -1,8 +1,7 @@
 // Creates sample thumbnails for the report page. A failed thumbnail is replaced by the reason, so that it cannot fail a
 // job that has finished training.
 
-import path from 'node:path';
-import { statSample } from '@thaw/common/data/frames/frame-folder.ts';
+import { resolveSample, statSample } from '@thaw/common/data/frames/frame-folder.ts';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { fileLocation, readSampleFile, type SampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
@@ -56,7 +55,7 @@ async function makeThumbnail(shown: ShownFile, options: ThumbnailOptions): Promi
     const answerSpan = shown.marked?.map(({ regions }) => regions).find(({ kind }) => kind === 'answer') as AnswerSpan;
     if (answerSpan?.window) return quotedAnswer(answerSpan, answerSpan.window);
     if (modality.quote && shown.piece) {
-      const sample = { file: path.resolve(root, shown.path), content: undefined, offset: 0, ...shown.piece };
+      const sample = { file: resolveSample(root, shown.path), content: undefined, offset: 0, ...shown.piece };
       const text = await modality.quote(await readSampleFile(sample), settings);
       return { kind: 'quoted', text: shortened(text, quotedCharactersMax) };
     }
@@ -64,7 +63,7 @@ async function makeThumbnail(shown: ShownFile, options: ThumbnailOptions): Promi
       const bytes = await remote.read({ ...shown.piece, path: shown.path });
       return { kind: 'made', ...(await modality.thumbnail(bytes, shown.stretch)) };
     }
-    const sample = { file: path.resolve(root, shown.path), content: undefined, bytes: undefined, ...shown.piece };
+    const sample = { file: resolveSample(root, shown.path), content: undefined, bytes: undefined, ...shown.piece };
     const { size: fileBytes } = await statSample(sample.file);
     const size = sample.bytes ?? fileBytes;
     if (modality.opensFiles)
