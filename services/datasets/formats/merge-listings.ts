@@ -22,7 +22,7 @@ export interface ListingPart {
 export function mergeListings(root: string, parts: readonly ListingPart[], field: string): SampleListing {
   const samples = new SampleList(root);
   for (const part of parts) append(samples, part, field);
-  requireDisjoint(samples, field);
+  if (parts.length > 1) requireDisjoint(samples, field);
   // Splits with the same columns produce the same warnings.
   const warnings = [...new Set(parts.flatMap(({ listing }) => listing.warnings))];
   const inAll = (what: string, has: (listing: SampleListing) => unknown): boolean => {

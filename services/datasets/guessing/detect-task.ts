@@ -5,6 +5,7 @@ import { manualPage } from '@thaw/common/environment/manual-page.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { taskNames } from '@thaw/common/task-names.ts';
 import { anySample, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
@@ -30,7 +31,7 @@ import { headOf } from '../formats/records/read-text.ts';
 import { splitFilesAt } from '../formats/records/split-files.ts';
 import type { FoundData, SampleFormat } from '../formats/sample-format.ts';
 import { structureIn } from '../formats/shared/cell-values.ts';
-import { firstRows } from '../formats/tables/table-rows.ts';
+import { cellsOf, firstRows } from '../formats/tables/table-rows.ts';
 import { defaultPairColumns } from '../formats/tables/text-pairs.ts';
 import { isTar } from '../formats/tars/tar-names.ts';
 import { firstTarMembers } from '../formats/tars/tar-shards.ts';
@@ -52,6 +53,8 @@ export async function detectTask(dataPath: DataPath, named?: ColumnNames): Promi
   const hasImages = task !== 'videoClassification' && files.some((file) => isSampleFile(imageModality, file));
   const annotated = hasImages ? await annotationTask(dataPath) : {};
   if ('task' in annotated) return annotated;
+  const clips = task === 'imageClassification' && areInVideoFolders(files, 0) && (await listedClips(dataPath, named));
+  if (clips) return clips;
   if (most > 0 && (await findFormat(splitFlags, dataPath, task))) return { task };
   const listed = await taskOfDataFiles(dataPath, most === 0 ? null : task, named).catch((thrown: unknown) => {
     if (most === 0) throw thrown;
@@ -135,6 +138,21 @@ async function hasFrameFolders(dataPath: DataPath, files: readonly string[]): Pr
   if (!areInVideoFolders(files, 1)) return false;
   const listing = await (await findFormat(classFolder, dataPath, 'imageClassification'))?.read().catch(nullIfInvalid);
   return listing ? hasVideoFolders(listing.samples) : false;
+}
+
+/** Returns the task if split files or a table with repeating labels name the folders of frames, and not the frames. */
+async function listedClips(dataPath: DataPath, named: ColumnNames | undefined): Promise<DetectedTask | null> {
+  const task = 'videoClassification';
+  if (await findFormat(splitFlags, dataPath, task)) return { task };
+  const tablesOf = (of: SampleFiles) => findTables(dataPath, { of, columns: named }).catch(nullIfInvalid);
+  const { chosen = [], joined = [] } = (await tablesOf(modalityOf(task))) ?? {};
+  const main = joined.find(({ name }) => name === mainTable(chosen)?.name);
+  if (!main || (await tablesOf(imageModality))?.joined.length) return null;
+  const hints = { given: task, named, dataset: await DatasetFiles.at(dataPath) } as const;
+  const found = await guessTable(main.file, dataPath.field, hints).catch(nullIfInvalid);
+  // A table with one row per class folder describes the classes.
+  const labels = [...cellsOf(main.table.rows, main.table.header.indexOf(found?.columns?.label ?? 'label'))];
+  return 2 * new Set(labels).size <= labels.length ? found : null;
 }
 
 /** Returns the task of a folder's tables or CoNLL files. `dominant` is the task that its sample files suggest. */

@@ -67,9 +67,10 @@ export async function guessTable(
 ): Promise<DetectedTask & { readonly separator?: string | undefined }> {
   const ledger = new InputLedger({ skipsRows: true });
   const { given, named = {}, dataset = DatasetFiles.near(file) } = hints;
-  const namesFile =
-    given && modalityOf(given).canBeInline ? undefined : (value: string) => dataset.names(value, anyMedia);
-  const of = { ...anySample, canBeInline: !namesFile };
+  const media = given ? modalityOf(given) : anyMedia;
+  const canBeInline = given !== undefined && modalityOf(given).canBeInline === true;
+  const namesFile = canBeInline ? undefined : (value: string) => dataset.names(value, media);
+  const of = { ...anySample, canBeInline, readsFrameFolders: !!given && !!modalityOf(given).readsFrameFolders };
   const table = await readRows({ file, field, encoding: undefined, of, ledger, mayLackHeader: true, namesFile });
   const rows = [...table.rows];
   const invalid = ledger.takeInvalidRows();
@@ -148,7 +149,9 @@ function sampleColumns(
   const shareMin = isInFolder || given || otherTexts(table, new Set()).length === 0 ? 0 : 0.5;
   const [joined] = media
     .flatMap((family) => {
-      const found = fileColumn(table, dataset.media(modalityOf(family.classes)));
+      // Any folder of numbered images could be frames, so these count only for a given task.
+      const { extensions } = modalityOf(family.classes);
+      const found = fileColumn(table, dataset.media(given ? modalityOf(given) : { extensions }));
       return found && found.share > shareMin ? [{ family, ...found }] : [];
     })
     // Videos win a tie, because the images may be their thumbnails.

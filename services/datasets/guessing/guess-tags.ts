@@ -6,6 +6,7 @@ import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { InputLedger } from '../formats/accounting/input-ledger.ts';
+import { isTimeColumn } from '../formats/tables/column-names.ts';
 import { findColumns } from '../formats/tables/table-columns.ts';
 import type { CsvRows } from '../formats/tables/table-rows.ts';
 import { firstRows } from '../formats/tables/table-rows.ts';
@@ -37,7 +38,9 @@ export function guessTags(list: CsvRows, of: TableOptions): GuessedTags | null {
   // Roboflow's multi-label export has this name.
   if (flags > 1) return flags >= flagsMin || path.basename(of.file) === '_classes.csv' ? {} : null;
   if (columns.label !== undefined || hasUsualLabel(list.header)) return multiLabelColumn(list, { ...of, columns });
-  const others = list.header.filter((name) => name !== '' && !Object.values(columns).includes(name));
+  const others = list.header.filter(
+    (name) => name !== '' && !isTimeColumn(name) && !Object.values(columns).includes(name),
+  );
   const found = others.flatMap((label) => {
     const counted = multiLabelColumn(list, { ...of, columns: { ...columns, label } });
     return counted ? [{ label }] : [];

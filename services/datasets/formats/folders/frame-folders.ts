@@ -11,7 +11,11 @@ import { type FolderListing, isSampleFile } from '../data-path.ts';
  * Returns the listing with one entry, such as `wave/take1/`, in place of each folder of frames. The listing is unchanged
  * if the modality does not read frames, or if there are video files: frames next to videos are usually copies.
  */
-export function withFrameFolders(listing: FolderListing, of: SampleFiles, ledger?: InputLedger): FolderListing {
+export function withFrameFolders(
+  listing: FolderListing,
+  of: Pick<SampleFiles, 'extensions' | 'readsFrameFolders'>,
+  ledger?: InputLedger,
+): FolderListing {
   if (!of.readsFrameFolders) return listing;
   for (const file of listing.files) if (isSampleFile(of, file)) return listing;
   const parents = new Set(listing.folders.map(parentOf));

@@ -40,8 +40,9 @@ export async function annotationTables(
   const dataset = await DatasetFiles.at(dataPath);
   const media = dataset.media(of);
   if (media.files.length === 0) return [];
-  const isSidecar = (name: string) =>
-    !splitInName(path.basename(name)) && media.named(path.parse(name).name, 'name').length > 0;
+  const stemOf = (name: string): string => path.parse(name).name;
+  const sampleNames = new Set(media.namesAmong(names.map(stemOf)));
+  const isSidecar = (name: string) => sampleNames.has(stemOf(name)) && !splitInName(path.basename(name));
   const byFolder = new Map<string, string[]>();
   for (const name of names.filter((one) => !isSidecar(one)))
     if (!byFolder.get(path.dirname(name))?.push(name)) byFolder.set(path.dirname(name), [name]);

@@ -2,22 +2,26 @@
 // indexed on first use, because most tables need no search.
 
 import path from 'node:path';
+import type { Column } from '@thaw/common/data/columns.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { modalities } from '@thaw/common/tasks.ts';
 import { type DataPath, isSampleFile } from '../data-path.ts';
+import { foldersIn, withFrameFolders } from '../folders/frame-folders.ts';
 import { filesBelow } from '../shared/find-file.ts';
-import { MediaIndex, namings } from './media-index.ts';
+import { MediaIndex } from './media-index.ts';
 
 /** The images and videos. */
 export const anyMedia = {
   extensions: new Set(modalities.flatMap(({ extensions, canBeInline }) => (canBeInline ? [] : [...extensions]))),
 };
 
+type MediaFiles = Pick<SampleFiles, 'extensions' | 'readsFrameFolders'>;
+
 interface Listed {
   /** Absolute path of the folder. */
   readonly root: string;
   /** Paths relative to the root, including those in `data.ignore`. */
-  readonly files: Iterable<string>;
+  readonly files: Column<string>;
 }
 
 /** Folders of annotations, whose media are next to them. The parent of any other folder may hold unrelated data. */
@@ -61,16 +65,24 @@ export class DatasetFiles {
   }
 
   /** Whether a value is the name of one of a modality's files, with or without folders and extension. */
-  names(value: string, of: Pick<SampleFiles, 'extensions'>): boolean {
-    return value !== '' && namings.some((naming) => this.media(of).named(value, naming).length > 0);
+  names(value: string, of: MediaFiles): boolean {
+    return value !== '' && this.media(of).has(value);
   }
 
   /** Returns the index of a modality's files. */
-  media({ extensions }: Pick<SampleFiles, 'extensions'>): MediaIndex {
-    const key = [...extensions].join();
-    const index = this.#indexes.get(key) ?? new MediaIndex(this.listed.files, extensions);
+  media(of: MediaFiles): MediaIndex {
+    const key = [of.readsFrameFolders, ...of.extensions].join();
+    const index = this.#indexes.get(key) ?? new MediaIndex(this.#samplesOf(of), of.extensions);
     this.#indexes.set(key, index);
     return index;
+  }
+
+  #samplesOf(of: MediaFiles): Iterable<string> {
+    const { files } = this.listed;
+    if (!of.readsFrameFolders) return files;
+    for (const file of files) if (isSampleFile(of, file)) return files;
+    const folders = Array.from(foldersIn(files), ({ folder }) => folder.slice(0, -1));
+    return withFrameFolders({ files, folders }, of).files;
   }
 }
 

@@ -11,7 +11,7 @@ import { type CsvRows, cellsOf, firstRows, type Row } from '../tables/table-rows
 import { timedLabelColumn } from '../tags/timed-labels.ts';
 import type { DatasetFiles } from './dataset-files.ts';
 import { candidatesOf } from './match-rows.ts';
-import { folderNameOf, type MediaIndex, type Naming, namings } from './media-index.ts';
+import { folderNameOf, type MediaIndex, type Naming } from './media-index.ts';
 
 export interface FileColumn {
   /** Index of the column. */
@@ -41,9 +41,11 @@ const namedMin = 0.8;
 
 function bestColumn(table: CsvRows, media: MediaIndex): FileColumn | null {
   const found: FileColumn[] = [];
-  for (const naming of namings) {
+  const head = firstRows(table.rows, decidingRows);
+  for (const naming of media.namingsFor(head.flatMap(({ values }) => values))) {
     found.push(...columnsUnder(naming, table, media));
-    if (found.some(({ share, files }) => share > 0.5 && 2 * files > media.files.length)) break;
+    const filesMax = Math.min(media.files.length, head.length);
+    if (found.some(({ share, files }) => share > 0.5 && 2 * files > filesMax)) break;
   }
   const most = Math.max(...found.map(({ files }) => files));
   const rankOf = ({ column }: FileColumn): number => nameRank(table.header[column] as string);

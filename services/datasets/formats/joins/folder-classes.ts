@@ -20,7 +20,7 @@ export function hasClassFolders(files: Iterable<string>, of: SampleFiles): boole
   const classes = new Set<string>();
   let last = '';
   for (const file of files) {
-    const folder = file.slice(0, file.lastIndexOf('/') + 1);
+    const folder = file.slice(0, file.lastIndexOf('/', file.length - 2) + 1);
     if (folder === last || !isSampleFile(of, file)) continue;
     last = folder;
     const name = classFolderOf(file);
@@ -31,6 +31,7 @@ export function hasClassFolders(files: Iterable<string>, of: SampleFiles): boole
 
 function classFolderOf(file: string): string | undefined {
   return file
+    .replace(/\/$/, '')
     .split('/')
     .slice(0, -1)
     .find((part) => !isSplitFolder(part));

@@ -1,9 +1,10 @@
 // Resolves the paths in a local table of samples. They are relative to the table's folder, unless most files are not
 // there: then the rows are matched to the dataset's files by name.
 
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { isSampleFile } from '../data-path.ts';
 import type { ReaderOptions } from '../sample-format.ts';
 import { FilesOnDisk } from '../shared/files-on-disk.ts';
 import { splitInName, splitNamed } from '../shared/split-names.ts';
@@ -25,8 +26,8 @@ export interface ListedFiles {
     readonly root: string;
     /** Whether the file names end with the times at which the clips were trimmed from longer videos. */
     readonly areTrimmed: boolean;
-    /** Whether the listed names cannot serve as sample ids, because one name can have several files. */
-    readonly needsIds: boolean;
+    /** Returns a file's sample id. Absent if the listed names can serve as ids, because each has only one file. */
+    readonly idOf?: (file: string) => string;
   };
 }
 
@@ -50,7 +51,9 @@ export function listedFiles(
   const at = (name: string): string | null => {
     const written = path.resolve(folder, name);
     // A folder that cannot be listed may still have the file.
-    return onDisk.find(written) ?? (existsSync(written) ? written : null);
+    const found = onDisk.find(written) ?? (existsSync(written) ? written : null);
+    if (!found || !of.readsFrameFolders || isSampleFile(of, found)) return found;
+    return statSync(found, { throwIfNoEntry: false })?.isDirectory() ? `${found}/` : found;
   };
   const asWritten = (name = '') => at(name) ?? (name.includes('\\') ? at(name.replaceAll('\\', '/')) : null);
   const direct = { find: ({ values }: Row) => asWritten(values[column]), searched: folder };
@@ -81,6 +84,10 @@ export function listedFiles(
   return {
     find,
     searched: `${root} and its subfolders${ambiguity ? `, where ${ambiguity}` : ''}`,
-    match: { root, areTrimmed: naming === 'times', needsIds: naming === 'times' || repeatsNames },
+    match: {
+      root,
+      areTrimmed: naming === 'times',
+      ...((naming === 'times' || repeatsNames) && { idOf: (found) => found.slice(prefix.length) }),
+    },
   };
 }

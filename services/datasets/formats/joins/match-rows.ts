@@ -5,8 +5,9 @@ import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { namesOf, pathKey } from '../shared/find-file.ts';
 import { splitNamed } from '../shared/split-names.ts';
+import { spread } from '../shared/typical.ts';
 import { secondsFrom } from '../tables/time-ranges.ts';
-import { folderNameOf, looseKey, type MediaIndex, type Naming, namings } from './media-index.ts';
+import { folderNameOf, looseKey, type MediaIndex, type Naming } from './media-index.ts';
 import { inChosenFolders } from './rival-folders.ts';
 
 export interface RowsToMatch {
@@ -56,13 +57,16 @@ export function matchRows(media: MediaIndex, table: RowsToMatch): Matches {
   const ambiguity = examples ? `several files match ${rows[ambiguous]?.[column]}, such as ${examples}` : rivalry;
   const valuesWithFile = () => new Set(rows.flatMap((cells, i) => (files[i] === undefined ? [] : [cells[column]])));
   const repeatsNames = usesCells && valuesWithFile().size < new Set(files.filter(Boolean)).size;
-  return { files, naming, repeatsNames, ambiguity };
+  return { files: files.map((file) => file && media.listedPath(file)), naming, repeatsNames, ambiguity };
 }
+
+const probedRows = 1000;
 
 /** Returns the naming under which the most rows have a file, and each row's files. */
 function bestNaming(media: MediaIndex, table: RowsToMatch) {
-  let best = { naming: 'name' as Naming, candidates: [] as (readonly string[])[], count: -1 };
-  for (const naming of namings) {
+  let best = { naming: 'name' as Naming, candidates: table.rows.map((): readonly string[] => []), count: 0 };
+  const probed = spread(table.rows, probedRows).map((cells) => cells[table.column] ?? '');
+  for (const naming of media.namingsFor(probed)) {
     const candidates = table.rows.map((cells) => candidatesOf(media, cells, { ...table, naming }));
     const count = candidates.reduce((sum, { length }) => sum + Math.sign(length), 0);
     if (count > best.count) best = { naming, candidates, count };
@@ -80,7 +84,6 @@ export function candidatesOf(media: MediaIndex, cells: readonly string[], lookup
   const { column, naming, hasTimes } = lookup;
   const value = cells[column] ?? '';
   if (value === '') return [];
-  const extension = media.extensionOf(value);
   let files = media.named(value, naming);
   if (naming === 'times')
     files = files.length > comparedMax ** 2 ? [] : trimmedClips(media, files, { cells, value, hasTimes });
@@ -90,8 +93,7 @@ export function candidatesOf(media: MediaIndex, cells: readonly string[], lookup
         .map((name) => media.named(name, naming))
         .find(({ length }) => length > 0) ?? [];
   if (files.length > 0 && /[/\\]/.test(value)) files = belowListedFolders(media, files, pathKey(value));
-  if (extension === '' || files.length > comparedMax) return files;
-  return files.filter((file) => media.extensionOf(file) === extension);
+  return files.length > comparedMax ? files : files.filter((file) => media.hasExtensionOf(file, value));
 }
 
 interface Clip extends Pick<RowsToMatch, 'hasTimes'> {
@@ -106,8 +108,8 @@ function trimmedClips(
   { cells, value, hasTimes }: Clip,
 ): readonly string[] {
   if (files.length === 0) return files;
-  const numbers = cells.map(secondsFrom);
-  const fitting = files.filter((file) => media.timesIn(file, value).every((time) => numbers.includes(time)));
+  const isListed = (time: number) => cells.includes(String(time)) || cells.some((cell) => secondsFrom(cell) === time);
+  const fitting = files.filter((file) => media.timesIn(file, value).every(isListed));
   if (fitting.length > 0 || hasTimes || files.length > 1) return fitting;
   const [start = 0, end = 0] = media.timesIn(files[0] as string, value);
   return end > start ? files : [];

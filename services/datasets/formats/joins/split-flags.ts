@@ -23,7 +23,8 @@ export const splitFlags: SampleFormat = {
     if (dataPath.isFile || options.of.canBeInline || isReadBy(4, options.dataRules)) return null;
     const all: SplitFile[] = [];
     for (const name of (await dataPath.listing()).files)
-      if (listName.test(name)) all.push({ name, file: path.join(dataPath.location, name), set: 'test' });
+      if (name.endsWith('.txt') && listName.test(name))
+        all.push({ name, file: path.join(dataPath.location, name), set: 'test' });
     if (all.length === 0) return null;
     const media = (await DatasetFiles.at(dataPath)).media(options.of);
     // A download may have only some of the classes.
@@ -58,7 +59,7 @@ async function readLists(
         ledger.rejectRow({ file, line }, new ThawError('DataInvalid', problem));
         continue;
       }
-      const found = media.inFolder(label, listed);
+      const found = media.inFolder(label, listed).map((one) => media.listedPath(one));
       const id = found.find((one) => !ledger.ignore.patternOf(one));
       const [set, location] = [splitsByFlag[flag], `${file}:${line}`];
       if (!set) {

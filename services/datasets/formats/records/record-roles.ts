@@ -7,6 +7,7 @@ import { noGrouping } from '../../splits/likely-groups.ts';
 import type { ReaderOptions, SampleReadOptions } from '../sample-format.ts';
 import { isEmptyValue } from '../shared/cell-values.ts';
 import { splitNamed } from '../shared/split-names.ts';
+import { areExceptions } from '../shared/typical.ts';
 
 export interface RecordRoles {
   readonly split?: unknown;
@@ -27,8 +28,8 @@ export function rolesOf(record: Fields, options: RoleOptions): RecordRoles {
 }
 
 /**
- * Returns a function from a record to its split. The field is used if every record names a split, and is reported
- * otherwise. A field with one value has no effect.
+ * Returns a function from a record to its split. The field is used if nearly every record names a split, and is
+ * reported otherwise. A few records without a split are reported and trained on. A field with one value has no effect.
  */
 export function recordSplits(
   records: readonly RecordRoles[],
@@ -39,9 +40,12 @@ export function recordSplits(
   const splitOf = ({ split }: RecordRoles) => (typeof split === 'string' ? splitNamed(split) : undefined);
   const splits = new Set(records.map(splitOf));
   const areNamed = !splits.has(undefined);
-  if (areNamed && splits.size > 1) {
+  const odd = records.filter((record) => splitOf(record) === undefined);
+  if (splits.size - Number(!areNamed) > 1 && areExceptions(odd.length, records.length)) {
     options.ledger.describe({ splits: `the field "${name}"` });
-    return splitOf;
+    const remedy = 'records without train, validation or test are used for training';
+    for (const { split: value } of odd) options.ledger.skip({ kind: 'field', name, location, value, remedy });
+    return (record) => splitOf(record) ?? 'train';
   }
   const values = records.flatMap(({ split }) => (split === undefined ? [] : [split]));
   if (values.length > 0) {

@@ -99,8 +99,8 @@ export async function listRows(table: OpenedTable, reading: TableReadOptions & R
       ? { ...listed, file, ...written?.add(bytes ?? textOf(row, columns)) }
       : remote
         ? { ...listed, file: fileBelow(remote.root, listed.file, { file, row }) }
-        : found !== null && files?.match?.needsIds && !listed.stretch
-          ? { ...listed, id: found.slice(path.join(files.match.root, path.sep).length), file: found }
+        : found !== null && files?.match?.idOf && !listed.stretch
+          ? { ...listed, id: files.match.idOf(found), file: found }
           : ledger.parseRow({ file, line }, () => asOnDisk(listed, found, { file, row }));
     if (!sample) continue;
     if (mayMiss && files && found === null) read.missing.push(sample.id);

@@ -5,6 +5,7 @@ import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import { isSampleFile } from '../data-path.ts';
 import { DatasetFiles } from '../joins/dataset-files.ts';
 import { evidentColumns } from '../joins/evident-columns.ts';
 import { withFolderLabels } from '../joins/folder-classes.ts';
@@ -20,7 +21,7 @@ import { readRows } from './csv-rows.ts';
 import type { TableReadOptions } from './list-rows.ts';
 import { positionalColumns } from './missing-header.ts';
 import { columnOf, findColumns } from './table-columns.ts';
-import type { CsvRows } from './table-rows.ts';
+import { type CsvRows, firstRows } from './table-rows.ts';
 
 export interface OpenTable {
   readonly list: CsvRows;
@@ -72,8 +73,11 @@ async function readWithNames(file: string, field: string, reading: TableReadOpti
   const namesFile = dataset && mayLackHeader ? (value: string) => dataset.names(value, of) : undefined;
   const table = await readRows({ ...reading, file, field, encoding, bytes: remote?.bytes, mayLackHeader, namesFile });
   if (!dataset) return { given: table, named: { ...positionalColumns(table, of), ...columns } };
+  // Matching by name needs all rows in memory anyway, so they are parsed only once.
+  const hasPaths = firstRows(table.rows, 1).every(({ values }) => values.some((value) => isSampleFile(of, value)));
+  const parsed = hasPaths ? table : { ...table, rows: [...table.rows] };
   const needsLabels = table.hasOnlyPaths && labelRules(labels).stored === 'class';
-  const given = needsLabels ? withFolderLabels({ ...table, file, column: 0, dataset }, reading) : table;
+  const given = needsLabels ? withFolderLabels({ ...parsed, file, column: 0, dataset }, reading) : parsed;
   // Names that were specified for another table leave the roles open in a table that lacks them.
   const own: ColumnNames = Object.fromEntries(
     Object.entries(columns).filter(

@@ -40,8 +40,9 @@ export async function readSampleTable(file: string, field: string, given: TableR
   const mayGroup = field === 'spec.data.source' && group === undefined && known.likelyGroup === undefined;
   const hasClasses = labelRules(labels).stored === 'class';
   const found = mayGroup && !isByEarlierRules ? withSources(known, completeTable, { of, hasClasses }) : known;
+  // Times that are part of the file names are no ranges, and need no warning.
   const { columns, warnings: columnWarnings } = files?.match?.areTrimmed
-    ? { columns: { ...found, stretch: undefined }, warnings: found.stretch ? found.warnings : [] }
+    ? { columns: { ...found, stretch: undefined }, warnings: found.warnings.slice(known.warnings.length) }
     : await ignoreSourceVideoTimes(found, completeTable, async (row) => {
         if (!files) return null;
         const video = files.find(row) ?? path.resolve(path.dirname(file), row.values[known.path] as string);
@@ -68,7 +69,7 @@ export async function readSampleTable(file: string, field: string, given: TableR
   const samples = idColumn === undefined ? once : withUniqueIds(once, { root, locations, column: idColumn });
   if (columns.hasInlineSamples && !isByEarlierRules) describeTextGroups(samples);
   if (!mayMiss) requireCompleteRows(samples, file);
-  requireUniqueIds(samples);
+  if (idColumn !== undefined) requireUniqueIds(samples);
   if (group !== undefined && columns.split !== undefined) requireWholeGroups(samples);
   samples.labelForm = list.labelForm;
   // A model that was trained on a dataset's folder has the names from its class list.

@@ -77,12 +77,15 @@ async function readTables(found: FoundTables, dataPath: DataPath, options: Folde
     return training;
   };
   const parts: ListingPart[] = [];
-  for (const { file, name, set, options: own } of tables) {
+  // The first table that is read provides the summary of the dataset.
+  const main = mainTable(tables);
+  for (const table of tables.toSorted((a, b) => Number(b === main) - Number(a === main))) {
+    const { file, name, set, options: own } = table;
     const prefix = `${path.basename(name)}:`;
     const idOf = (id: string): string => `${name}:${id.startsWith(prefix) ? id.slice(prefix.length) : id}`;
     const listing = await readSampleTable(file, field, { ...own, trainingLabels });
     for (const sample of listing.samples) accountForOwnSplit({ file, set }, sample.set, ledger);
-    parts.push({ name, set, idOf, listing });
+    parts[tables.indexOf(table)] = { name, set, idOf, listing };
   }
   const isPathList = ({ name }: SplitFile) => found.joined.some((one) => one.name === name && one.table.hasOnlyPaths);
   if (tables.some(isPathList)) for (const { listing } of parts) labelByFolders(listing.samples);

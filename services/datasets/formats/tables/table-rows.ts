@@ -81,6 +81,16 @@ export function pathLabelRows(text: string, source: ListSource): CsvRows | null 
   const hasExtension = (name: string): boolean => source.of.extensions.has(path.extname(name).toLowerCase());
   const isFile = (name = ''): boolean => hasExtension(name) || (/^[^\s,;|]+$/.test(name) && !!source.namesFile?.(name));
   const isLabeled = (line: string): boolean => isFile(splitPathAndLabel(line)?.[0]);
+  const [, folder] = frameCountLine.exec(first) ?? [];
+  if (
+    source.of.readsFrameFolders &&
+    folder !== undefined &&
+    !hasExtension(folder) &&
+    head.some((line) => isFile(line.split(' ')[0]))
+  ) {
+    const rows = { [Symbol.iterator]: () => labeledRows(text, source, splitFrameCountLine) };
+    return { format: 'lines of frame folders, frame counts and labels', header: ['path', 'frames', 'label'], rows };
+  }
   // A first line with a path is no header, even if it lacks the label that the other lines have.
   const isFirstLabeled = hasExtension(splitPathAndLabel(first)?.[0] ?? '');
   if (
@@ -115,7 +125,7 @@ function refuseOther(first: string, { file, of }: ListSource): void {
   if (index >= 0 && labels.length > 1 && labels.every((word) => /^\d+$/.test(word)))
     refuse(`a path with ${labels.length} labels; ${expected}`);
   if (of.hasTimeRanges && /^[^,;\t|]*[^\d\s,;\t|][^,;\t|]*(\s+\d+){2,3}$/.test(first.trim()))
-    refuse(`which looks like a folder of frames; ${expected}; convert frame folders to videos with ffmpeg`);
+    refuse(`which looks like a folder of frames; ${expected}, or an existing folder, its frame count and one label`);
 }
 
 /** Splits a line into path and label at the last separator. Paths may contain spaces and commas, but labels may not. */
@@ -124,9 +134,20 @@ function splitPathAndLabel(line: string): readonly [location: string, label: str
   return location === undefined || label === undefined ? null : [location.replace(/[,;]$/, ''), label];
 }
 
-function* labeledRows(text: string, { file, ledger = new InputLedger() }: ListSource): Generator<Row> {
+/** A line of the lists that TSN and MMAction2 write for extracted frames. */
+const frameCountLine = /^(\S+) +(\d+) +(\d+)$/;
+
+function splitFrameCountLine(line: string): readonly string[] | null {
+  return frameCountLine.exec(line.trim())?.slice(1) ?? null;
+}
+
+function* labeledRows(
+  text: string,
+  { file, ledger = new InputLedger() }: ListSource,
+  split: (line: string) => readonly string[] | null = splitPathAndLabel,
+): Generator<Row> {
   for (const { content, line } of linesOf(text)) {
-    const values = splitPathAndLabel(content);
+    const values = split(content);
     if (values) yield { values, line };
     else {
       const problem = `${file}:${line}: found "${content}"; expected a path and a label`;

@@ -48,3 +48,11 @@ test('eight evenly spaced files are probed for their duration, and invalid times
   assert.equal(await areRangesInFiles(rows, columns, async ({ values }) => asked.push(String(values[2]))), null);
   assert.equal(asked.join(), '0,2,5,7,10,12,15,17');
 });
+
+test('one odd row does not decide whether files were trimmed', async () => {
+  const columns = { path: 0, stretch: { start: 1, end: 2, isCertain: false } } as never;
+  const rows = Array.from({ length: 20 }, (_, line) => ({ values: [`${line}.mp4`, '30', '40'], line }));
+  const repeated = [...rows, { values: ['3.mp4', '50', '60'], line: 20 }];
+  assert.equal(await areRangesInFiles(repeated, columns, async () => 10), false);
+  assert.equal(await areRangesInFiles(rows, columns, async ({ line }) => (line === 0 ? 10 : 60)), true);
+});

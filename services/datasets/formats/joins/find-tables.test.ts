@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { test } from 'node:test';
+import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { listSamplesAt } from '../../list-samples.ts';
+import { indexFiles } from '../../testing/index-files.ts';
+import { csv, guessFiles, labelsByFile, mediaFiles, range } from '../../testing/media-files.ts';
+import { DataPath } from '../data-path.ts';
+import { findData } from '../formats.ts';
+
+const ids = range(40);
+const animal = (i: number): string => (i % 2 ? 'dog' : 'cat');
+const side = (i: number): string => (i % 4 < 2 ? 'left' : 'right');
+const inFolders = mediaFiles(ids.map((i) => `${animal(i)}/p${i}.jpg`));
+const flat = mediaFiles(ids.map((i) => `images/${i}.jpg`));
+
+for (const [what, header, rowOf, classes] of [
+  ['repeats the class folders', 'file,label', (i: number) => [`p${i}.jpg`, i % 2], ['cat', 'dog']],
+  ['has no column named like a label', 'file,side', (i: number) => [`p${i}.jpg`, side(i)], ['cat', 'dog']],
+  ['has other labels for all files', 'file,label', (i: number) => [`p${i}.jpg`, side(i)], ['left', 'right']],
+] as const) {
+  test(`next to folders, a table that ${what} gives ${classes.join(' and ')}`, async (context) => {
+    const files = { ...inFolders, 'notes.csv': csv(header, ids.map(rowOf)) };
+    assert.deepEqual((await indexFiles(context, 'imageClassification', files)).manifest.classes, classes);
+  });
+}
+
+test('a table that may hold the labels is named by the guess, and used if the job names a column', async (context) => {
+  const files = {
+    ...inFolders,
+    'notes.csv': csv(
+      'file,side',
+      ids.map((i) => [`p${i}`, side(i)]),
+    ),
+  };
+  assert.match((await guessFiles(context, files)).doubt ?? '', /notes\.csv.*data\.columns/);
+  const { manifest } = await indexFiles(context, 'imageClassification', files, { columns: { label: 'side' } });
+  assert.deepEqual(manifest.classes, ['left', 'right']);
+});
+
+test('the ids win over row numbers that also match numbered files', async (context) => {
+  const files = {
+    ...flat,
+    'all.csv': csv(
+      'index,shot_id,label',
+      ids.map((i) => [i, 39 - i, animal(i)]),
+    ),
+  };
+  assert.equal(labelsByFile((await indexFiles(context, 'imageClassification', files)).manifest)['images/0.jpg'], 'dog');
+});
+
+const coded = (first: number) => ({
+  ...flat,
+  'all.csv': csv(
+    'id,label',
+    ids.map((i) => [i, first + (i % 2)]),
+  ),
+});
+
+for (const [what, first, name, text, classes] of [
+  ['lines from 0', 0, 'classes.txt', 'cat\ndog\n', ['cat', 'dog']],
+  ['lines from 1', 1, 'classes.txt', 'cat\ndog\n', ['cat', 'dog']],
+  ['lines whose first number is unknown', 1, 'classes.txt', 'cat\ndog\nfox\n', ['1', '2']],
+  ['a JSON object', 3, 'label_map.json', '{"3": "cat", "4": "dog"}', ['cat', 'dog']],
+  ['too few names', 0, 'classes.txt', '0 cat\n5 dog\n', ['0', '1']],
+] as const) {
+  test(`a class list with ${what} gives ${classes.join(' and ')}`, async (context) => {
+    const files = { ...coded(first), [name]: text };
+    assert.deepEqual((await indexFiles(context, 'imageClassification', files)).manifest.classes, classes);
+  });
+}
+
+test('the class list is uploaded, and applies to a single table only for a model with its names', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { ...coded(0), 'classes.txt': 'cat\ndog\n' });
+  const found = await findData(await DataPath.at(folder, 'DATA'), { of: imageModality });
+  assert.ok([...(await found.files())].includes(path.join(folder, 'classes.txt')));
+  const labelsFor = async (location: string, modelClasses?: string[]) =>
+    (
+      await listSamplesAt(path.join(folder, location), 'DATA', { of: imageModality, modelClasses })
+    ).column.labels.join();
+  assert.equal(await labelsFor('all.csv'), '0,1');
+  assert.equal(await labelsFor('all.csv', ['cat', 'dog']), 'cat,dog');
+  assert.equal(await labelsFor('.', ['0', '1']), '0,1');
+});

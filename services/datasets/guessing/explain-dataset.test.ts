@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { csv, guessFiles, mediaFiles, range } from '../testing/media-files.ts';
+
+const ids = range(40);
+const action = (i: number): string => (i % 2 ? 'run' : 'jump');
+
+/** Returns the job that an error proposes. */
+async function proposedJob(guess: Promise<unknown>) {
+  const error = await guess.then(
+    () => assert.fail('the guess was accepted'),
+    (thrown: Error & { code?: string }) => thrown,
+  );
+  assert.equal(error.code, 'DataInvalid');
+  return parseJobFile(error.message.slice(error.message.indexOf('\n')), 'job.yaml').job.spec;
+}
+
+test('a table of texts next to as many videos is not taken for a text dataset', async (context) => {
+  const tableOf = (split: string) =>
+    csv(
+      'title,label',
+      ids.slice(20).map((i) => [`${split} title ${i}`, action(i)]),
+    );
+  const files = {
+    ...mediaFiles(ids.map((i) => `videos/x${i}.mp4`)),
+    'train.csv': tableOf('train'),
+    'val.csv': tableOf('val'),
+  };
+  const { task, data } = await proposedJob(guessFiles(context, files));
+  assert.deepEqual([task, data.columns], ['videoClassification', { path: 'NAME', label: 'NAME' }]);
+  assert.equal((await guessFiles(context, files, 'textClassification')).task, 'textClassification');
+});
+
+test('a few illustrations do not prevent a text job', async (context) => {
+  const figures = mediaFiles(range(3).map((i) => `figures/${i}.png`));
+  const tableOf = (split: string) =>
+    csv(
+      'id,text,label',
+      ids.map((i) => [i, `The ${split} text number ${i}`, action(i)]),
+    );
+  const files = { ...figures, 'train.csv': tableOf('train'), 'val.csv': tableOf('val') };
+  assert.equal((await guessFiles(context, files)).task, 'textClassification');
+});
+
+const labeled = {
+  ...mediaFiles(range(12).map((i) => `train/a${i}.jpg`)),
+  'train.csv': csv(
+    'path,label',
+    range(12).map((i) => [`train/a${i}.jpg`, action(i)]),
+  ),
+};
+
+test('a job that leaves most images unused is proposed with the lines that ignore them', async (context) => {
+  const { data } = await proposedJob(
+    guessFiles(context, { ...labeled, ...mediaFiles(ids.map((i) => `more/b${i}.jpg`)) }),
+  );
+  assert.deepEqual(data.ignore, ['more/**']);
+});
+
+for (const [what, others] of [
+  ['folder', mediaFiles(ids.map((i) => `test/b${i}.jpg`))],
+  [
+    'table',
+    {
+      ...mediaFiles(ids.map((i) => `more/b${i}.jpg`)),
+      'test.csv': csv(
+        'path',
+        ids.map((i) => [`more/b${i}.jpg`]),
+      ),
+    },
+  ],
+] as const) {
+  test(`a test ${what} without labels may have most of the images`, async (context) => {
+    assert.match((await guessFiles(context, { ...labeled, ...others })).found, /^12 images/);
+  });
+}
+
+test('folders of images and of their masks are not classes, but real classes may have equal names', async (context) => {
+  const folders = (...names: string[]) => mediaFiles(names.flatMap((name) => ids.map((i) => `${name}/${i}.jpg`)));
+  assert.equal((await proposedJob(guessFiles(context, folders('originals', 'manual')))).task, 'semanticSegmentation');
+  assert.equal((await guessFiles(context, folders('with_mask', 'without_mask'))).task, 'imageClassification');
+});
