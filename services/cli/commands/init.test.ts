@@ -9,7 +9,7 @@ import { writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
 import { writeTinyQuestions, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { runThaw } from '../../../test/support/thaw-process.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { initCommand } from './init.ts';
+import { initCommand, initJob } from './init.ts';
 
 /** Runs `thaw init` in this process, and returns its stderr. */
 async function init(cwd: string, data: string): Promise<string> {
@@ -119,4 +119,15 @@ test('rejects paths that are not datasets, and mistyped options', async (context
     mistyped.stderr,
     /^error: unknown option '--lsit'\n\(Did you mean --list\?\)\n+\(see thaw data check --help\)\n$/,
   );
+});
+
+test('a label column from --set settles an open guess, and is written to the job', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const rows = Array.from({ length: 12 }, (_, i) => `${i}.png,${i % 2},${i % 3}`);
+  await writeFile(path.join(cwd, 'shots.csv'), `path,side,kind\n${rows.join('\n')}\n`);
+  for (const i of rows.keys()) await writeFile(path.join(cwd, `${i}.png`), `${i}`);
+  await assert.rejects(init(cwd, 'shots.csv'), { code: 'DataInvalid', message: /"side", "kind"/ });
+  const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
+  const { file } = await initJob(world, 'shots.csv', { set: ['data.columns.label=kind'] });
+  assert.equal(parseJobFile(await readFile(file, 'utf8'), file).job.spec.data.columns?.label, 'kind');
 });

@@ -164,10 +164,7 @@ async function taskOfDataFiles(
   const hasMedia = dominant !== null && !modalityOf(dominant).canBeInline;
   const of = modalityOf(dominant ?? 'textClassification');
   const { chosen, rival } = await findTables(dataPath, { of, columns: named });
-  if (rival && dominant) {
-    const found = `the folder names were chosen as labels, but ${rival.name} names the same files`;
-    return { task: dominant, doubt: `${found}; to use one of its columns, set data.columns: {label: NAME}` };
-  }
+  if (rival && dominant) return { task: dominant, rivalTable: rival.name };
   const { field } = dataPath;
   const table = mainTable(chosen);
   if (table) {

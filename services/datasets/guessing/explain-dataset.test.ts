@@ -81,3 +81,47 @@ test('folders of images and of their masks are not classes, but real classes may
   assert.equal((await proposedJob(guessFiles(context, folders('originals', 'manual')))).task, 'semanticSegmentation');
   assert.equal((await guessFiles(context, folders('with_mask', 'without_mask'))).task, 'imageClassification');
 });
+
+for (const [what, folders, table, columns] of [
+  [
+    'participants',
+    ['S1', 'S2', 'S3'],
+    csv(
+      'clip,exercise',
+      ids.map((i) => [`x${i}`, action(i)]),
+    ),
+    { label: 'NAME' },
+  ],
+  ['splits', ['train_splits', 'dev_splits'], 'a,b\n1,2\n', { path: 'NAME', label: 'NAME' }],
+  ['a file type', ['videos', 'previews'], 'a,b\n1,2\n', { path: 'NAME', label: 'NAME' }],
+] as const) {
+  test(`folders that are named after ${what} are not classes`, async (context) => {
+    const files = { ...mediaFiles(ids.map((i) => `${folders[i % folders.length]}/x${i}.mp4`)), 'all.csv': table };
+    assert.deepEqual((await proposedJob(guessFiles(context, files))).data.columns, columns);
+  });
+}
+
+test('ids without their files are not texts', async (context) => {
+  const files = {
+    'train.csv': csv(
+      'youtube_id,label',
+      ids.map((i) => [`x${i}-yz`, action(i)]),
+    ),
+  };
+  await assert.rejects(guessFiles(context, files), { code: 'DataInvalid', message: /"youtube_id"/ });
+});
+
+test('the guess names a split column that the reader would not find', async (context) => {
+  const rows = ids.map((i) => `x${i},${action(i)},${i < 30 ? 'train' : 'test'}`);
+  const files = { ...mediaFiles(ids.map((i) => `videos/x${i}.mp4`)), 'all.csv': rows.join('\n') };
+  assert.deepEqual((await guessFiles(context, files)).columns, {
+    path: 'column 1',
+    label: 'column 2',
+    split: 'column 3',
+  });
+});
+
+test('a single folder of files is explained by the table that does not name them', async (context) => {
+  const files = { ...mediaFiles(ids.map((i) => `videos/x${i}.mp4`)), 'all.json': '[{"a": 1, "b": 2}]' };
+  await assert.rejects(guessFiles(context, files), { code: 'DataInvalid', message: /"videos".*all\.json/ });
+});

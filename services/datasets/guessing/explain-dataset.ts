@@ -12,14 +12,17 @@ import type { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { type DataPath, isSampleFile } from '../formats/data-path.ts';
 import { classFolder } from '../formats/folders/class-folder.ts';
 import { anyMedia } from '../formats/joins/dataset-files.ts';
+import { recordFileNames } from '../formats/records/read-records.ts';
 import { splitInName } from '../formats/shared/split-names.ts';
 import type { SampleList } from '../sample-list.ts';
-import { pairedFolders } from './paired-folders.ts';
+import { folderRole, pairedFolders } from './folder-roles.ts';
 
 export interface Proposal {
   readonly dataPath: DataPath;
   readonly task: TaskName;
   readonly columns: ColumnNames | undefined;
+  /** A table that names the files in the class folders. */
+  readonly rivalTable: string | undefined;
   /** Whether the user chose the task. */
   readonly isTaskGiven: boolean;
   /** Returns the default model for a task. */
@@ -39,19 +42,47 @@ export function openLabelError(proposal: Proposal, candidates: readonly string[]
   return unexplained(proposal, `${found}; name one of them in a job file`, [`columns: ${columns}`]);
 }
 
+/** Returns the note about a table that lost against the class folders. */
+export function rivalDoubt(table: string | undefined): string | undefined {
+  const remedy = 'to use one of its columns, set data.columns: {label: NAME}';
+  return table && `the folder names were chosen as labels, but ${table} names the same files; ${remedy}`;
+}
+
 /** Checks the samples that the proposed job lists. Throws DataInvalid. */
 export function requireExplained(proposal: Proposal, samples: SampleList, ledger: InputLedger): void {
   if (proposal.dataPath.isFile) return;
-  if (!proposal.isTaskGiven && ledger.reading.format === classFolder.title) requireClassFolders(proposal, samples);
+  if (!proposal.isTaskGiven && ledger.reading.format === classFolder.title)
+    requireClassFolders(proposal, samples, ledger);
   requireUsedMedia(proposal, samples, ledger);
 }
 
-function requireClassFolders(proposal: Proposal, samples: SampleList): void {
-  const pair = proposal.task === 'imageClassification' ? pairedFolders(samples) : null;
-  if (!pair) return;
-  const found = `the folders "${pair.images}" and "${pair.masks}" look like images and their masks, and not like classes`;
-  const remedy = 'if they are classes, use --task imageClassification; for masks with the names of their images, write';
-  throw unexplained({ ...proposal, task: 'semanticSegmentation' }, `${found}; ${remedy}`, []);
+function requireClassFolders(proposal: Proposal, samples: SampleList, ledger: InputLedger): void {
+  const { task, rivalTable } = proposal;
+  const override = `if they are classes, use --task ${task}`;
+  const pair = task === 'imageClassification' ? pairedFolders(samples) : null;
+  if (pair) {
+    const found = `the folders "${pair.images}" and "${pair.masks}" look like images and their masks, and not like classes`;
+    const remedy = 'otherwise give each mask the name of its image, save it as a PNG, and use this job file';
+    throw unexplained({ ...proposal, task: 'semanticSegmentation' }, `${found}; ${override}; ${remedy}`, []);
+  }
+  const tables = [...ledger.unclaimedFiles].filter((file) => recordFileNames.some((names) => names.test(file)));
+  const role = folderRole(samples, { hasTables: tables.length > 0, hasRival: rivalTable !== undefined });
+  if (role === null) return;
+  const names = listText(
+    samples.labels.map((name) => JSON.stringify(name)),
+    namedMax,
+  );
+  const found =
+    samples.labels.length > 1
+      ? `the folders ${names} look like ${role}; ${override}`
+      : `all files are in the folder ${names}`;
+  if (rivalTable !== undefined)
+    throw unexplained(proposal, `${found}; otherwise name the label column of ${rivalTable} in a job file`, [
+      'columns: {label: NAME}',
+    ]);
+  const unjoined = tables.length > 0 ? `; no column of ${listText(tables, namedMax)} names the files` : '';
+  const remedy = 'to label them, write a table with one row per file, and name its columns in a job file';
+  throw unexplained(proposal, `${found}${unjoined}; ${remedy}`, ['columns: {path: NAME, label: NAME}']);
 }
 
 /** Fewer unused files may be illustrations or examples. */

@@ -28,7 +28,7 @@ import { assignSplits, completeReading } from '../splits/assign-splits.ts';
 import { requireClasses } from '../splits/class-checks.ts';
 import { labelWarnings } from '../splits/label-checks.ts';
 import { detectTask } from './detect-task.ts';
-import { openLabelError, requireExplained } from './explain-dataset.ts';
+import { openLabelError, requireExplained, rivalDoubt } from './explain-dataset.ts';
 import type { DetectedTask } from './guess-table.ts';
 import { guessTable } from './guess-table.ts';
 
@@ -59,9 +59,9 @@ export interface GuessedJob extends DetectedTask {
 export async function guessJob(location: string, given?: TaskName, named?: ColumnNames): Promise<GuessedJob> {
   const dataPath = await DataPath.at(location, 'spec.data.source');
   const detected = given ? await withColumns(dataPath, given, named) : await detectTask(dataPath, named);
-  const { task, alternatives, doubt, labelCandidates } = detected;
+  const { task, alternatives, labelCandidates, rivalTable, doubt = rivalDoubt(rivalTable) } = detected;
   const columns = named ? { ...detected.columns, ...named } : detected.columns;
-  const proposal = { dataPath, task, columns, isTaskGiven: given !== undefined, modelFor };
+  const proposal = { dataPath, task, columns, rivalTable, isTaskGiven: given !== undefined, modelFor };
   if (labelCandidates) throw openLabelError(proposal, labelCandidates);
   const [of, { labels }] = [modalityOf(task), objectiveOf(task)];
   const ledger = new InputLedger({ skipsRows: true });

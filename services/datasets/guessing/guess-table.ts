@@ -16,7 +16,7 @@ import { columnKey, commonColumnNames, isTimeColumn } from '../formats/tables/co
 import { readRows } from '../formats/tables/csv-rows.ts';
 import { positionalName } from '../formats/tables/missing-header.ts';
 import { parseNumber } from '../formats/tables/numbers/parse-number.ts';
-import type { CsvRows } from '../formats/tables/table-rows.ts';
+import { type CsvRows, cellsOf } from '../formats/tables/table-rows.ts';
 import { defaultPairColumns, otherTexts } from '../formats/tables/text-pairs.ts';
 import { columnText, isFileProperty } from '../formats/tables/unused-columns.ts';
 import { hasTimedLabels } from '../formats/tags/timed-labels.ts';
@@ -41,6 +41,8 @@ export interface DetectedTask {
   readonly doubt?: string | undefined;
   /** The columns that could be the label, if the user has to choose. */
   readonly labelCandidates?: readonly string[];
+  /** A table that names the files in the class folders, and has a column that may be the label. */
+  readonly rivalTable?: string;
 }
 
 interface Column {
@@ -104,6 +106,7 @@ function guessRows(table: CsvRows, source: TableSource): DetectedTask | null {
   const { family, columns } = sampleColumns(all, table, source);
   if (!columns) return null;
   if (table.hasOnlyPaths) return { task: given ?? family.classes };
+  if (!given && named.text === undefined && columns.text !== undefined) rejectIds(table, columns.text, file);
   const others = all.filter(({ name }) => !Object.values(columns).includes(name));
   const hasOnlyTexts = family === families.text && !columns.textPair && others.every(isBookkeeping);
   if (given ? given === 'languageModeling' : hasOnlyTexts)
@@ -156,7 +159,14 @@ function sampleColumns(
     })
     // Videos win a tie, because the images may be their thumbnails.
     .sort((a, b) => b.files - a.files || Number(b.family === families.video) - Number(a.family === families.video));
-  if (joined) return { family: joined.family, columns: { path: named.path ?? header[joined.column] } };
+  if (joined) {
+    const split = all.find((column) => containsSplits(column) && column.distinct.length > 1)?.name;
+    const path = named.path ?? header[joined.column];
+    return {
+      family: joined.family,
+      columns: { path, ...(split !== undefined && columnKey(split) !== 'split' && { split }) },
+    };
+  }
   const family = families.text;
   if (!fits(family)) return { family };
   if (named.text !== undefined) return { family, columns: { text: named.text, textPair: named.textPair } };
@@ -171,6 +181,17 @@ function sampleColumns(
     ? 'path'
     : 'text';
   return { family, ...(chosen && { columns: { [role]: chosen.name } }) };
+}
+
+/** Rejects a table whose supposed texts are the ids of files that were not found. Throws DataInvalid. */
+function rejectIds(table: CsvRows, text: string, file: string): void {
+  const { header, rows } = table;
+  const isId =
+    wordsOf(text).at(-1) === 'id' && areTypically(cellsOf(rows, header.indexOf(text)), (cell) => !/\s/.test(cell));
+  if (!isId && !(header.includes('id') && evidentLabel(table, {}))) return;
+  const found = `the column "${isId ? text : 'id'}" seems to identify images or videos, but no such files were found`;
+  const remedy = 'use a folder that contains both the table and the files, or add a column "path"';
+  throw new ThawError('DataInvalid', `${file}: ${found}; ${remedy}`);
 }
 
 /** The names that make a column the label, whatever its values. */
@@ -226,8 +247,8 @@ function namedColumn(columns: readonly Column[], names: readonly (readonly strin
 }
 
 /** Whether a column has another role than a label: an id, a split, a group, a time or a file's size. */
-function isBookkeeping({ name, values, distinct }: Column): boolean {
-  const isSplit = distinct.length > 0 && distinct.every((value) => splitNamed(value));
+function isBookkeeping(column: Column): boolean {
+  const { name, values, distinct } = column;
   const isGroup = [...commonColumnNames('group').flat(), 'fold'].includes(columnKey(name));
   // These are metadata next to a label, but can be the label themselves if their values repeat.
   const [word = ''] = wordsOf(name);
@@ -236,7 +257,11 @@ function isBookkeeping({ name, values, distinct }: Column): boolean {
     distinct.length > 1 &&
     2 * distinct.length <= values.length;
   const isMetadata = isMetadataField(name, distinct[0]) && !mayBeLabel;
-  return isSplit || isGroup || isMetadata || isTimeColumn(name) || isFileProperty(name);
+  return containsSplits(column) || isGroup || isMetadata || isTimeColumn(name) || isFileProperty(name);
+}
+
+function containsSplits({ values }: Column): boolean {
+  return areTypically(values, (value) => splitNamed(value));
 }
 
 function isNumeric({ values }: Column): boolean {

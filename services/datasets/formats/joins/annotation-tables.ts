@@ -25,6 +25,8 @@ export interface AnnotationTable extends SplitFile {
 }
 
 const tableName = /\.(jsonl?|ndjson|parquet|[ct]sv|txt|lst|list)$/i;
+/** The values in train_test_split.txt are splits, and would pass for labels. */
+const splitFlagsName = /train_?test_?split\.txt$/i;
 /** A folder with more tables keeps one for each sample or class, which no reader joins. */
 const tablesMax = 64;
 
@@ -35,7 +37,7 @@ export async function annotationTables(
 ): Promise<AnnotationTable[]> {
   const names: string[] = [];
   for (const name of (await dataPath.listing()).files)
-    if (tableName.test(name) && !isMetadataFile(name)) names.push(name);
+    if (tableName.test(name) && !isMetadataFile(name) && !splitFlagsName.test(name)) names.push(name);
   if (names.length === 0) return [];
   const dataset = await DatasetFiles.at(dataPath);
   const media = dataset.media(of);

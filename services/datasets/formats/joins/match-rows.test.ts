@@ -11,6 +11,7 @@ const cases: readonly (readonly [what: string, files: string, rows: string, expe
   ['no file with another extension', 'v/a.avi v/b.mp4', 'a.mp4 b.mp4', '- v/b.mp4'],
   ['an id with a prefix', 'v_a-b.mp4 v_c.mp4', 'a-b c', 'v_a-b.mp4 v_c.mp4'],
   ['a number with leading zeros', '007.jpg 012.jpg', '7 12', '007.jpg 012.jpg'],
+  ['no numbered photo by a number', 'img_1.jpg img_2.jpg', '1 2', '- -'],
   ['each clip of a video by its times', 'a_000000_000010.mp4 a_000010_000020.mp4', 'a,10,20 a,0.0,10.0 a,5,15', 'a_000010_000020.mp4 a_000000_000010.mp4 -', { hasTimes: true }],
   ['an id that ends with a number', 'a_1_000030.mp4 b_000002.mp4', 'a_1,30 b,2', 'a_1_000030.mp4 b_000002.mp4', { hasTimes: true }],
   ['the only clip of a video, without times', 'a_000005_000015.mp4 b_000000_000010.mp4', 'a b', 'a_000005_000015.mp4 b_000000_000010.mp4'],

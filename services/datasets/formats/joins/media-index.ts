@@ -6,7 +6,7 @@ import { nameKey } from '@thaw/common/text/same-name.ts';
 
 /**
  * How file names derive from values. `times`: ID_000010_000020.mp4, a clip that was trimmed from the video ID.
- * `prefix`: v_ID.mp4 or img_007.jpg, with a word or zeros before the id.
+ * `prefix`: v_ID.mp4 or 007.jpg, with a word before an id or zeros before a number.
  */
 const namings = ['name', 'times', 'prefix'] as const;
 export type Naming = (typeof namings)[number];
@@ -24,7 +24,8 @@ const keysOf: Readonly<Record<Naming, (stem: string) => readonly string[]>> = {
     // Of two numbers with different widths, the first may be the end of the id.
     return last - first === stem.length - last ? [stem.slice(0, first)] : [stem.slice(0, first), stem.slice(0, last)];
   },
-  prefix: (stem) => [withoutZeros(stem.replace(/^[a-z]+([_-]|(?=\d+$))/, ''))],
+  // Any row numbers would match names such as img_7.jpg.
+  prefix: (stem) => [withoutZeros(stem.replace(/^[a-z]+[_-](?!\d+$)/, ''))],
 };
 
 /** Returns the offset of the underscore before a number that ends at `end`; -1 if there is none after an id. */
