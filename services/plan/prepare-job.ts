@@ -15,7 +15,7 @@ import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
 import { type JobFacts, type Overrides, resolveJob } from '@thaw/common/job/resolve.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
+import { annotatedSize } from '@thaw/common/labels/annotations.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { defaultAdaptedLayers } from '@thaw/common/model/adapters/adapted-layers.ts';
 import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
@@ -145,7 +145,7 @@ function requireOneSplit({ data: { split } }: JobSpec, { dividedBy }: IndexedDat
 function withGridInput(spec: JobSpec, { sets }: DataManifest): JobSpec {
   const modality = modalityOf(spec.task);
   if (!modality.gridInput) return spec;
-  const sizes = Array.from(sets.train.regions ?? [], unpackAnnotations);
+  const sizes = Array.from(sets.train.regions ?? [], annotatedSize);
   const input = { ...modality.gridInput(spec.model.input ?? {}, sizes) };
   return { ...spec, model: { ...spec.model, input } };
 }

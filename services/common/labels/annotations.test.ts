@@ -25,6 +25,9 @@ function drawnMask(seed: number): Annotations {
   return { kind: 'mask', width: 4 * width, height: 3 * height, mask: { kind: 'mask', width, height, classes } };
 }
 
+const remapped = (annotations: Annotations, numberOf: (label: number) => number): Annotations =>
+  unpackAnnotations(relabeled(packAnnotations(annotations), numberOf));
+
 test('annotations round-trip', () => {
   for (const regions of [boxes, { ...boxes, boxes: [] }, ...Array.from({ length: 100 }, (_, seed) => drawnMask(seed))])
     assert.deepEqual(unpackAnnotations(packAnnotations(regions)), regions);
@@ -38,22 +41,22 @@ test('a run of one class takes few bytes, however long it is', () => {
 
 test('unlabeled pixels are not a class, and are not remapped', () => {
   const mask = { kind: 'mask', width: 3, height: 1, classes: Uint8Array.of(1, ignoreIndex, 2) } as const;
-  const regions = relabeled({ kind: 'mask', width: 3, height: 1, mask }, (label) => label + 10);
+  const regions = remapped({ kind: 'mask', width: 3, height: 1, mask }, (label) => label + 10);
   assert.deepEqual([...classesIn(packAnnotations(regions))], [11, 12]);
   assert.deepEqual(regions.kind === 'mask' && [...regions.mask.classes], [11, ignoreIndex, 12]);
 });
 
 test('remapped tags are sorted, and a QA answer has no classes', () => {
-  const tags = relabeled(tagSet([0, 200]), (label) => 300 - label);
+  const tags = remapped(tagSet([0, 200]), (label) => 300 - label);
   assert.deepEqual([...classesIn(packAnnotations(tags))], [100, 300]);
   const answer: Annotations = { kind: 'answer', width: 8, height: 1, first: 2, last: 3, right: ['Ada'] };
-  assert.deepEqual([relabeled(answer, () => 9), classesIn(packAnnotations(answer)).size], [answer, 0]);
+  assert.deepEqual([remapped(answer, () => 9), classesIn(packAnnotations(answer)).size], [answer, 0]);
 });
 
 test('remapped boxes keep their coordinates', () => {
   const expected = boxes.boxes.map((box, i) => ({ ...box, label: [301, 1][i] }));
   assert.deepEqual(
-    relabeled(boxes, (label) => label + 1),
+    remapped(boxes, (label) => label + 1),
     { ...boxes, boxes: expected },
   );
 });
@@ -62,4 +65,16 @@ test('a mask that has lost a run is not filled up', () => {
   const mask = { kind: 'mask', width: 3, height: 1, classes: Uint8Array.of(1, 1, 2) } as const;
   const torn = packAnnotations({ kind: 'mask', width: 3, height: 1, mask }).subarray(0, -2);
   assert.throws(() => unpackAnnotations(torn), /cover 2 .* 3 pixels/);
+});
+
+test('a remapped mask is packed like a mask that was drawn with the new classes', () => {
+  const packed = (...labels: number[]): Uint8Array => {
+    const classes = Uint8Array.from(labels.flatMap((label) => Array<number>(100).fill(label)));
+    const size = { width: 100, height: labels.length };
+    return packAnnotations({ kind: 'mask', ...size, mask: { kind: 'mask', ...size, classes } });
+  };
+  assert.deepEqual(
+    relabeled(packed(0, 1, 255, 2, 0), (label) => label >> 1),
+    packed(0, 0, 255, 1, 0),
+  );
 });

@@ -57,7 +57,7 @@ function packBody(annotations: Annotations): Uint8Array {
 export function unpackAnnotations(bytes: Uint8Array): Annotations {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const side = (i: number): number => view.getUint16(1 + 2 * i, true);
-  const size = { width: side(0), height: side(1) };
+  const size = annotatedSize(bytes);
   const body = bytes.subarray(headerBytes);
   const kind = kinds[view.getUint8(0)];
   invariant(kind !== undefined, 'packed annotations start with a known kind');
@@ -81,36 +81,56 @@ export function unpackAnnotations(bytes: Uint8Array): Annotations {
   }
 }
 
+/** Returns the sample's size without unpacking its annotations. */
+export function annotatedSize(bytes: Uint8Array): SampleSize {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  return { width: view.getUint16(1, true), height: view.getUint16(3, true) };
+}
+
 /** The distinct classes in a sample's annotations. */
 export function classesIn(bytes: Uint8Array): ReadonlySet<number> {
-  const annotations = unpackAnnotations(bytes);
-  if (annotations.kind === 'boxes') return new Set(annotations.boxes.map(({ label }) => label));
-  if (annotations.kind === 'answer') return new Set();
-  if (annotations.kind === 'tags') return new Set(annotations.tags);
+  if (!isPackedMask(bytes)) {
+    const annotations = unpackAnnotations(bytes);
+    if (annotations.kind === 'boxes') return new Set(annotations.boxes.map(({ label }) => label));
+    return new Set(annotations.kind === 'tags' ? annotations.tags : []);
+  }
   const found = new Set<number>();
-  // A mask has far fewer runs than pixels.
-  for (const reader = new PackedReader(bytes.subarray(headerBytes)); !reader.isAtEnd; reader.number())
-    found.add(reader.byte());
+  for (const runs = new PackedReader(bytes.subarray(headerBytes)); !runs.isAtEnd; runs.number()) found.add(runs.byte());
   found.delete(ignoreIndex);
   return found;
 }
 
-/** Returns the annotations with their class indices remapped. */
-export function relabeled(annotations: Annotations, numberOf: (label: number) => number): Annotations {
-  if (annotations.kind === 'answer') return annotations;
-  if (annotations.kind === 'tags') return tagSet(annotations.tags.map(numberOf));
-  if (annotations.kind === 'boxes') {
-    return { ...annotations, boxes: annotations.boxes.map((box) => ({ ...box, label: numberOf(box.label) })) };
+/** Returns packed annotations with their class indices remapped. */
+export function relabeled(bytes: Uint8Array, numberOf: (label: number) => number): Uint8Array {
+  if (isPackedMask(bytes)) return relabeledRuns(bytes, numberOf);
+  const annotations = unpackAnnotations(bytes);
+  if (annotations.kind === 'tags') return packAnnotations(tagSet(annotations.tags.map(numberOf)));
+  if (annotations.kind !== 'boxes') return packAnnotations(annotations);
+  const boxes = annotations.boxes.map((box) => ({ ...box, label: numberOf(box.label) }));
+  return packAnnotations({ ...annotations, boxes });
+}
+
+/** A mask has far fewer runs than pixels, so it is faster to process while packed. */
+function isPackedMask(bytes: Uint8Array): boolean {
+  return kinds[bytes[0] as number] === 'mask';
+}
+
+/** Remaps the runs of a packed mask, and joins neighbors that get the same class. */
+function relabeledRuns(bytes: Uint8Array, numberOf: (label: number) => number): Uint8Array {
+  const numbers = new Map([[ignoreIndex, ignoreIndex]]);
+  const packed = Array.from(bytes.subarray(0, headerBytes));
+  let [previous, length] = [-1, 0];
+  for (const runs = new PackedReader(bytes.subarray(headerBytes)); !runs.isAtEnd; length += runs.number()) {
+    const label = runs.byte();
+    if (!numbers.has(label)) numbers.set(label, numberOf(label));
+    if (numbers.get(label) === previous) continue;
+    if (length > 0) pushVarint(packed, length);
+    previous = numbers.get(label) as number;
+    packed.push(previous);
+    length = 0;
   }
-  const { mask } = annotations;
-  const classes = new Uint8Array(mask.classes.length);
-  const numbers = new Int16Array(ignoreIndex + 1).fill(-1).fill(ignoreIndex, ignoreIndex);
-  for (let i = 0; i < classes.length; i++) {
-    const label = mask.classes[i] as number;
-    if (numbers[label] === -1) numbers[label] = numberOf(label);
-    classes[i] = numbers[label] as number;
-  }
-  return { ...annotations, mask: { ...mask, classes } };
+  if (length > 0) pushVarint(packed, length);
+  return Uint8Array.from(packed);
 }
 
 function packTags({ tags }: Tags): Uint8Array {
@@ -128,9 +148,10 @@ function* tagsIn(bytes: Uint8Array): Generator<number> {
 function packRuns({ classes }: Mask): Uint8Array {
   const bytes: number[] = [];
   for (let start = 0; start < classes.length; ) {
+    const label = classes[start] as number;
     let end = start + 1;
-    while (end < classes.length && classes[end] === classes[start]) end += 1;
-    bytes.push(classes[start] as number);
+    while (end < classes.length && classes[end] === label) end += 1;
+    bytes.push(label);
     pushVarint(bytes, end - start);
     start = end;
   }

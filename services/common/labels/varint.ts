@@ -24,7 +24,9 @@ export class PackedReader {
   }
 
   number(): number {
-    let [value, factor, byte] = [0, 1, 128];
+    let value = 0;
+    let factor = 1;
+    let byte = 128;
     while (byte >= 128) {
       byte = this.byte();
       value += (byte % 128) * factor;

@@ -1,6 +1,6 @@
 // Remaps the class indices of packed annotations, when sample lists are merged or a manifest sorts the classes.
 
-import { packAnnotations, relabeled, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
+import { relabeled } from '@thaw/common/labels/annotations.ts';
 import type { ListedSample, SampleList } from '../../../sample-list.ts';
 
 /** Returns a function that remaps another list's class indices to those of `samples`. Unknown classes are added. */
@@ -13,5 +13,5 @@ export function mergeClasses(samples: SampleList, names: readonly string[]): (sa
 
 /** Returns the packed annotations with remapped class indices. */
 export function remapClasses(regions: Uint8Array | undefined, numberOf: (label: number) => number): Uint8Array {
-  return packAnnotations(relabeled(unpackAnnotations(regions as Uint8Array), numberOf));
+  return relabeled(regions as Uint8Array, numberOf);
 }

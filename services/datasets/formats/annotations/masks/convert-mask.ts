@@ -7,16 +7,10 @@ import type { ListedMask, ListedObject } from '../listed-image.ts';
 
 export function classIndexMask({ width, height, values, names }: ListedMask, classes: ClassIndices): Mask {
   // Only values that occur in the mask count as classes.
-  const numbers = new Int16Array(names.length).fill(-1);
-  const numbered = new Uint8Array(values.length);
-  for (let i = 0; i < values.length; i++) {
-    const value = values[i] as number;
-    if (numbers[value] === -1) {
-      const name = names[value];
-      numbers[value] = name === null || name === undefined ? ignoreIndex : classes.of(name);
-    }
-    numbered[i] = numbers[value] as number;
-  }
+  const numbered = mapRuns(values, (value) => {
+    const name = names[value];
+    return name === null || name === undefined ? ignoreIndex : classes.of(name);
+  });
   return { kind: 'mask', width, height, classes: numbered };
 }
 
@@ -76,4 +70,19 @@ export function mergeMasks(one: ListedMask, other: ListedMask): ListedMask {
   );
   const values = one.values.map((value, i) => merged[value]?.[other.values[i] as number] as number);
   return { ...one, names, values };
+}
+
+/** Maps pixel values to bytes. `map` is called once for each run of equal pixels, with the run's first position. */
+export function mapRuns(
+  values: Uint8Array | Uint16Array | Uint32Array,
+  map: (value: number, at: number) => number,
+): Uint8Array {
+  const { length } = values;
+  const mapped = new Uint8Array(length);
+  for (let start = 0, end = 1; start < length; start = end++) {
+    const value = values[start] as number;
+    while (end < length && values[end] === value) end += 1;
+    mapped.fill(map(value, start), start, end);
+  }
+  return mapped;
 }

@@ -70,7 +70,8 @@ export async function pngValues(
     previous = line;
     for (; row < size.height && middleOf(row, size.height, header.height) === y; row++) {
       const first = row * size.width;
-      if (isOneByte) for (let x = 0; x < size.width; x++) values[first + x] = line[columns[x] as number] as number;
+      if (isOneByte && size.width === header.width) values.set(line, first);
+      else if (isOneByte) for (let x = 0; x < size.width; x++) values[first + x] = line[columns[x] as number] as number;
       else for (let x = 0; x < size.width; x++) values[first + x] = valueAt(line, columns[x] as number, header);
     }
   }
@@ -139,6 +140,8 @@ function unfilter(
 
 /** Paeth's predictor, which PNG's fourth filter uses. */
 function paeth(left: number, up: number, corner: number): number {
+  // Almost every pixel of a mask is inside a region.
+  if (up === corner) return left;
   const guess = left + up - corner;
   const a = Math.abs(guess - left);
   const b = Math.abs(guess - up);

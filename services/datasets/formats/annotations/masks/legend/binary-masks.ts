@@ -2,6 +2,7 @@
 // shapes on a transparent layer, or 16 bits, and the gray levels would otherwise become classes. The encoding is
 // inferred from all masks, and a few outliers do not change it.
 
+import { mapRuns } from '../convert-mask.ts';
 import type { PngValues } from '../png-values.ts';
 import { type DecodePart, levelOf, type MaskSummary, outliersMax } from './mask-summary.ts';
 
@@ -114,15 +115,6 @@ function binaryLevels(values: readonly number[], isWhite: (value: number) => boo
 
 /** Thresholds a mask to black and white. */
 function binarize(png: PngValues, isWhite: (value: number) => boolean): PngValues {
-  const top = png.kind === 'colour' ? png.white : white;
-  const values = png.values.slice();
-  let [previous, result] = [-1, 0];
-  for (let i = 0; i < values.length; i++) {
-    if (values[i] !== previous) {
-      previous = values[i] as number;
-      result = isWhite(previous) ? top : 0;
-    }
-    values[i] = result;
-  }
-  return { ...png, white: top, values };
+  const values = new Uint16Array(mapRuns(png.values, (value) => (isWhite(value) ? white : 0)));
+  return { ...png, kind: 'grey', white, values };
 }

@@ -7,6 +7,7 @@ import { background } from '@thaw/common/labels/label.ts';
 import { type ClassList, findClassList } from '../../classes/class-list.ts';
 import { normalizeClassName } from '../../classes/reserved-classes.ts';
 import type { AnnotationSource, ListedMask } from '../../listed-image.ts';
+import { mapRuns } from '../convert-mask.ts';
 import type { PngValues } from '../png-values.ts';
 import { classIndexMax, white } from './binary-masks.ts';
 import { type ClassOfValue, readColorMap } from './color-map.ts';
@@ -184,23 +185,15 @@ export function byLevel(classOf: (level: number) => string | null | undefined): 
 export function applyLegend(legend: MaskLegend, png: PngValues, location: string): ListedMask {
   const indices = new Map<number, number>();
   const names: (string | null)[] = [];
-  const { width, height, whole, values: raw } = png;
-  const values = new Uint8Array(raw.length);
-  let [previous, index] = [-1, 0];
-  for (let i = 0; i < values.length; i++) {
-    if (raw[i] !== previous) {
-      previous = raw[i] as number;
-      index = indices.get(previous) ?? names.length;
-      if (index === names.length) {
-        const name = names.length < 255 ? legend.classOf(previous, png) : undefined;
-        if (name === undefined) throw new ThawError('DataInvalid', `${location}: ${unknownValueText(legend, png, i)}`);
-        indices.set(previous, index);
-        names.push(name === null ? null : normalizeClassName(name));
-      }
-    }
-    values[i] = index;
-  }
-  return { kind: 'mask', width, height, values, names, size: whole };
+  const values = mapRuns(png.values, (value, at) => {
+    const known = indices.get(value);
+    if (known !== undefined) return known;
+    const name = names.length < 255 ? legend.classOf(value, png) : undefined;
+    if (name === undefined) throw new ThawError('DataInvalid', `${location}: ${unknownValueText(legend, png, at)}`);
+    indices.set(value, names.length);
+    return names.push(name === null ? null : normalizeClassName(name)) - 1;
+  });
+  return { kind: 'mask', width: png.width, height: png.height, values, names, size: png.whole };
 }
 
 const colorRemedy =
