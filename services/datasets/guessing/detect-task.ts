@@ -114,7 +114,10 @@ async function annotationTask(dataPath: DataPath): Promise<DetectedTask | { read
     if (!found) continue;
     if (format.title === masks.title) return { task: 'semanticSegmentation' };
     const kinds = ((await found.extraAnnotations?.()) ?? []).filter((kind) => formats[kind].includes(format));
-    return { task: 'objectDetection', alternatives: Object.fromEntries(kinds.map((kind) => extraTasks[kind])) };
+    const alternatives = Object.fromEntries(kinds.map((kind) => extraTasks[kind]));
+    const hasMasks = await findFormat(masks, dataPath, 'objectDetection').catch(nullIfInvalid);
+    const segmentation = hasMasks && { semanticSegmentation: 'the images also have segmentation masks' };
+    return { task: 'objectDetection', alternatives: { ...alternatives, ...segmentation } };
   }
   return { error };
 }

@@ -44,6 +44,11 @@ const guesses: readonly (readonly [what: string, filesOf: Parameters<typeof draw
     'imageClassification',
   ],
   [
+    'a class of drawings that is named after masks',
+    (i) => ({ [`label/${i}.png`]: stripes([0, 250 - i, 0]), [`edge/${i}.png`]: stripes([0, 250 - i]) }),
+    'imageClassification',
+  ],
+  [
     'drawings that match several classes',
     (i) => ({
       [`cat/${i}.png`]: noise(`a ${i}`),
@@ -74,6 +79,22 @@ test('masks that cannot be used are rejected instead of becoming a class', async
       code: 'DataInvalid',
       message,
     });
+});
+
+test('a segmentation job learns why unnamed masks have no images', async (context) => {
+  const files = await drawFiles(6, (i) => ({ [`a/x${i}.png`]: noise(`${i}`), [`b/${i + 10}.png`]: stripes(binary) }));
+  await assert.rejects(indexFiles(context, task, files), { code: 'DataInvalid', message: /b\/10\.png and a\/x0\.png/ });
+});
+
+test('boxes with masks next to them are also offered for segmentation', async (context) => {
+  const box = '<bndbox><xmin>1</xmin><ymin>1</ymin><xmax>5</xmax><ymax>5</ymax></bndbox>';
+  const files = await drawFiles(6, (i) => ({
+    [`JPEGImages/${i}.jpg`]: noise(`${i}`),
+    [`Annotations/${i}.xml`]: `<annotation><object><name>cat</name>${box}</object></annotation>`,
+    [`SegmentationClass/${i}.png`]: stripes(binary),
+  }));
+  const guessed = await guessJob(await folderWith(context, files));
+  assert.deepEqual([guessed.task, Object.keys(guessed.alternatives ?? {})], ['objectDetection', [task]]);
 });
 
 test('TIFF masks keep their class indices', async (context) => {

@@ -4,6 +4,7 @@
 
 import path from 'node:path';
 import type { AnnotationSource } from '../../listed-image.ts';
+import { isInClassFolder } from '../../pair-files.ts';
 import { hasAspectOfImage } from '../../require-size.ts';
 import { losslessFileNames } from '../decode-mask.ts';
 import { evenly, findSeries, looks, type Series } from './file-series.ts';
@@ -27,24 +28,31 @@ export async function findMasks(files: readonly string[], { source, isNamed }: E
   const all = await findSeries(files, { root: source.root, isNamed });
   const plainest = all.reduce((least, { look }) => Math.min(least, look), Number.POSITIVE_INFINITY);
   const standsOut = ({ look }: Series): boolean => look > Math.max(plainest, looks.unknown);
+  /** Returns the matches without the series that turn out to be images. */
+  const confirm = async (candidates: readonly Series[]): Promise<FoundMasks> => {
+    const found = matchSeries(files, candidates);
+    const confirmed: Series[] = [];
+    for (const one of candidates)
+      if (one.isNamed ? isNameCredible(one, found, { source, standsOut }) : await fitsImages(one, found, source))
+        confirmed.push(one);
+    return confirmed.length === candidates.length ? found : matchSeries(files, confirmed);
+  };
   // A dataset's own folder may be named after masks.
-  const areAllNamed = all.every((one) => one.isNamed);
-  const named = areAllNamed ? [] : all.filter((one) => one.isNamed);
-  const byName = await confirm(matchSeries(files, named), source);
+  const named = all.every((one) => one.isNamed) ? [] : all.filter((one) => one.isNamed);
+  const byName = await confirm(named);
   const labeled = new Set([...byName.imagesOf.values()].flat());
-  const others = all.filter(
-    (one) => !named.includes(one) && standsOut(one) && !one.files.some((file) => labeled.has(file)),
-  );
-  const candidates = [...byName.series, ...others.map((one) => ({ ...one, isNamed: false }))];
-  const found = others.length === 0 ? byName : await confirm(matchSeries(files, candidates), source);
-  return found.series.length === 0 ? null : found;
+  const others = all
+    .filter((one) => !named.includes(one) && standsOut(one) && !one.files.some((file) => labeled.has(file)))
+    .map((one) => ({ ...one, isNamed: false }));
+  const found = others.length === 0 ? byName : await confirm([...byName.series, ...others]);
+  if (found.series.length > 0) return found;
+  // The task needs masks, so the reader should explain what is wrong with the only candidates.
+  const isLastResort = source.wanted === 'masks' && others.length > 0 && !files.some(isNamed);
+  return isLastResort ? matchSeries(files, others) : null;
 }
 
 /** Matches the files of some series with all other files. */
-export function matchSeries(
-  files: readonly string[],
-  series: readonly Series[],
-): FoundMasks & { files: readonly string[] } {
+export function matchSeries(files: readonly string[], series: readonly Series[]): FoundMasks {
   const isMask = new Set(series.flatMap((one) => one.files));
   const [images, masks] = [files.filter((file) => !isMask.has(file)), files.filter((file) => isMask.has(file))];
   const { imagesOf: together, ambiguous } = matchPaths(masks.length === 0 ? [] : images, masks);
@@ -54,37 +62,51 @@ export function matchSeries(
   const unmatched = series.flatMap((one) => (!one.isNamed && one.files.every(isUnmatched) ? one.files : []));
   if (together.size > 0 && unmatched.length > 0)
     for (const [mask, found] of matchPaths(images, unmatched).imagesOf) imagesOf.set(mask, found);
-  return { files, images, series, imagesOf, ambiguous };
+  return { images, series, imagesOf, ambiguous };
 }
 
-/** Returns the matches without the series that turn out to be images. */
-async function confirm(found: ReturnType<typeof matchSeries>, source: AnnotationSource): Promise<FoundMasks> {
-  const confirmed: Series[] = [];
-  for (const one of found.series) if (await areMasks(one, found, source)) confirmed.push(one);
-  return confirmed.length === found.series.length ? found : matchSeries(found.files, confirmed);
+/** Returns the images of a series' files as pairs; none unless most files have an image. */
+function pairsOf({ files }: Series, { imagesOf }: FoundMasks): { readonly image: string; readonly mask: string }[] {
+  const pairs = files.flatMap(
+    (mask) =>
+      imagesOf
+        .get(mask)
+        ?.slice(0, 1)
+        .map((image) => ({ image, mask })) ?? [],
+  );
+  return 2 * pairs.length > files.length ? pairs : [];
 }
 
 /** Number of masks whose shape is compared with their image's. */
 const comparedMasksMax = 3;
 
-async function areMasks(
-  { files, isNamed, look }: Series,
-  found: FoundMasks,
-  source: AnnotationSource,
-): Promise<boolean> {
-  const isLossless = losslessFileNames.test(files[0] as string);
-  const looksLikeMasks = look > looks.unknown || (look === looks.unknown && isLossless);
-  if (isNamed && looksLikeMasks && isLossless) return true;
-  const matched = files.filter((file) => found.imagesOf.has(file));
-  if (2 * matched.length <= files.length) return false;
-  const imageOf = (mask: string): string => found.imagesOf.get(mask)?.[0] as string;
-  if (isNamed) return looksLikeMasks || matched.every((mask) => isDerivedFrom(imageOf(mask), mask, source));
-  const sizeOf = (file: string) => source.of.sizeOf?.(path.join(source.root, file));
-  const fitting = evenly(matched, comparedMasksMax).map(async (mask) => {
-    const [maskSize, imageSize] = [await sizeOf(mask), await sizeOf(imageOf(mask))];
+/** Whether most files of a series have an image of the same shape. */
+async function fitsImages(series: Series, found: FoundMasks, { root, of }: AnnotationSource): Promise<boolean> {
+  const fitting = evenly(pairsOf(series, found), comparedMasksMax).map(async ({ image, mask }) => {
+    const [maskSize, imageSize] = await Promise.all([mask, image].map((file) => of.sizeOf?.(path.join(root, file))));
     return maskSize && imageSize && hasAspectOfImage(maskSize, imageSize);
   });
   return 2 * (await Promise.all(fitting)).filter(Boolean).length > fitting.length;
+}
+
+/** Whether files that are called masks are masks, and not a class such as with_mask/. */
+function isNameCredible(
+  series: Series,
+  found: FoundMasks,
+  { source, standsOut }: { readonly source: AnnotationSource; readonly standsOut: (series: Series) => boolean },
+): boolean {
+  const { files, look } = series;
+  if (look !== looks.photo && losslessFileNames.test(files[0] as string)) {
+    // Such masks need no image, because the reader reports the ones that lack it.
+    const classes = new Set(found.images.filter(isInClassFolder).map((image) => image.split('/')[0]));
+    const areAmbiguous = files.every((file) => found.ambiguous.has(file));
+    if (source.wanted === 'masks' || classes.size === 0) return true;
+    if (standsOut(series) && (classes.size === 1 || areAmbiguous)) return true;
+  }
+  const pairs = pairsOf(series, found);
+  return (
+    pairs.length > 0 && (standsOut(series) || pairs.every(({ image, mask }) => isDerivedFrom(image, mask, source)))
+  );
 }
 
 /**
