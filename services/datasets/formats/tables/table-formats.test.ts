@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
@@ -245,4 +246,13 @@ test('-1 is refused in indicator columns and in multi-hot vectors', async (conte
     indexFiles(context, 'textTagging', { 'a.jsonl': vectors }, strict),
     /a\.jsonl:2: found \[-1,1,0\]/,
   );
+});
+
+test('each text keeps its own digest when the tables of the splits are merged', async (context) => {
+  const tableOf = (split: string, count: number) =>
+    ['text,label', ...Array.from({ length: count }, (_, i) => `${split} text ${i},${i % 2}`)].join('\n');
+  const files = { 'test.csv': tableOf('test', 4), 'train.csv': tableOf('train', 8), 'val.csv': tableOf('val', 4) };
+  const { manifest } = await indexFiles(context, 'textClassification', files);
+  const expected = createHash('sha256').update('test text 0').digest('hex');
+  assert.ok(expected.startsWith(manifest.sets.test.contents?.at(0) as string));
 });

@@ -77,15 +77,13 @@ async function readTables(found: FoundTables, dataPath: DataPath, options: Folde
     return training;
   };
   const parts: ListingPart[] = [];
-  // The first table that is read provides the summary of the dataset.
-  const main = mainTable(tables);
-  for (const table of tables.toSorted((a, b) => Number(b === main) - Number(a === main))) {
-    const { file, name, set, options: own } = table;
+  // The digests of extracted samples are stored by position, so the parts must stay in the order of reading.
+  for (const { file, name, set, options: own } of tables) {
     const prefix = `${path.basename(name)}:`;
     const idOf = (id: string): string => `${name}:${id.startsWith(prefix) ? id.slice(prefix.length) : id}`;
     const listing = await readSampleTable(file, field, { ...own, trainingLabels });
     for (const sample of listing.samples) accountForOwnSplit({ file, set }, sample.set, ledger);
-    parts[tables.indexOf(table)] = { name, set, idOf, listing };
+    parts.push({ name, set, idOf, listing });
   }
   const isPathList = ({ name }: SplitFile) => found.joined.some((one) => one.name === name && one.table.hasOnlyPaths);
   if (tables.some(isPathList)) for (const { listing } of parts) labelByFolders(listing.samples);
@@ -115,7 +113,8 @@ async function labeledTables(found: FoundTables, field: string, options: FolderO
     if (answers && (await tryTable(answers.file, field, own))) labeled.set(answers.name, { ...answers, options: own });
     else skipTestSet(table, found, options);
   }
-  return [...labeled.values()];
+  // The first table provides the summary of the dataset, for which the answers are least typical.
+  return [...labeled.values()].sort((a, b) => Number(a.options !== options) - Number(b.options !== options));
 }
 
 /** Reports a test table without labels. The warning covers the files that the table names. */
