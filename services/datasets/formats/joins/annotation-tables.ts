@@ -10,7 +10,7 @@ import type { DataPath } from '../data-path.ts';
 import type { SplitFile } from '../records/split-files.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 import { splitInName, splitNamed, splitsOfFiles, wordsOf } from '../shared/split-names.ts';
-import { columnKey, commonColumnNames, isTimeColumn } from '../tables/column-names.ts';
+import { columnKey, commonColumnNames, timeColumns } from '../tables/column-names.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import { columnOf } from '../tables/table-columns.ts';
 import type { CsvRows } from '../tables/table-rows.ts';
@@ -80,7 +80,9 @@ export function chooseTables(
   const hasLabels = (one: AnnotationTable): boolean =>
     label === undefined ? hasLabelColumn(one) : columnOf(label, one.table.header) !== undefined;
   const confirmed = joined.filter(({ name }) => usual.some((one) => one.name === name));
-  const labeled = confirmed.filter(hasLabels);
+  // Tables with equal columns belong together, also if no column is named like a label.
+  const areAlike = new Set(confirmed.map(({ table }) => String(table.header))).size === 1;
+  const labeled = areAlike && !joined.some(hasLabels) && confirmed.length > 1 ? confirmed : confirmed.filter(hasLabels);
   if (labeled.length === 0) return withSplits(bestFamily(joined, hasLabels).map(({ name, file }) => ({ name, file })));
   // A table whose files are all missing stays, and so does a test set without labels, so that both are reported.
   const families = new Set(labeled.map(familyOf));
@@ -97,8 +99,8 @@ export function filesOfRows(
   media: MediaIndex,
 ): readonly (string | undefined)[] {
   const rows = Array.from(table.rows, ({ values }) => values);
-  const [hasTimes, split] = [table.header.some(isTimeColumn), splitInName(path.basename(name))];
-  return matchRows(media, { rows, column: files.column, hasTimes, split, isIgnored: () => false }).files;
+  const [times, split] = [timeColumns(table.header), splitInName(path.basename(name))];
+  return matchRows(media, { rows, column: files.column, times, split, isIgnored: () => false }).files;
 }
 
 /** Returns the other tables that may have the labels of a test table, such as test-answers.csv for test.json. */

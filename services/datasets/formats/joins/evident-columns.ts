@@ -5,7 +5,7 @@ import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { isSampleFile } from '../data-path.ts';
 import { areTypically } from '../shared/typical.ts';
-import { columnKey, commonColumnNames, isTimeColumn } from '../tables/column-names.ts';
+import { columnKey, commonColumnNames, isTimeColumn, timeColumns } from '../tables/column-names.ts';
 import { positionalName } from '../tables/missing-header.ts';
 import { type CsvRows, cellsOf, firstRows, type Row } from '../tables/table-rows.ts';
 import { timedLabelColumn } from '../tags/timed-labels.ts';
@@ -45,7 +45,7 @@ function bestColumn(table: CsvRows, media: MediaIndex): FileColumn | null {
   for (const naming of media.namingsFor(head.flatMap(({ values }) => values))) {
     found.push(...columnsUnder(naming, table, media));
     const filesMax = Math.min(media.files.length, head.length);
-    if (found.some(({ share, files }) => share > 0.5 && 2 * files > filesMax)) break;
+    if (found.some(({ share, files }) => share >= decidingShare || (share > 0.5 && 2 * files > filesMax))) break;
   }
   const most = Math.max(...found.map(({ files }) => files));
   const rankOf = ({ column }: FileColumn): number => nameRank(table.header[column] as string);
@@ -69,11 +69,11 @@ const rowsPerNumberMax = 4;
 
 /** Returns the columns that name most of their rows' files or, as in a partial download, most of the media. */
 function columnsUnder(naming: Naming, { header, rows }: CsvRows, media: MediaIndex): FileColumn[] {
-  const hasTimes = header.some(isTimeColumn);
+  const times = timeColumns(header);
   const labelNames = commonColumnNames('label').flat();
   const columns = [...header.entries()]
     .filter(([, name]) => !isTimeColumn(name) && !labelNames.includes(columnKey(name)))
-    .map(([column]) => ({ column, naming, hasTimes, matched: 0, numbers: 0, files: new Set<string>() }));
+    .map(([column]) => ({ column, naming, times, matched: 0, numbers: 0, files: new Set<string>() }));
   let count = 0;
   for (const { values } of rows) {
     count += 1;
@@ -89,7 +89,7 @@ function columnsUnder(naming: Naming, { header, rows }: CsvRows, media: MediaInd
     const areNumbers = 2 * numbers > matched;
     const coversMedia = 2 * size > media.files.length;
     const isPartial = coversMedia && size >= (areNumbers ? numberedFilesMin : 2);
-    const mayBeChance = areNumbers && !hasTimes && !coversMedia && matched > rowsPerNumberMax * size;
+    const mayBeChance = areNumbers && times.length === 0 && !coversMedia && matched > rowsPerNumberMax * size;
     return (2 * matched > count || isPartial) && !mayBeChance
       ? [{ column, naming, share: matched / count, files: size }]
       : [];

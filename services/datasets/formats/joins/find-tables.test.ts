@@ -84,3 +84,17 @@ test('the class list is uploaded, and applies to a single table only for a model
   assert.equal(await labelsFor('all.csv', ['cat', 'dog']), 'cat,dog');
   assert.equal(await labelsFor('.', ['0', '1']), '0,1');
 });
+
+test('tables with equal columns are read together, also with one column per label', async (context) => {
+  const tableOf = (part: readonly number[]) =>
+    csv(
+      'id,sunny,wet',
+      part.map((i) => [i, i % 2, Number(i % 3 === 0)]),
+    );
+  const files = { ...flat, 'north.csv': tableOf(ids.slice(0, 20)), 'south.csv': tableOf(ids.slice(20)) };
+  const { counts } = await indexFiles(context, 'imageTagging', files);
+  assert.equal(
+    counts.reduce((sum, count) => sum + count),
+    40,
+  );
+});

@@ -9,7 +9,7 @@ import type { ReaderOptions } from '../sample-format.ts';
 import { FilesOnDisk } from '../shared/files-on-disk.ts';
 import { splitInName, splitNamed } from '../shared/split-names.ts';
 import { spread } from '../shared/typical.ts';
-import { isTimeColumn } from '../tables/column-names.ts';
+import { timeColumns } from '../tables/column-names.ts';
 import type { CsvRows, Row } from '../tables/table-rows.ts';
 import { cellsOf } from '../tables/table-rows.ts';
 import type { DatasetFiles } from './dataset-files.ts';
@@ -66,7 +66,7 @@ export function listedFiles(
   const { files, naming, repeatsNames, ambiguity } = matchRows(table.dataset.media(of), {
     rows: rows.map(({ values }) => values),
     column,
-    hasTimes: table.header.some(isTimeColumn),
+    times: timeColumns(table.header),
     split: splitInName(path.basename(file)) ?? splitNamed(path.basename(folder)),
     isIgnored: (one) => ledger.ignore.patternOf(one) !== undefined,
   });

@@ -12,8 +12,9 @@ const cases: readonly (readonly [what: string, files: string, rows: string, expe
   ['an id with a prefix', 'v_a-b.mp4 v_c.mp4', 'a-b c', 'v_a-b.mp4 v_c.mp4'],
   ['a number with leading zeros', '007.jpg 012.jpg', '7 12', '007.jpg 012.jpg'],
   ['no numbered photo by a number', 'img_1.jpg img_2.jpg', '1 2', '- -'],
-  ['each clip of a video by its times', 'a_000000_000010.mp4 a_000010_000020.mp4', 'a,10,20 a,0.0,10.0 a,5,15', 'a_000010_000020.mp4 a_000000_000010.mp4 -', { hasTimes: true }],
-  ['an id that ends with a number', 'a_1_000030.mp4 b_000002.mp4', 'a_1,30 b,2', 'a_1_000030.mp4 b_000002.mp4', { hasTimes: true }],
+  ['each clip of a video by its times', 'a_000000_000010.mp4 a_000010_000020.mp4', 'a,10,20 a,0.0,10.0 a,5,15', 'a_000010_000020.mp4 a_000000_000010.mp4 -', { times: [1, 2] }],
+  ['an id that ends with a number', 'a_1_000030.mp4 b_000002.mp4', 'a_1,30 b,2', 'a_1_000030.mp4 b_000002.mp4', { times: [1, 2] }],
+  ['no numbered video by a cell that is not a time', 'P01_01.mp4 P01_02.mp4', 'P01,30,40,2', '-', { times: [1, 2] }],
   ['the only clip of a video, without times', 'a_000005_000015.mp4 b_000000_000010.mp4', 'a b', 'a_000005_000015.mp4 b_000000_000010.mp4'],
   ['namesakes by another cell', 'cat/1.jpg dog/1.jpg', '1,dog 1,cat', 'dog/1.jpg cat/1.jpg'],
   ['namesakes by the split of the table', 'test/1.jpg test/2.jpg test/3.jpg train/1.jpg train/2.jpg', '1 2 3', 'train/1.jpg train/2.jpg -', { split: 'train' }],
@@ -27,7 +28,7 @@ const cases: readonly (readonly [what: string, files: string, rows: string, expe
 for (const [what, files, rows, expected, table] of cases) {
   test(`a row matches ${what}`, () => {
     const cells = rows.split(' ').map((row) => row.split(','));
-    const options = { rows: cells, column: 0, hasTimes: false, split: undefined, isIgnored: () => false, ...table };
+    const options = { rows: cells, column: 0, times: [], split: undefined, isIgnored: () => false, ...table };
     const matched = matchRows(new MediaIndex(files.split(' '), anyMedia.extensions), options);
     assert.equal(matched.files.map((file) => file ?? '-').join(' '), expected);
   });

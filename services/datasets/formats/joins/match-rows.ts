@@ -15,8 +15,8 @@ export interface RowsToMatch {
   readonly rows: readonly (readonly string[])[];
   /** Index of the column that names the files. */
   readonly column: number;
-  /** Whether the table has time columns, whose values the times in a file name must equal. */
-  readonly hasTimes: boolean;
+  /** Indices of the time columns, whose values the times in a file name must equal. Without any, all cells count. */
+  readonly times: readonly number[];
   /** The split that the table is named after. */
   readonly split: SplitName | undefined;
   readonly isIgnored: (file: string) => boolean;
@@ -75,18 +75,18 @@ function bestNaming(media: MediaIndex, table: RowsToMatch) {
   return best;
 }
 
-export interface Lookup extends Pick<RowsToMatch, 'column' | 'hasTimes'> {
+export interface Lookup extends Pick<RowsToMatch, 'column' | 'times'> {
   readonly naming: Naming;
 }
 
 /** Returns the files that a row's value may name. */
 export function candidatesOf(media: MediaIndex, cells: readonly string[], lookup: Lookup): readonly string[] {
-  const { column, naming, hasTimes } = lookup;
+  const { column, naming, times } = lookup;
   const value = cells[column] ?? '';
   if (value === '') return [];
   let files = media.named(value, naming);
   if (naming === 'times')
-    files = files.length > comparedMax ** 2 ? [] : trimmedClips(media, files, { cells, value, hasTimes });
+    files = files.length > comparedMax ** 2 ? [] : trimmedClips(media, files, { cells, value, times });
   else if (files.length === 0 && /%|[0-9a-f]{8}-/.test(value))
     files =
       namesOf(value)
@@ -96,21 +96,18 @@ export function candidatesOf(media: MediaIndex, cells: readonly string[], lookup
   return files.length > comparedMax ? files : files.filter((file) => media.hasExtensionOf(file, value));
 }
 
-interface Clip extends Pick<RowsToMatch, 'hasTimes'> {
+interface Clip extends Pick<RowsToMatch, 'times'> {
   readonly cells: readonly string[];
   readonly value: string;
 }
 
 /** Returns the files whose names end with the row's times. Without time columns, a video's only clip fits too. */
-function trimmedClips(
-  media: MediaIndex,
-  files: readonly string[],
-  { cells, value, hasTimes }: Clip,
-): readonly string[] {
+function trimmedClips(media: MediaIndex, files: readonly string[], { cells, value, times }: Clip): readonly string[] {
   if (files.length === 0) return files;
-  const isListed = (time: number) => cells.includes(String(time)) || cells.some((cell) => secondsFrom(cell) === time);
+  const listed = (times.length > 0 ? times.map((index) => cells[index] ?? '') : cells).map(secondsFrom);
+  const isListed = (time: number) => listed.includes(time);
   const fitting = files.filter((file) => media.timesIn(file, value).every(isListed));
-  if (fitting.length > 0 || hasTimes || files.length > 1) return fitting;
+  if (fitting.length > 0 || times.length > 0 || files.length > 1) return fitting;
   const [start = 0, end = 0] = media.timesIn(files[0] as string, value);
   return end > start ? files : [];
 }

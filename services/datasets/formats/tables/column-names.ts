@@ -93,3 +93,16 @@ export function isTimeColumn(name: string): boolean {
   const times = [...commonColumnNames('start'), ...commonColumnNames('end')].flat();
   return times.includes(timeKey(name)) || nonSecondTimeColumns.test(columnKey(name));
 }
+
+/** Returns the indices of such columns. */
+export function timeColumns(header: readonly string[]): number[] {
+  return [...header.keys()].filter((index) => isTimeColumn(header[index] as string));
+}
+
+/**
+ * Whether a column only fills in the label column's templates. Something-Something has classes such as "Lifting
+ * [something]", and lists the placeholders and the resulting caption, which it calls label.
+ */
+export function fillsTemplate(name: string, label: string | undefined): boolean {
+  return label === 'template' && (name === 'label' || name === 'placeholders');
+}

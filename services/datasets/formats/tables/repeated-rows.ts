@@ -8,7 +8,7 @@ import type { InputLedger } from '../accounting/input-ledger.ts';
 import type { ListingPart } from '../merge-listings.ts';
 import { filterSamples } from '../shared/filter-samples.ts';
 import { areExceptions } from '../shared/typical.ts';
-import { isTimeColumn } from './column-names.ts';
+import { timeColumns } from './column-names.ts';
 import type { CsvRows, Row } from './table-rows.ts';
 
 interface RepeatOptions {
@@ -49,7 +49,7 @@ export function withoutRepeatedRows(samples: SampleList, { list, root, ledger, w
 
 /** Returns the time cells of each row, which distinguish rows even if they cannot be read as time ranges. */
 function timesByLine({ header, rows }: CsvRows): Map<number | undefined, string> {
-  const columns = [...header.keys()].filter((index) => isTimeColumn(header[index] as string));
+  const columns = timeColumns(header);
   const cells = ({ values, line }: Row) => [line, columns.map((index) => values[index]).join()] as const;
   return new Map(columns.length === 0 ? [] : Array.from(rows, cells));
 }

@@ -5,7 +5,14 @@ import path from 'node:path';
 import { CountList } from '@thaw/common/data/columns.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
-import { columnKey, commonColumnNames, groupColumnNames, isTimeColumn, type TableColumns } from './column-names.ts';
+import {
+  columnKey,
+  commonColumnNames,
+  fillsTemplate,
+  groupColumnNames,
+  isTimeColumn,
+  type TableColumns,
+} from './column-names.ts';
 import type { CsvRows } from './table-rows.ts';
 
 /** Minimum number of distinct values in a group column: one per split. */
@@ -101,7 +108,8 @@ function unassignedColumns(
 ): number[] {
   const used = new Set([file, label, id, split, stretch?.start, stretch?.end]);
   const names = new Set([...commonColumnNames('label'), ...commonColumnNames('split')].flat());
-  const isOther = (name: string): boolean => names.has(columnKey(name)) || isTimeColumn(name);
+  const isOther = (name: string): boolean =>
+    names.has(columnKey(name)) || isTimeColumn(name) || fillsTemplate(name, header[label ?? -1]);
   return [...header.keys()].filter((index) => !used.has(index) && !isOther(header[index] as string));
 }
 

@@ -9,6 +9,7 @@ import type { TableColumns } from './column-names.ts';
 import {
   columnKey,
   commonColumnNames,
+  fillsTemplate,
   groupColumnNames,
   isTimeColumn,
   nonSecondTimeColumns,
@@ -68,13 +69,12 @@ export function accountForTable(
       : undefined;
   };
   // `thaw label` writes the probability. Time and group columns have their own warnings where they matter.
-  // Something-Something fills each class template with placeholders to make a caption, which it calls label.
   const isMetadata = (name: string): boolean =>
     name === 'probability' ||
     (of.hasTimeRanges && isTimeColumn(name)) ||
     groupColumnNames.has(columnKey(name)) ||
     (!of.canBeInline && isFileProperty(name)) ||
-    (header[label ?? -1] === 'template' && ['label', 'placeholders'].includes(name)) ||
+    fillsTemplate(name, header[label ?? -1]) ||
     restatesLabel(table, name, label);
   accountForColumns(table, { file, ledger, used, isMetadata, remedyFor });
 }
