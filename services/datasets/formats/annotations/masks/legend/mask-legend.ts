@@ -135,7 +135,7 @@ function areBinary(masks: MaskLevels, top: number): boolean {
 /** White is an object if it occurs this many times more often on plain black than next to class indices. */
 const aloneRatioMin = 10;
 
-/** By convention, 255 marks unlabeled pixels next to class indices. Anywhere else, it is the brightest class. */
+/** The value 255 marks unlabeled pixels next to class indices. Anywhere else, it is the brightest class. */
 function isWhiteAClass(masks: MaskLevels): boolean {
   const withWhite = masks.filter((levels) => levels.includes(white));
   const withIndices = withWhite.filter((levels) => levels.some((level) => level > 0 && level !== white));
