@@ -6,7 +6,7 @@ import { constants } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
+import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { textOfCell } from '@thaw/common/text/csv-text.ts';
 import { type DecodeFailure, decodeText } from '@thaw/common/text/decode-text.ts';
@@ -54,7 +54,7 @@ export async function readRows({ ledger = new InputLedger(), ...source }: CsvSou
   const isParquet = parquetFileNames.test(file) && !bytes;
   const table = isParquet ? parquetRows(await readParquet(file)) : await textRows({ ...source, ledger });
   // A regression target may be declared as classes, as star ratings often are.
-  const card = bytes || source.labels === 'numbers' ? null : await findDatasetCard(file);
+  const card = bytes || labelRules(source.labels).stored === 'number' ? null : await findDatasetCard(file);
   return withoutIgnoredColumns(card ? withCardNames(table, card) : table, { file, ledger });
 }
 
