@@ -34,7 +34,10 @@ export async function prepareAgain(given: ResumeOptions, saved: SavedJob): Promi
   for (const dataRules of stored ? [undefined, ...earlierRules] : earlierRules) {
     // If the older rules reject the dataset, it has changed anyway.
     const earlier = await prepareJob({ ...options, stored, dataRules }).catch(() => null);
-    if (earlier?.jobDigest === jobDigest) return earlier;
+    if (earlier?.jobDigest === jobDigest) {
+      for (const warning of stored?.data.warnings ?? []) options.warn?.(warning);
+      return earlier;
+    }
     if (earlier?.manifest.digest === dataDigest) withSameData ??= earlier;
   }
   if (withSameData) return withSameData;

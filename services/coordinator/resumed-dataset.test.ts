@@ -26,6 +26,7 @@ import { diskBlobStore } from './adapters/blob-store.ts';
 import { saveDataset } from './output/saved-dataset.ts';
 import { readSavedJob, requireSameJob, writeSavedJob } from './output/saved-job.ts';
 import { prepareAgain } from './prepare-again.ts';
+import type { ResumeOptions } from './resumed-dataset.ts';
 
 /** Prepares a job and stores what a stopped run leaves in its output folder. */
 async function stoppedRun(folder: string, spec: Fields = {}, more: Partial<PrepareOptions> = {}) {
@@ -36,7 +37,7 @@ async function stoppedRun(folder: string, spec: Fields = {}, more: Partial<Prepa
   await writeSavedJob(out, text, begun);
   await saveDataset(out, begun);
   await diskBlobStore(resultFiles(out).blobs).put(writeManifest(begun.manifest));
-  const resume = async (changes: Partial<PrepareOptions> = {}): Promise<PreparedJob> => {
+  const resume = async (changes: Partial<ResumeOptions> = {}): Promise<PreparedJob> => {
     const saved = await readSavedJob(out);
     const again = await prepareAgain({ ...options, ...changes }, saved);
     requireSameJob(saved, again);
@@ -62,9 +63,10 @@ test('a run keeps its samples and splits after files and classes are added, with
   const { begun, resume } = await stoppedRun(folder);
   assert.deepEqual(changeWarnings(await resume()), []);
   await writeImages(path.join(folder, 'images'), { classes: ['stripes'], perClass: 10 });
-  const again = await resume();
+  const shown: string[] = [];
+  const again = await resume({ warn: (warning) => shown.push(warning) });
   assert.deepEqual([bytesOf(again), again.job, again.plan.reading], [bytesOf(begun), begun.job, begun.plan.reading]);
-  assert.equal(changeWarnings(again).length, 1);
+  assert.deepEqual([shown.length, changeWarnings(again)], [1, shown]);
 });
 
 test('a run resumes although the dataset can no longer be listed', async (context) => {

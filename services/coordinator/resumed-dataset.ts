@@ -25,6 +25,8 @@ import type { SavedJob } from './output/saved-job.ts';
 export interface ResumeOptions extends PrepareOptions {
   /** The run's output folder. */
   readonly out: string;
+  /** Shows a warning to the user who resumes the run. */
+  readonly warn?: ((message: string) => void) | undefined;
 }
 
 const field = 'spec.data.source';
