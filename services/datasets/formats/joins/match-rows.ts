@@ -105,8 +105,7 @@ interface Clip extends Pick<RowsToMatch, 'times'> {
 function trimmedClips(media: MediaIndex, files: readonly string[], { cells, value, times }: Clip): readonly string[] {
   if (files.length === 0) return files;
   const listed = (times.length > 0 ? times.map((index) => cells[index] ?? '') : cells).map(secondsFrom);
-  const isListed = (time: number) => listed.includes(time);
-  const fitting = files.filter((file) => media.timesIn(file, value).every(isListed));
+  const fitting = files.filter((file) => media.timesIn(file, value).every((time) => listed.includes(time)));
   if (fitting.length > 0 || times.length > 0 || files.length > 1) return fitting;
   const [start = 0, end = 0] = media.timesIn(files[0] as string, value);
   return end > start ? files : [];

@@ -101,10 +101,10 @@ export class MediaIndex {
 
   /** Returns the times that a file's name adds to a value. */
   timesIn(file: string, value: string): number[] {
-    return this.#stemOf(file)
-      .slice(this.#stemOf(value).length + 1)
-      .split('_')
-      .map(Number);
+    const stem = this.#stemOf(file);
+    const start = this.#stemOf(value).length + 1;
+    const next = stem.indexOf('_', start);
+    return next < 0 ? [Number(stem.slice(start))] : [Number(stem.slice(start, next)), Number(stem.slice(next + 1))];
   }
 
   /** Returns the lowercase extension of a media file's name; empty for any other name. */

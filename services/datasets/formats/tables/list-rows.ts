@@ -137,12 +137,12 @@ function requireLabel(
   { labels = 'classes', dataRules }: TableReadOptions,
 ): void {
   if (isReadBy(2, dataRules)) return;
-  const refuse = (problem: string): never => {
-    throw new ThawError('DataInvalid', `${file}:${row.line}: found the label "${label}"${problem}`);
-  };
-  if (labelRules(labels).stored === 'number' && !parseNumber(label)) refuse(notANumberText(label));
-  const why = labelRules(labels).stored === 'class' && whyNoValue(label);
-  if (why) refuse(`, ${why}; expected a class in every row: fix the cell, or delete the row`);
+  const { stored } = labelRules(labels);
+  const why = stored === 'class' && whyNoValue(label);
+  const problem = why
+    ? `, ${why}; expected a class in every row: fix the cell, or delete the row`
+    : stored === 'number' && !parseNumber(label) && notANumberText(label);
+  if (problem) throw new ThawError('DataInvalid', `${file}:${row.line}: found the label "${label}"${problem}`);
 }
 
 /** Returns the fallback id of a row: its file name and line. */
