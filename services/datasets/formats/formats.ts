@@ -127,7 +127,7 @@ export async function findData(given: DataPath, options: SampleReadOptions): Pro
   const kind = labelRules(options.labels).title;
   const expected =
     known.length > 1 && !supportsTables(options.labels) ? `${kind} in one of these formats: ${titles}` : titles;
-  const hint = options.labels === 'moments' && !dataPath.isFile ? '; use the annotation file as the source' : '';
+  const hint = known.includes(segmentTable) && !dataPath.isFile ? '; use the annotation file as the source' : '';
   throw new ThawError('DataInvalid', `${dataPath.field}: ${folder}: found ${found}; expected ${expected}${hint}`);
 }
 

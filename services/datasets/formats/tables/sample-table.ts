@@ -73,7 +73,7 @@ export async function readSampleTable(file: string, field: string, given: TableR
   if (group !== undefined && columns.split !== undefined) requireWholeGroups(samples);
   samples.labelForm = list.labelForm;
   // A model that was trained on a dataset's folder has the names from its class list.
-  if (modelClasses && hasLocalFiles && !given.dataset)
+  if (modelClasses?.length && hasLocalFiles && !given.dataset)
     await nameClasses(samples, { dataset, ledger, modelClasses, column: header[columns.label ?? -1] ?? '' });
   const warnings = [...notices, ...columnWarnings];
   const arePairs = columns.textPair === undefined ? undefined : true;
