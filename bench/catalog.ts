@@ -338,6 +338,11 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       options: { images: '1000000' },
       load: async () => (await import('./data/large-set.ts')).benchLargeSet,
     },
+    'joined-clips': {
+      summary: 'Indexing a table of 250,000 clips vs. class folders',
+      options: { images: '250000 (clips)', passes: '3' },
+      load: async () => (await import('./data/joined-clips.ts')).benchJoinedClips,
+    },
     downloads: {
       summary: 'Share of a remote dataset that each trainer reads',
       options: { members: '1,2,4' },

@@ -9,6 +9,7 @@ import type { ControlPlaneResult } from '../../../bench/coordination/control-pla
 import type { GoodputResult } from '../../../bench/coordination/goodput.ts';
 import type { OutageResult } from '../../../bench/coordination/outage.ts';
 import type { SwitchResult } from '../../../bench/coordination/switch.ts';
+import type { JoinedClipsResult } from '../../../bench/data/joined-clips.ts';
 import type { LargeSetResult } from '../../../bench/data/large-set.ts';
 import type { EngineResult } from '../../../bench/engine/engines.ts';
 import type { ProductsResult } from '../../../bench/engine/products.ts';
@@ -246,6 +247,15 @@ const tables = {
       seconds(taken),
       processes.map(({ role, cpuSeconds }) => `${role} ${seconds(cpuSeconds)}`).join(', '),
       `${Math.round(Math.max(...processes.map(({ peakMegabytes }) => peakMegabytes)))} MB`,
+    ],
+  ),
+  'joined-clips': each<JoinedClipsResult>(
+    ['', 'class folders', 'table', 'ratio'],
+    ({ what, clips, folderSeconds, tableSeconds }) => [
+      `${what} (${clips.toLocaleString('en')} clips)`,
+      seconds(folderSeconds),
+      seconds(tableSeconds),
+      twoDecimals(tableSeconds / folderSeconds),
     ],
   ),
   forgetting: {
