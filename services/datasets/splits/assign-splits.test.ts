@@ -123,12 +123,12 @@ test('likely groups stay whole when the missing split is taken, and no training 
   assert.deepEqual(countsOf(assignSplits(untrained, { split, of: anySample }).sets), [0, 4, 4]);
 });
 
-test('data with a training set alone gets no other', () => {
+test('data with a training set alone is split by hash', () => {
   const { sets, warnings } = assignSplits(
     samples(20, () => ({ set: 'train' })),
     { split, of: anySample },
   );
-  assert.deepEqual([countsOf(sets), warnings], [[20, 0, 0], []]);
+  assert.deepEqual([countsOf(sets), warnings], [[12, 4, 4], []]);
 });
 
 test('in a stable split, a sample stays in the created split whatever is added', () => {
@@ -178,7 +178,7 @@ test('questions about one text move into the first split that has one of them', 
 const inFold = (number: number, of: number) => ({ ...split, fold: { number, of } });
 
 test('samples that have their splits are rejected for cross-validation, with what to change', () => {
-  const list = samples(8, () => ({ set: 'train' }));
+  const list = samples(8, (i) => ({ set: i < 6 ? 'train' : 'test' }));
   const divide = () => assignSplits(list, { split: inFold(1, 2), of: anySample });
   assert.throws(divide, {
     code: 'DataInvalid',

@@ -207,8 +207,13 @@ function groupLeakageWarnings(samples: SampleList, sets: readonly SplitName[], g
 
 /** Whether the samples have predefined splits. A table defines the split of every sample or of none. */
 function arePresplit(samples: SampleList): boolean {
-  for (const { set } of samples) if (set === undefined) return false;
-  return true;
+  let hasHeldOut = false;
+  for (const { set } of samples) {
+    if (set === undefined) return false;
+    hasHeldOut ||= set !== 'train';
+  }
+  // The table of a training set may have a split column with only that value.
+  return hasHeldOut;
 }
 
 interface Labeled {

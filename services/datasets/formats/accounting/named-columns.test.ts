@@ -20,6 +20,13 @@ test('column names are an error for class folders, and the message names an unre
   });
 });
 
+test('column names are only a warning for class folders without any table', async (context) => {
+  const { warnings } = await indexFiles(context, 'imageClassification', mediaFiles(paths), {
+    columns: { label: 'kind' },
+  });
+  assert.match(warnings.join('\n'), /^not used: data\.columns\.label\b/);
+});
+
 test('a column name that the task does not use is reported', async (context) => {
   const { warnings } = await indexFiles(context, 'imageClassification', table, {
     columns: { label: 'kind', start: 'kind' },

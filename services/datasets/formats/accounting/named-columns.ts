@@ -35,8 +35,8 @@ interface ChosenFormat {
 const tablesNamedMax = 3;
 
 /**
- * Warns about the fields of `data.columns` that a format does not use. Throws DataInvalid if the job's only source has
- * no columns at all, because the job then expects other labels than it would get.
+ * Warns about the fields of `data.columns` that a format does not use. Throws DataInvalid if the format has no columns
+ * but the dataset has tables, because the job then expects other labels than it would get.
  */
 export function unusedColumnWarnings(
   { title, roles, location, field, tables = [] }: ChosenFormat,
@@ -47,12 +47,9 @@ export function unusedColumnWarnings(
   );
   if (unused.length === 0 || mayLackNamed) return [];
   const names = unused.map((role) => `data.columns.${role}`).join(', ');
-  if (roles.length > 0 || field !== 'spec.data.source' || dataRules !== undefined)
+  if (roles.length > 0 || tables.length === 0 || field !== 'spec.data.source' || dataRules !== undefined)
     return [`not used: ${names}, because this task reads ${location} as ${title}`];
   const found = `${location} is read as ${title}, which has no columns`;
-  const remedy =
-    tables.length > 0
-      ? `no column of ${listText(tables, tablesNamedMax)} names its files; set data.source to the table, or remove data.columns`
-      : 'remove data.columns';
+  const remedy = `no column of ${listText(tables, tablesNamedMax)} names its files; set data.source to the table, or remove data.columns`;
   throw new ThawError('DataInvalid', `spec.data.columns: ${found}; ${remedy}`);
 }

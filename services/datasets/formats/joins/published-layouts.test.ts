@@ -208,3 +208,17 @@ for (const [what, name, lineOf] of [
     assert.ok('frames/100/' in labelsByFile(manifest));
   });
 }
+
+test('a test list of ids alone, next to tables without a header, is reported and not used', async (context) => {
+  const rows = (from: number, count: number) => range(count).map((i) => `${from + i};${i % 2 ? 'Wave' : 'Clap'}`);
+  const guessed = await guessFiles(context, {
+    ...mediaFiles(range(180).map((i) => `frames/${100 + Math.floor(i / 4)}/0000${(i % 4) + 1}.jpg`)),
+    'v1-train.csv': rows(100, 30).join('\n'),
+    'v1-validation.csv': rows(130, 10).join('\n'),
+    'v1-test.csv': range(5)
+      .map((i) => 140 + i)
+      .join('\n'),
+  });
+  assert.deepEqual([guessed.task, guessed.found], ['videoClassification', '40 clips in 2 classes']);
+  assert.match(guessed.warnings.join('\n'), /v1-test\.csv; a test set needs labels/);
+});

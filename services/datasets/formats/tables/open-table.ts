@@ -79,10 +79,11 @@ async function readWithNames(file: string, field: string, reading: TableReadOpti
   const needsLabels = table.hasOnlyPaths && labelRules(labels).stored === 'class';
   const given = needsLabels ? withFolderLabels({ ...parsed, file, column: 0, dataset }, reading) : parsed;
   // Names that were specified for another table leave the roles open in a table that lacks them.
+  const mayLack = (role: string): boolean =>
+    (mayLackNamed && role === 'label') || (role === 'path' && !!(mayLackNamed || table.hasOnlyPaths));
   const own: ColumnNames = Object.fromEntries(
     Object.entries(columns).filter(
-      ([role, name]) =>
-        !mayLackNamed || !['path', 'label'].includes(role) || columnOf(String(name), given.header) !== undefined,
+      ([role, name]) => !mayLack(role) || columnOf(String(name), given.header) !== undefined,
     ),
   );
   return {
