@@ -32,16 +32,16 @@ interface BucketOptions {
   readonly of: SampleFiles;
   readonly ledger: InputLedger;
   readonly dataRules: EarlierRules | undefined;
+  /** The job's `data.split.group`. */
+  readonly group?: string | undefined;
 }
 
 /** Lists the samples in class folders, which may be nested in split folders. Throws SourceNotFound or DataInvalid. */
-export async function readBucketFolder(
-  root: BucketRoot,
-  { field, of, dataRules, ledger }: BucketOptions,
-): Promise<RemoteSamples> {
+export async function readBucketFolder(root: BucketRoot, options: BucketOptions): Promise<RemoteSamples> {
+  const { field, ledger } = options;
   const all = await listingOf(root, field);
   const listing = withoutIgnoredFiles(all, ledger);
-  const listed = readClassFolders(listing, { root: root.shown, field, of, dataRules, ledger });
+  const listed = readClassFolders(listing, { ...options, root: root.shown });
   accountForFiles({ root: root.shown, files: listing.files, samples: listed.samples.files }, ledger);
   const [bytes, fileStamps]: [number[], TextList] = [[], new TextList()];
   // Samples come in the order of the files, so one pass finds them all.

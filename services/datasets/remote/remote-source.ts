@@ -63,7 +63,14 @@ export async function listRemote(spec: DataSpec, options: RemoteOptions): Promis
     { columns: spec.columns, dataRules },
   );
   fetching?.(`the listing of ${root.shown}`);
-  const { samples, warnings, bytes, looks } = await readBucketFolder(root, { field, of: spec.of, dataRules, ledger });
+  const group = spec.split.kind === 'hash' ? spec.split.group : undefined;
+  const { samples, warnings, bytes, looks } = await readBucketFolder(root, {
+    field,
+    of: spec.of,
+    dataRules,
+    ledger,
+    group,
+  });
   const looked = { bytes: Float64Array.from(bytes), looks: digestsOf(looks), isFromServer: true };
   const { shown } = root;
   return {

@@ -13,18 +13,18 @@ import { type FolderListing, isSampleFile, listingBelow } from '../data-path.ts'
 import type { SampleFormat } from '../sample-format.ts';
 import { splitFilesText } from '../shared/split-names.ts';
 import { fileKinds, noClassesError } from './file-kinds.ts';
-import { withFrameGroups } from './frame-groups.ts';
+import { sequenceWarnings, withFrameGroups } from './frame-groups.ts';
 import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
 import { folderWriter } from './write-folders.ts';
 
 export const classFolder: SampleFormat = {
   title: 'one folder per class',
   writers: [folderWriter],
-  async find(options, { of, dataRules, ledger }) {
+  async find(options, { of, dataRules, ledger, group }) {
     if (options.isFile) return null;
     const { location: root, field } = options;
     const read = async (): Promise<SampleListing> =>
-      readClassFolders(await options.listing(), { root, field, of, dataRules, ledger });
+      readClassFolders(await options.listing(), { root, field, of, dataRules, ledger, group });
     return { read, files: async () => (await read()).samples.files };
   },
 };
@@ -38,12 +38,15 @@ interface FolderOptions {
   readonly of: SampleFiles;
   readonly ledger: InputLedger;
   readonly dataRules: EarlierRules | undefined;
+  /** The job's `data.split.group`. */
+  readonly group?: string | undefined;
 }
 
 /** The samples of a listing, in its order. Frames of one video form a group. Throws DataInvalid. */
 export function readClassFolders(listing: FolderListing, options: FolderOptions): SampleListing {
   const found = readClasses(listing, options);
-  return { ...found, samples: withFrameGroups(found.samples, options.root) };
+  const samples = withFrameGroups(found.samples, options.root);
+  return { samples, warnings: [...found.warnings, ...(options.group ? [] : sequenceWarnings(samples))] };
 }
 
 function readClasses(listing: FolderListing, { root, field, of, dataRules, ledger }: FolderOptions): SampleListing {

@@ -77,6 +77,16 @@ for (const name of [inFolders, inNames]) {
   });
 }
 
+test('numbered sequences that may be frames cause a warning, unless the job disables grouping', async (context) => {
+  const warningsOf = async (name: Naming, data = {}) =>
+    (await indexFiles(context, 'imageClassification', dataset(name), data)).warnings;
+  const flat: Naming = (kind, video, frame) => `${kind}/video${video}_000${frame}.jpg`;
+  const nested: Naming = (kind, video, frame) => `${kind}/${'abcdefghij'[video]}/${30 + 5 * frame}.jpg`;
+  for (const name of [flat, nested]) assert.match((await warningsOf(name)).join(), /\b20 numbered sequences/);
+  assert.deepEqual(await warningsOf(flat, { split: { group: 'path' } }), []);
+  assert.deepEqual(await warningsOf((kind, video, frame) => `${kind}/IMG_${video}${frame}.jpg`), []);
+});
+
 for (const [task, name] of [
   ['videoClassification', inFolders],
   ['videoClassification', (kind, video, frame) => `${video < 8 ? 'train' : 'val'}/${inFolders(kind, video, frame)}`],

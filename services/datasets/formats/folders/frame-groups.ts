@@ -2,12 +2,15 @@
 // are often numbered too, so this needs stronger evidence than a video task does to read a folder of frames.
 
 import path from 'node:path';
-import { type FrameName, framesAmong } from '@thaw/common/data/frames/frame-names.ts';
+import { type FrameName, framesAmong, parseFrameName } from '@thaw/common/data/frames/frame-names.ts';
 import { SampleList } from '../../sample-list.ts';
+import { noGrouping } from '../../splits/likely-groups.ts';
 import { foldersIn, parentOf } from './frame-folders.ts';
 
 /** Minimum number of frames of a video. */
 const framesMin = 4;
+/** Minimum number of sequences per class for a warning. Fewer are usually cameras or batches of photos. */
+const sequencesMin = 5;
 /** Minimum fraction of a dataset's images that must be frames. */
 const frameFractionMin = 0.9;
 
@@ -54,6 +57,32 @@ function isWholeVideo(frames: readonly FrameName[], video: string): boolean {
   if (!/^[a-z]*[ _-]?$|frame/i.test(prefix) && !prefix.startsWith(video)) return false;
   const step = second.number - first.number;
   return first.number <= step && frames.at(-1)?.number === first.number + step * (frames.length - 1);
+}
+
+/**
+ * Warns if the images are not grouped, although each class consists of several numbered sequences. Such names do not
+ * prove that they are frames.
+ */
+export function sequenceWarnings(samples: SampleList): string[] {
+  if (samples.alike !== undefined || samples.at(0)?.set !== undefined) return [];
+  const count = { sequences: 0, frames: 0 };
+  for (const { names } of foldersIn(samples.ids)) {
+    const lengths = new Map<string | undefined, number>();
+    for (const pattern of names.map((name) => parseFrameName(name)?.pattern))
+      lengths.set(pattern, (lengths.get(pattern) ?? 0) + 1);
+    for (const [pattern, length] of lengths) {
+      if (pattern === undefined || length < framesMin) continue;
+      count.sequences += 1;
+      count.frames += length;
+    }
+  }
+  if (count.frames < frameFractionMin * samples.length || count.sequences < sequencesMin * samples.labels.length)
+    return [];
+  return [
+    `the images are ${count.sequences} numbered sequences, such as that of ${samples.ids.at(0)}; if they are frames of ` +
+      'videos, splitting them inflates the metrics: use one subfolder per video with task: videoClassification, or a ' +
+      `table with a group column; otherwise set data.split.group: ${noGrouping}`,
+  ];
 }
 
 function haveFrameNames({ ids }: SampleList): boolean {

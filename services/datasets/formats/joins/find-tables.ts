@@ -8,6 +8,7 @@ import { type DataPath, isSampleFile } from '../data-path.ts';
 import { recordFileNames } from '../records/read-records.ts';
 import { type SplitFile, splitFilesAt } from '../records/split-files.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
+import { splitNamed } from '../shared/split-names.ts';
 import { type ChosenSplit, firstAlternative } from './alternative-splits.ts';
 import { type AnnotationTable, annotationTables, chooseTables } from './annotation-tables.ts';
 import { DatasetFiles } from './dataset-files.ts';
@@ -39,8 +40,16 @@ export async function findTables(dataPath: DataPath, options: SampleReadOptions)
   if (!hasClasses || isRequested) return { ...tables, joined };
   const media = (await DatasetFiles.at(dataPath)).media(of);
   const source = table && labelSource(table, { media, hasSplits: main?.set !== undefined });
-  if (source === 'table') return { ...tables, joined };
+  if (source === 'table' || (table && isBesideClasses(table, media.files))) return { ...tables, joined };
   return { ...none, joined, ...(table && source === 'open' && { rival: table }) };
+}
+
+/** Whether a table is in a folder without media, such as annotations/, that would count as an empty class. */
+function isBesideClasses({ name }: SplitFile, media: readonly string[]): boolean {
+  const topOf = (file: string): string => file.slice(0, Math.max(0, file.indexOf('/')));
+  const folders = new Set(media.map(topOf));
+  const areSplits = folders.size > 1 && [...folders].every((folder) => splitNamed(folder));
+  return topOf(name) !== '' && !folders.has(topOf(name)) && !areSplits;
 }
 
 /** Returns the file that represents a dataset of several files. */

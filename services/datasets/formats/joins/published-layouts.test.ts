@@ -222,3 +222,16 @@ test('a test list of ids alone, next to tables without a header, is reported and
   assert.deepEqual([guessed.task, guessed.found], ['videoClassification', '40 clips in 2 classes']);
   assert.match(guessed.warnings.join('\n'), /v1-test\.csv; a test set needs labels/);
 });
+
+test('a table in its own folder is read although the class folders have the same labels', async (context) => {
+  const kind = (i: number) => (i % 2 ? 'air drumming' : 'archery');
+  const guessed = await guessFiles(context, {
+    ...mediaFiles(range(40).map((i) => `train/${kind(i).replace(' ', '_')}/clip${i}.mp4`)),
+    'lists/train.csv': csv(
+      'label,youtube_id',
+      range(41).map((i) => [kind(i), `clip${i}`]),
+    ),
+  });
+  assert.equal(guessed.found, '40 clips in 2 classes');
+  assert.match(guessed.warnings.join('\n'), /^1 of 41 .*clip40/);
+});
