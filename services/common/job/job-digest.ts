@@ -6,7 +6,12 @@ import { type Digest, digestOfJson } from '../data/digest.ts';
 import type { ResolvedJob } from './resolved-job.ts';
 
 export function jobDigest(job: ResolvedJob, digests: { readonly model: Digest; readonly data: string }): Digest {
-  return digestOfJson({ ...decisiveFields(job), digests });
+  return digestOfJson({ ...digestedFields(job), digests });
+}
+
+/** The decisive fields with the values that the digest covers. */
+export function digestedFields(job: ResolvedJob): Readonly<Record<string, unknown>> {
+  return decisiveFields({ ...job, data: { ...job.data, maxBadSamples: limitInDigests(job.data) } });
 }
 
 /** A job's new adapters, for digests. Adapters loaded from a file are already covered by the model digest. */
@@ -34,7 +39,6 @@ export function decisiveFields(job: ResolvedJob): Readonly<Record<string, unknow
     model: { ...modelRules, ...adapterRules(adapters) },
     data: {
       ...dataRules,
-      maxBadSamples: limitInDigests(data),
       split: split.kind === 'explicit' ? { kind: split.kind } : split,
     },
     train,

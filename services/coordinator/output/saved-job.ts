@@ -3,7 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { decisiveFields } from '@thaw/common/job/job-digest.ts';
+import { digestedFields } from '@thaw/common/job/job-digest.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
@@ -70,7 +70,7 @@ export function requireSameJob(saved: SavedJob, { job, jobDigest, modelDigest, m
       data: { held: saved.jobDigest, wanted: jobDigest },
     });
   };
-  const changed = firstDifference(decisiveFields(saved.resolved), decisiveFields(job));
+  const changed = firstDifference(digestedFields(saved.resolved), digestedFields(job));
   if (changed) {
     const { path, before, now } = changed;
     refuse(
