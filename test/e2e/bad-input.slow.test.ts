@@ -54,7 +54,7 @@ describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine(
     assert.equal(status, 1);
     assert.match(
       stderr,
-      /error \[TooManyBadSamples\] \d+ of \d+ train samples are unreadable; data\.maxBadSamples allows 1 %:\n\s+circle\/\d+\.png: /,
+      /error \[TooManyBadSamples\] \d+ of \d+ train samples are unreadable; data\.maxBadSamples allows 5:\n\s+circle\/\d+\.png: /,
     );
     assert.match(stderr, /No model was written/);
   });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { resolvedTinyJob } from '../../../test/support/fixtures/resolved-tiny-job.ts';
-import { decisiveFields } from './job-digest.ts';
+import { digestedFields } from './job-digest.ts';
 
 // A run resumes only with the same digest, so unused fields must not appear in it.
 test("a job's digest covers only the fields that it uses", () => {
@@ -17,14 +17,14 @@ test("a job's digest covers only the fields that it uses", () => {
     stages: plain.stages,
     ...{ threads: 3, engine: 'tensorflow', weights: 'best', metric: 'accuracy' },
   };
-  assert.deepEqual(decisiveFields(plain), expected);
+  assert.deepEqual(digestedFields(plain), expected);
 
   const more = {
     trainers: { threads: 3, products: 'bfloat16' },
     output: { calibrate: 'temperature' },
     retention: { source: 'file:old' },
   };
-  assert.deepEqual(decisiveFields(resolvedTinyJob({ spec: more })), {
+  assert.deepEqual(digestedFields(resolvedTinyJob({ spec: more })), {
     ...expected,
     products: 'bfloat16',
     calibrate: 'temperature',
