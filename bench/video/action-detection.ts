@@ -21,7 +21,7 @@ import { filmFeatures } from './video-features.ts';
 
 const seeds = [7, 8];
 /** Tolerance between the report's metric and the evaluator's on whole videos, where no segment is lost at a cut. */
-const reportedGapMax = 0.03;
+const reportedGapMax = 0.01;
 
 /** Mean average precision at temporal IoU 0.3, 0.4 … 0.7, for each seed. */
 type Precisions = readonly (readonly number[])[];
@@ -63,10 +63,9 @@ export async function benchActionDetection(
       return precisions;
     };
     const trained = trainAll(experiment);
-    const [reported, thaw, predicted, windows, ...actionFormer] = await Promise.all([
+    const [reported, thaw, windows, ...actionFormer] = await Promise.all([
       trained,
-      trained.then(() => judge('byClass', seeds)),
-      trained.then(() => judge('predicted', seeds)),
+      trained.then(() => judge('thaw', seeds)),
       judge('windows', seeds.slice(0, 1)),
       ...seeds.map((seed) => judge('actionFormer', [seed])),
     ]);
@@ -78,8 +77,7 @@ export async function benchActionDetection(
     assert.ok(meanOf(thaw.flat()) > meanOf(windows.flat()), 'expected a higher mAP than the per-window classifier');
     return [
       { method: 'ActionFormer', precisions: actionFormer.flat() },
-      { method: 'Thaw', precisions: thaw },
-      { method: '`thaw predict`, with class-agnostic NMS', precisions: predicted },
+      { method: '`thaw predict --score 0`', precisions: thaw },
       { method: 'Classifying each two-second window', precisions: windows },
     ];
   });
@@ -121,7 +119,7 @@ async function trainAndAsk({ folder, prepared, features }: Experiment, seed: num
   assert.equal(dataDigest, prepared.manifest.digest, 'expected the same splits for each seed');
   const momentsIn = await features.finder(out);
   const answers = await Promise.all(
-    filmsOf(prepared, 'test').map(async (file) => ({ file, ...(await momentsIn(file)) })),
+    filmsOf(prepared, 'test').map(async (file) => ({ file, predicted: await momentsIn(file) })),
   );
   await writeFile(path.join(folder, `thaw-${seed}.jsonl`), answers.map((one) => JSON.stringify(one)).join('\n'));
   const [first] = answers;

@@ -65,13 +65,13 @@ class Films:
         return evaluator.wrapper_compute_average_precision(table).mean(axis=1).tolist()
 
 
-def of_thaw(films, answers_file, field):
+def of_thaw(films, answers_file):
     with open(answers_file) as lines:
         answers = [json.loads(line) for line in lines]
     found = [
         (os.path.basename(answer["file"]), one["start"], one["end"], films.classes.index(one["class"]), one["score"])
         for answer in answers
-        for one in answer[field]
+        for one in answer["predicted"]
     ]
     return films.precisions("test", found)
 
@@ -182,8 +182,7 @@ def main(options):
     films, seeds = prepare(options), options["seeds"]
     answers = os.path.join(options["folder"], "thaw-{}.jsonl")
     methods = {
-        "byClass": lambda seed: of_thaw(films, answers.format(seed), "byClass"),
-        "predicted": lambda seed: of_thaw(films, answers.format(seed), "predicted"),
+        "thaw": lambda seed: of_thaw(films, answers.format(seed)),
         "actionFormer": lambda seed: of_actionformer(films, options["checkout"], seed),
         "windows": lambda seed: of_windows(films),
     }

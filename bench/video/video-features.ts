@@ -9,8 +9,6 @@ import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { PredictedSegment } from '@thaw/common/objectives/action-detection/action-segment.ts';
-import { decodeSegments } from '@thaw/common/objectives/action-detection/targets.ts';
-import { gridOf } from '@thaw/common/objectives/grid-of.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
 import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
@@ -26,15 +24,8 @@ export interface FilmFeatures {
   readonly windowing: Windowing;
   /** The features of each window, [positions, channels], by the absolute path of the video. */
   readonly films: ReadonlyMap<string, readonly Float32Array[]>;
-  /** Detects action segments with the trained model in a folder, without decoding the video again. */
-  finder(out: string): Promise<(file: string) => Promise<FoundInFilm>>;
-}
-
-export interface FoundInFilm {
-  /** Per-class detections, as in a run's test and in ActionFormer. */
-  readonly byClass: readonly PredictedSegment[];
-  /** The output of `thaw predict OUT FILE --score 0`: one action at a time. */
-  readonly predicted: readonly PredictedSegment[];
+  /** Computes the output of `thaw predict OUT FILE --score 0`, without decoding the video again. */
+  finder(out: string): Promise<(file: string) => Promise<readonly PredictedSegment[]>>;
 }
 
 /** Call once per process. */
@@ -69,14 +60,7 @@ export async function filmFeatures(prepared: PreparedJob, cacheDirectory: string
       const features = films.get(file) ?? [];
       const outputs = predictWindows(program, { features, blockSize: blockSizeOf(graph), count: windowing.count });
       const seen = await timeContext({ ...result, windowing }, { file, outputs, scoreMin: 0 });
-      const seconds = seen.placement.width;
-      const byClass = decodeSegments(outputs, gridOf(seen.grid)).map(({ label, score, box: [start, , length] }) => {
-        return { class: labels[label] as string, score, start: start * seconds, end: (start + length) * seconds };
-      });
-      return {
-        byClass,
-        predicted: objectiveOf(job.task).predictions.format(file, outputs, labels, seen).moments ?? [],
-      };
+      return objectiveOf(job.task).predictions.format(file, outputs, labels, seen).moments ?? [];
     };
   };
   return { windowing, films, finder };

@@ -5,7 +5,7 @@ import type { Jackknife__Output } from '@thaw/proto/gen/thaw/v1/Jackknife.ts';
 import type { ChunkedVideo } from '../data/manifest.ts';
 import { jackknifeGroupsMax } from '../evaluation/evaluation-sums.ts';
 import { newTally, type Tally } from '../evaluation/totals.ts';
-import type { Accumulator, EvaluatedSample } from '../objectives/objective.ts';
+import type { Accumulator, EvaluatedSample, EvaluatedVideo } from '../objectives/objective.ts';
 import { keyedStream, permutation } from '../random/stream.ts';
 
 /** A larger split estimates its variance from a random subset, which bounds the time and the message size. */
@@ -13,6 +13,7 @@ export const jackknifeUnitsMax = 1500;
 
 export interface JackknifeTally {
   add(evaluated: EvaluatedSample): void;
+  addVideo(video: EvaluatedVideo): void;
   totals(): Jackknife__Output;
 }
 
@@ -30,15 +31,24 @@ export function jackknifeTally({ samples, videos }: TestedSplit, newAccumulator:
     for (const row of videos?.[unit]?.rows ?? [unit]) groupByRow.set(row, i % jackknifeGroupsMax);
   }
   const groups = new Map<number, { readonly tally: Tally; readonly accumulator: Accumulator; count: number }>();
+  const groupOf = (row: number) => {
+    const number = groupByRow.get(row);
+    if (number === undefined) return undefined;
+    const group = groups.get(number) ?? { tally: newTally(), accumulator: newAccumulator(), count: 0 };
+    groups.set(number, group);
+    return group;
+  };
   return {
+    addVideo(video) {
+      const group = groupOf(video.rows[0] as number);
+      group?.accumulator.addVideo?.(group.tally, video);
+    },
     add(evaluated) {
       const { sample, label, loss } = evaluated;
       // All windows of a question belong to the group of the first.
       const window = typeof label === 'object' && 'window' in label ? (label.window?.place ?? 0) : 0;
-      const number = groupByRow.get(sample - window);
-      if (number === undefined) return;
-      const group = groups.get(number) ?? { tally: newTally(), accumulator: newAccumulator(), count: 0 };
-      groups.set(number, group);
+      const group = groupOf(sample - window);
+      if (!group) return;
       group.count += 1;
       group.tally.add('loss', loss);
       group.accumulator.add(group.tally, evaluated);

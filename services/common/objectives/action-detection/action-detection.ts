@@ -11,8 +11,9 @@ import { timeText } from '../../text/number-text.ts';
 import { spatialHeadLayers } from '../convolutional-head.ts';
 import { gridOf } from '../grid-of.ts';
 import { meanPrecision } from '../object-detection/average-precision.ts';
-import { boxIouMatching, type ClassMatches, matchPredictedBoxes } from '../object-detection/detection-task.ts';
+import { boxIouMatching, matchPredictedBoxes, type SampleMatches } from '../object-detection/detection-task.ts';
 import { detectionEvaluation } from '../object-detection/evaluation.ts';
+import { detectionsMax } from '../object-detection/match-boxes.ts';
 import type { EvaluatedVideo, Objective, PredictionContext } from '../objective.ts';
 import { actionDetectionLosses } from './losses.ts';
 import { addSegmentTargets, decodeSegments, targetChannels } from './targets.ts';
@@ -57,6 +58,7 @@ export const actionDetection: Objective<Boxes> = {
     noun: 'action',
     ...boxIouMatching({ edges: 2, decode: decodeSegments, iouThresholds }),
     defaultConfidenceThreshold,
+    shrinksThreshold: true,
     matchVideo,
     averaged,
     metrics: (precisions) => ({
@@ -96,9 +98,9 @@ function averaged(precisions: readonly number[]): number[] {
 }
 
 function matchVideo(
-  { outputs, seconds, windows, windowSeconds, segments }: EvaluatedVideo,
+  { outputs, seconds, windows, windowSeconds, segments, rows }: EvaluatedVideo,
   model: OutputSpec,
-): ClassMatches[] {
+): Omit<SampleMatches, 'shown'> {
   const found = predictedSegments(outputs, {
     ...model,
     grid: { width: outputs.length / model.outputs, height: 1 },
@@ -106,10 +108,13 @@ function matchVideo(
     placement: { width: windows * windowSeconds, height: 1, map: identityAffine },
     scoreMin: 0,
   });
-  return matchPredictedBoxes(
-    found.map(({ label, score, start, end }) => ({ label, score, edges: [start, 0, end, 1], isIgnored: false })),
-    segments,
-  );
+  const boxes = found.map(({ label, score, start, end }) => {
+    return { label, score, edges: [start, 0, end, 1] as const, isIgnored: false };
+  });
+  return {
+    classes: matchPredictedBoxes(boxes, segments, { at: iouThresholds, limit: detectionsMax * rows.length }),
+    predicted: () => matchPredictedBoxes(boxes, segments),
+  };
 }
 
 /**
@@ -121,7 +126,7 @@ function predictedSegments(
   { grid, size, placement, scoreMin = defaultConfidenceThreshold }: PredictionContext,
 ) {
   const seconds = (share: number): number => Math.round(100 * Math.min(size.width, share * placement.width)) / 100;
-  return decodeSegments(outputs, gridOf(grid), true)
+  return decodeSegments(outputs, gridOf(grid))
     .filter(({ score }) => score >= scoreMin)
     .map(({ label, score, box: [start, , length] }) => {
       return { label, score, start: seconds(start), end: seconds(start + length) };

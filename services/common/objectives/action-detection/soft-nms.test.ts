@@ -4,15 +4,15 @@ import { fc } from '../../../../test/support/fast-check.ts';
 import { type Candidate, scoreMin, softNms } from './soft-nms.ts';
 
 /** Reference Soft-NMS, as published: repeatedly takes the global maximum. */
-function slowly(candidates: readonly Candidate[], isOneThing: boolean): Candidate[] {
+function slowly(candidates: readonly Candidate[]): Candidate[] {
   const [best, ...others] = candidates.filter(({ score }) => score >= scoreMin).sort((a, b) => b.score - a.score);
   if (!best) return [];
   const lowered = others.map((one) => {
     const both = Math.max(0, Math.min(one.end, best.end) - Math.max(one.start, best.start));
     const share = both / (one.end - one.start + best.end - best.start - both);
-    return isOneThing || one.label === best.label ? { ...one, score: one.score * Math.exp(-(share ** 2) / 0.3) } : one;
+    return one.label === best.label ? { ...one, score: one.score * Math.exp(-(share ** 2) / 0.3) } : one;
   });
-  return [best, ...slowly(lowered, isOneThing)];
+  return [best, ...slowly(lowered)];
 }
 
 const candidates = fc
@@ -34,8 +34,8 @@ const candidates = fc
 test('local Soft-NMS equals the all-pairs reference', () => {
   const rounded = (all: readonly Candidate[]) => all.map((one) => ({ ...one, score: one.score.toFixed(9) }));
   fc.assert(
-    fc.property(candidates, fc.boolean(), (all, isOneThing) => {
-      assert.deepEqual(rounded(softNms(all, isOneThing)), rounded(slowly(all, isOneThing)));
+    fc.property(candidates, (all) => {
+      assert.deepEqual(rounded(softNms(all)), rounded(slowly(all)));
     }),
     { seed: 5, numRuns: 200 },
   );

@@ -13,14 +13,11 @@ export const scoreMin = 0.02;
 /** The Gaussian decay parameter. Smaller values suppress more strongly. */
 const sigma = 0.3;
 
-/**
- * Returns the surviving segments with their decayed scores, in descending order. With `isClassAgnostic`, segments of
- * different classes also suppress each other.
- */
-export function softNms(candidates: readonly Candidate[], isClassAgnostic: boolean): Candidate[] {
+/** Returns the surviving segments with their decayed scores, in descending order. Classes do not suppress each other. */
+export function softNms(candidates: readonly Candidate[]): Candidate[] {
   const all = candidates.toSorted((a, b) => a.start - b.start);
   const scores = Float64Array.from(all, ({ score }) => score);
-  const neighborsOf = overlapFinder(all, isClassAgnostic);
+  const neighborsOf = overlapFinder(all);
   const scoreOf = (index: number): number => scores[index] as number;
   const isRemaining = (index: number): boolean => scoreOf(index) >= scoreMin;
   const kept: Candidate[] = [];
@@ -48,7 +45,7 @@ export function softNms(candidates: readonly Candidate[], isClassAgnostic: boole
 }
 
 /** Returns a function that lists the indices of a segment and those overlapping it. `all` is sorted by start. */
-function overlapFinder(all: readonly Candidate[], isClassAgnostic: boolean): (index: number) => number[] {
+function overlapFinder(all: readonly Candidate[]): (index: number) => number[] {
   let latest = Number.NEGATIVE_INFINITY;
   const latestEnds = all.map(({ end }) => {
     latest = Math.max(latest, end);
@@ -60,7 +57,7 @@ function overlapFinder(all: readonly Candidate[], isClassAgnostic: boolean): (in
     while (at > 0 && (latestEnds[at - 1] as number) > start) at -= 1;
     const neighbors: number[] = [];
     for (let one = all[at]; one && (at <= index || one.start < end); one = all[++at]) {
-      if (at === index || (one.end > start && (isClassAgnostic || one.label === label))) neighbors.push(at);
+      if (at === index || (one.end > start && one.label === label)) neighbors.push(at);
     }
     return neighbors;
   };

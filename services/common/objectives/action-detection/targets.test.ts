@@ -57,7 +57,7 @@ const apart = fc
 test('a perfect output decodes to the labeled segments', () => {
   fc.assert(
     fc.property(apart, (told) => {
-      const found = decodeSegments(learned(targetOf(told)), grid, true)
+      const found = decodeSegments(learned(targetOf(told)), grid)
         .filter(({ score }) => score > 0.5)
         .map(({ label, box: [start, , length] }) =>
           [label, 32 * start, 32 * (start + length)].map((one) => Number(one.toFixed(3))),
@@ -89,7 +89,7 @@ test('the number of segments in a long video is not capped', () => {
   const [count, places] = [5000, 8];
   const answer = new Float32Array((classes + 2) * count * places).fill(-12);
   for (let moment = 0; moment < count; moment++) answer.set([12, -12, -12, -1, -1], moment * places * (classes + 2));
-  assert.equal(decodeSegments(answer, { height: 1, width: count * places }, true).length, count);
+  assert.equal(decodeSegments(answer, { height: 1, width: count * places }).length, count);
 });
 
 test('predictions list the segments in time order', () => {

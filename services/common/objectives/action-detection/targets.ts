@@ -64,9 +64,9 @@ export function addSegmentTargets(row: Float32Array, { boxes, width }: Boxes, gr
 
 /**
  * Decodes an output, [time steps, classes + 2], to segments in descending confidence, as full-height boxes in fractions
- * of the duration. `isClassAgnostic` selects class-agnostic NMS for display; evaluation uses per-class NMS.
+ * of the duration.
  */
-export function decodeSegments(output: Float32Array, { width }: GridSize, isClassAgnostic = false): DetectedObject[] {
+export function decodeSegments(output: Float32Array, { width }: GridSize): DetectedObject[] {
   const channels = output.length / width;
   const classes = channels - 2;
   const all: Candidate[] = [];
@@ -80,7 +80,7 @@ export function decodeSegments(output: Float32Array, { width }: GridSize, isClas
       all.push({ label, score, start, end: Math.min(width, step + 0.5 + distanceAt(1)) });
     }
   }
-  return softNms(all, isClassAgnostic).map(({ label, score, start, end }) => {
+  return softNms(all).map(({ label, score, start, end }) => {
     return { label, score: Math.fround(score), box: [start / width, 0, (end - start) / width, 1] };
   });
 }

@@ -20,10 +20,12 @@ export interface DetectionTask {
   readonly iou50Index: number;
   /** The confidence threshold of a model that stores none. */
   readonly defaultConfidenceThreshold: number;
+  /** Set if that threshold suits all of the task's models, so that a small validation set should move it only partly. */
+  readonly shrinksThreshold?: true;
   /** Matches a prediction to its label. It may add task-specific metrics to `part`. */
   match(evaluated: EvaluatedSample<Boxes>, model: OutputSpec, part: Tally): SampleMatches;
-  /** Matches the output of `thaw predict` for a whole video at IoU 0.5. Absent if samples are not chunks of videos. */
-  matchVideo?(video: EvaluatedVideo, model: OutputSpec): readonly ClassMatches[];
+  /** Matches the output of `thaw predict` for a whole video. Absent if samples are not chunks of videos. */
+  matchVideo?(video: EvaluatedVideo, model: OutputSpec): Omit<SampleMatches, 'shown'>;
   /** Selects the IoU thresholds that mAP averages from one class's APs. The default is all of them. */
   averaged?(precisions: readonly number[]): readonly number[];
   /** Computes the metrics from each class's AP at each IoU threshold. */
@@ -48,7 +50,7 @@ export interface SampleMatches {
 interface BoxMatchingOptions {
   /** The number of outputs per cell in addition to the class logits. */
   readonly edges: number;
-  /** Decodes detections in descending confidence. `isClassAgnostic` selects class-agnostic NMS. */
+  /** Decodes detections in descending confidence. `isClassAgnostic` selects class-agnostic NMS, if the task has it. */
   decode(output: Float32Array, grid: GridSize, isClassAgnostic?: boolean): DetectedObject[];
   /** The IoU thresholds for matching. */
   readonly iouThresholds: readonly number[];
@@ -101,8 +103,15 @@ export function boxIouMatching({
   return { edges, iou50Index: iouThresholds.indexOf(0.5), match };
 }
 
-/** Matches any number of boxes at IoU 0.5, with the rounded coordinates that `thaw predict` prints. */
-export function matchPredictedBoxes(found: readonly PredictedBox[], truths: readonly LabeledBox[]): ClassMatches[] {
+/**
+ * Matches boxes with the rounded coordinates that `thaw predict` prints. `at` are the IoU thresholds, and `limit` is the
+ * maximum number of boxes per class.
+ */
+export function matchPredictedBoxes(
+  found: readonly PredictedBox[],
+  truths: readonly LabeledBox[],
+  { at = [0.5], limit = found.length }: { readonly at?: readonly number[]; readonly limit?: number } = {},
+): ClassMatches[] {
   const classes = 1 + [...found, ...truths].reduce((most, { label }) => Math.max(most, label), -1);
   return Array.from({ length: classes }, (_, label) => {
     const own = truths
@@ -113,7 +122,7 @@ export function matchPredictedBoxes(found: readonly PredictedBox[], truths: read
       }));
     const boxes = found.filter((one) => one.label === label).map((one) => ({ score: one.score, box: printedBox(one) }));
     return {
-      found: matchBoxes(boxes, own, [0.5], boxes.length),
+      found: matchBoxes(boxes, own, at, limit),
       objects: own.filter(({ isIgnored }) => !isIgnored).length,
     };
   });

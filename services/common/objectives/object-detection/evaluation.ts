@@ -5,7 +5,7 @@ import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import type { Metrics } from '../../evaluation/measurements.ts';
 import { sparseProblem } from '../../evaluation/sparse-counts.ts';
-import { retainedSamplesProblem } from '../../evaluation/totals.ts';
+import { retainedSamplesProblem, type Tally } from '../../evaluation/totals.ts';
 import type { Boxes } from '../../labels/label.ts';
 import type { OutputSpec } from '../../model/output-spec.ts';
 import type { Accumulator, Evaluation, EvaluationRequest, Expected } from '../objective.ts';
@@ -13,13 +13,16 @@ import { encodeRetainedAnnotations } from '../retained-annotations.ts';
 import { averagePrecisions, countBoxes, detectionCount } from './average-precision.ts';
 import type { ClassMatches, DetectionTask } from './detection-task.ts';
 import { detectionsMax } from './match-boxes.ts';
-import { countPredictions, tuneConfidenceThreshold } from './operating-point.ts';
+import { countPredictions, shrunkThreshold, tuneConfidenceThreshold } from './operating-point.ts';
 import { detectionDetails } from './test-details.ts';
 
 export function detectionEvaluation(detection: DetectionTask): Evaluation<Boxes> {
   return {
     accumulator: (request) => accumulatorOf(detection, request),
-    confidenceThreshold: { fallback: detection.defaultConfidenceThreshold, tune: tuneConfidenceThreshold },
+    confidenceThreshold: {
+      fallback: detection.defaultConfidenceThreshold,
+      tune: (sums) => thresholdOf(detection, sums),
+    },
     problem: (...found) => problemIn(detection, ...found),
     metrics: (...counted) => metricsOf(detection, ...counted),
     trivialBaseline() {
@@ -30,14 +33,22 @@ export function detectionEvaluation(detection: DetectionTask): Evaluation<Boxes>
   };
 }
 
+function thresholdOf(detection: DetectionTask, sums: Pick<EvaluationSums, 'counts'>): number | undefined {
+  const tuned = tuneConfidenceThreshold(sums);
+  return tuned && detection.shrinksThreshold
+    ? shrunkThreshold(tuned, sums, detection.defaultConfidenceThreshold)
+    : tuned;
+}
+
 function accumulatorOf(detection: DetectionTask, request: EvaluationRequest): Accumulator<Boxes> {
   const { isTest, isForThresholds, confidenceThreshold: threshold = detection.defaultConfidenceThreshold } = request;
   const needsPredictions = isTest || isForThresholds;
   const { matchVideo } = detection;
+  const isByVideo = request.isByVideo && matchVideo;
   return {
     add(part, evaluated) {
       const { classes, predicted, shown } = detection.match(evaluated, request, part);
-      for (const [label, matches] of classes.entries()) countBoxes(part, label, matches);
+      if (!isByVideo) countAll(part, classes);
       if (!needsPredictions) return;
       const predictions = predicted();
       if (!matchVideo) countPredictions(part, predictions, threshold);
@@ -52,12 +63,20 @@ function accumulatorOf(detection: DetectionTask, request: EvaluationRequest): Ac
       if (errorCount > 0) part.keep('mistakes', { ...retained, rank: errorCount });
       else if (boxes.length > 0 && !matchVideo) part.keep('correct', { ...retained, rank: 0 });
     },
-    ...(needsPredictions &&
+    ...((needsPredictions || isByVideo) &&
       matchVideo && {
-        addVideo: (part, video) => countPredictions(part, matchVideo(video, request), threshold),
+        addVideo(part, video) {
+          const { classes, predicted } = matchVideo(video, request);
+          if (isByVideo) countAll(part, classes);
+          if (needsPredictions) countPredictions(part, predicted(), threshold);
+        },
       }),
     counts: () => ({}),
   };
+}
+
+function countAll(part: Tally, classes: readonly ClassMatches[]): void {
+  for (const [label, matches] of classes.entries()) countBoxes(part, label, matches);
 }
 
 /** Counts the false negatives and false positives at IoU 0.5 and a confidence threshold. */
@@ -72,7 +91,7 @@ function mistakesIn({ found, objects }: ClassMatches, threshold: number): number
 const cellsMax = 0x3f800001;
 
 function problemIn(
-  { edges }: DetectionTask,
+  { edges, matchVideo }: DetectionTask,
   { parts }: Evaluated__Output,
   { samples, outputs }: Expected,
 ): string | null {
@@ -82,7 +101,8 @@ function problemIn(
       return problem ? [`has ${name} with ${problem}`] : [];
     })[0];
     const found = detectionCount(counts);
-    const foundAtMost = detectionsMax * count * (outputs - edges);
+    // A video belongs to the part that has its first chunk.
+    const foundAtMost = detectionsMax * (matchVideo ? samples : count) * (outputs - edges);
     const problem =
       (count > 0 && !('loss' in sums) ? 'has no sum of loss' : null) ??
       countsProblem ??

@@ -82,6 +82,20 @@ export function tuneConfidenceThreshold(sums: Counted): number | undefined {
   return roundedMedian(ranges);
 }
 
+/** The number of validation labels that weigh as much as the usual threshold. */
+const priorLabels = 20;
+
+/**
+ * Lowers a tuned threshold toward the usual one, the more the fewer labels it was tuned on. A few validation labels
+ * understate how low correct scores can be. A threshold is never raised, because a weak model would then output nothing.
+ */
+export function shrunkThreshold(tuned: number, sums: Counted, usual: number): number {
+  if (tuned <= usual) return tuned;
+  const { labeled } = predictionCounts(sums);
+  const blended = (labeled * logit(tuned) + priorLabels * logit(usual)) / (labeled + priorLabels);
+  return Math.min(tuned, Number((1 / (1 + Math.exp(-blended))).toFixed(2)));
+}
+
 /** Returns the median of descending ranges, rounded as far as it stays inside them and close to their middle. */
 function roundedMedian(ranges: readonly ThresholdRange[]): number {
   const width = ranges.reduce((sum, { low, high }) => sum + high - low, 0);

@@ -52,7 +52,10 @@ export async function evaluateParts(options: EvaluationOptions): Promise<Evaluat
   const total = [...options.parts.values()].reduce((sum, rows) => sum + rows.length, 0);
   const parts: EvaluatedPart__Output[] = [];
   const { set, temperatures, samples, program, isForThresholds, confidenceThreshold } = options;
+  // The test measures the output of `thaw predict`. Validation runs in every epoch, and chunks cost half as much.
+  const isByVideo = set === 'test' && options.videos !== undefined;
   const counting = program.counting({
+    isByVideo,
     temperatures,
     samples,
     isTest: set === 'test',
@@ -60,7 +63,7 @@ export async function evaluateParts(options: EvaluationOptions): Promise<Evaluat
     confidenceThreshold,
   });
   const jackknife = options.needsJackknife
-    ? jackknifeTally(options, () => program.counting({ temperatures: [], samples, isTest: false }))
+    ? jackknifeTally(options, () => program.counting({ temperatures: [], samples, isTest: false, isByVideo }))
     : null;
   await options.features.fill(inViews(refsOf(set, [...options.parts.values()].flat()), options.views));
   options.board.enter('evaluate', total);
@@ -124,7 +127,9 @@ async function evaluatePart(
     const own = new Set(rows);
     for (const video of options.videos?.filter((one) => own.has(one.rows[0] as number)) ?? []) {
       const outputs = await predictVideo(video, options);
-      if (outputs) counting.addVideo(tally, { ...video, outputs });
+      if (!outputs) continue;
+      counting.addVideo(tally, { ...video, outputs });
+      jackknife?.addVideo({ ...video, outputs });
     }
   }
   return { part, count, badSamples, ...tally.totals() };
