@@ -109,6 +109,11 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       },
       load: async () => (await import('./text/texts.ts')).benchTexts,
     },
+    'frozen-pass': {
+      summary: 'The frozen pass over short and long texts vs. transformers',
+      options: { datasets: 'banking,reviews' },
+      load: async () => (await import('./text/frozen-pass.ts')).benchFrozenPass,
+    },
     sweep: {
       summary: 'A sweep vs. separate runs and Optuna',
       options: { images: '500 (per digit)', networks: 'halving,grid,alone,Optuna (halving always runs)' },

@@ -59,6 +59,16 @@ def banking():
     write_texts([*sample('train.csv', train=10, valid=2), *sample('test.csv', test=10)])
 
 
+def all_banking():
+    write_texts((row['text'].strip(), row['category'], split) for split in ('train', 'test')
+                for row in csv.DictReader(open(source / 'banking_data' / f'{split}.csv', newline='')))
+
+
+def reviews():
+    files = shuffled(sorted(source.glob('aclImdb/test/*/*.txt')))
+    write_texts((file.read_text(), file.parent.name, split) for split, file in divide(files, train=800, valid=100, test=100))
+
+
 def clinc():
     data = json.load(open(source / 'data/data_small.json'))
     parts = (('train', 'train', 5), ('val', 'valid', 1), ('test', 'test', 4))

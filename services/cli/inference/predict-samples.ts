@@ -1,6 +1,7 @@
 // Runs a trained model on samples and applies the task's postprocessing. Shared by `thaw predict` and `thaw serve`.
 
 import type { CutText } from '@thaw/common/modalities/modality.ts';
+import { textsPerBatch } from '@thaw/common/model/length-buckets.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
 import type { FormattedPrediction, PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
@@ -42,7 +43,8 @@ export async function* predictSamples(
 ): AsyncGenerator<SamplePrediction> {
   const { predictions: rule } = objectiveOf(result.task);
   // Yield each long video's prediction as soon as it is ready.
-  const inputsPerRequest = modalityOf(result.task).windows ? 1 : undefined;
+  const { windows: hasWindows, canBeInline } = modalityOf(result.task);
+  const inputsPerRequest = hasWindows ? 1 : canBeInline ? textsPerBatch : undefined;
   for await (const { sample, outputs, reason, cut } of computeOutputs(
     samples,
     inference,

@@ -106,7 +106,9 @@ async function resumeSweep(out: string): Promise<SweepRecord> {
     const locations = sources.map(({ location }) => location);
     const baseDir = folderWith(locations, { baseDir: record.baseDir, out });
     // Trials that have not started yet must be comparable with the others.
-    const pinned = record.defaults === undefined && { defaults: 1, set: [...record.set, 'defaults=1'] };
+    const { defaults = 1 } = record;
+    const pin = `defaults=${defaults}`;
+    const pinned = defaults < latestDefaults && !record.set.includes(pin) && { defaults, set: [...record.set, pin] };
     return { ...record, ...pinned, baseDir, trials: retryFailedTrials(record, sweep.spec.failuresMax) };
   }
   throw new ThawError('OutputConflict', `${out} contains no sweep to resume; start over with --overwrite`);

@@ -1,9 +1,14 @@
 // Versions of the default settings. A resumed run keeps the version that it started with, and `spec.defaults` pins one.
 // The CHANGELOG lists the differences.
 
-export const latestDefaults = 2;
+export const latestDefaults = 3;
 
 /** Whether unset fields get the values of version 1. */
 export function hasFirstDefaults(job: { readonly defaults?: number | undefined }): boolean {
   return job.defaults === 1;
+}
+
+/** Whether unset fields get the values of version 3 or later. */
+export function hasThirdDefaults({ defaults = latestDefaults }: { readonly defaults?: number | undefined }): boolean {
+  return defaults >= 3;
 }

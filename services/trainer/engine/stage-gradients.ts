@@ -32,6 +32,7 @@ import type { MeasuredMoments } from './measured-moments.ts';
 import { measureMoments } from './measured-moments.ts';
 import type { StagePrefix } from './stage-prefix.ts';
 import type { DeviceTrace, Feed, TensorFunction } from './tensor-function.ts';
+import { runTrimmed, trimmedLength } from './trimmed-suffix.ts';
 
 type StageGradients = Pick<StageProgram, 'gradients' | 'gradientsOnDevice' | 'dispose'>;
 type Outputs<T> = [gradient: T, losses: T, logits: T, moments?: T];
@@ -44,7 +45,13 @@ export function stageGradients(program: Program, prefix: StagePrefix): StageGrad
     statistics,
     options: { microBatch, residency },
   } = program;
-  const general = compileGradients(program, prefix, { isFused: false });
+  const byLength = new Map<number | undefined, TensorFunction<PredictedBatch>>();
+  const general = (batch: MicroBatch): TensorFunction<PredictedBatch> => {
+    const length = trimmedLength(program, batch.length);
+    const pass = byLength.get(length) ?? compileGradients(program, prefix, { isFused: false, length });
+    byLength.set(length, pass);
+    return pass;
+  };
   const fused = statistics.entries.some(isFusable) ? compileGradients(program, prefix, { isFused: true }) : null;
   const forward = program.matcher && compileForward(program, prefix);
   const predicted = (batch: MicroBatch): PredictedBatch => ({
@@ -54,7 +61,7 @@ export function stageGradients(program: Program, prefix: StagePrefix): StageGrad
 
   const gradientsOnDevice = (batch: MicroBatch): DeviceGradient => {
     invariant(!!residency, 'this engine has no device');
-    const pass = fused && hasLeadingSamples(batch) ? fused : general;
+    const pass = fused && hasLeadingSamples(batch) ? fused : general(batch);
     const tensors = withTrainingRemedies(microBatch, () => pass.call(predicted(batch)));
     const [gradient, losses, logits, moments] = tensors as Outputs<tf.Tensor>;
     return {
@@ -70,12 +77,12 @@ export function stageGradients(program: Program, prefix: StagePrefix): StageGrad
     gradientsOnDevice,
     gradients(batch, gradient = new Float32Array(layout.length)) {
       if (residency) return download(residency.device, gradientsOnDevice(batch), layout, gradient);
-      const [, losses, outputs, moments = new Float32Array(0)] = general.run(predicted(batch), [
+      const [, losses, outputs, moments = new Float32Array(0)] = general(batch).run(predicted(batch), [
         gradient,
       ]) as Outputs<Float32Array>;
       return { gradient, ...lossSums(program, batch, { losses, outputs }), moments };
     },
-    dispose: () => disposeAll([general, fused, forward]),
+    dispose: () => disposeAll([...byLength.values(), fused, forward]),
   };
 }
 
@@ -102,7 +109,7 @@ function download(
 function compileGradients(
   program: Program,
   prefix: StagePrefix,
-  { isFused }: { readonly isFused: boolean },
+  { isFused, length }: { readonly isFused: boolean; readonly length?: number | undefined },
 ): TensorFunction<PredictedBatch> {
   const { options, layout, suffix, constants, partition, matcher } = program;
   const { graph, microBatch } = options;
@@ -139,8 +146,9 @@ function compileGradients(
         logitsOf,
         around: trace && isFused ? withFusedBatchNorm(head, program, { trace, measured, values }) : head,
       };
-      const outputs = execute(suffix, inputs, run);
-      const logits = outputs.get(graph.output) as tf.Tensor;
+      const logits = length
+        ? runTrimmed(program, { inputs, length }, run)
+        : (execute(suffix, inputs, run).get(graph.output) as tf.Tensor);
       const batch = { ...truth, outputs: logits, skeleton: program.outputSpec.skeleton };
       const perSample = perToken?.mean(tf, logits, truth) ?? program.learning.losses(tf, batch, options.loss);
       // Logits are read back only if accuracy needs them, because they are large for language models.

@@ -1,4 +1,4 @@
-// Opens a trained model for several input sizes: the training size, and longer sequences up to the model's maximum. All
+// Opens a trained model for several input sizes: the training size, and other sequence lengths up to the model's maximum. All
 // sizes share the weights.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -13,6 +13,8 @@ import type { InferenceModel } from './messages.ts';
 export interface SizedModel {
   readonly reader: RowReader;
   readonly blockSize: number;
+  /** Whether a last block is padded, so that a sample's output does not depend on the number of samples. */
+  readonly padsBlocks: boolean;
   /** The engine model for this input size. */
   readonly model: EngineModel;
   /** Returns the program for a batch of `rows` samples; by default a full block. */
@@ -24,6 +26,8 @@ export interface SizedModels {
   readonly usual: SizedModel;
   /** Whether samples may have other sizes. */
   readonly hasVariableSize: boolean;
+  /** The row sizes of the low-latency mode, in ascending order. */
+  readonly coarseSizes: readonly number[];
   /** Reads a sample as a row. Throws BadSample. */
   read(sample: Sample): Promise<FullLengthRow>;
   /** Returns the model for samples of `rowBytes` bytes. */
@@ -44,25 +48,31 @@ export async function openSizedModels(loaded: EngineModel, model: Described): Pr
   const defaultModel = sizedModel(loaded, model, {
     reader: fullLength?.sized(rowBytes).reader ?? reader,
     blockSize: blockSizeOf(graph),
+    padsBlocks: true,
   });
   const opened = new Map<number, SizedModel>([[rowBytes, defaultModel]]);
   if (!fullLength) {
     const read = async (sample: Sample): Promise<FullLengthRow> => ({
       bytes: await defaultModel.reader.read(sample, null),
     });
-    return { usual: defaultModel, hasVariableSize: false, read, sized: () => defaultModel };
+    return { usual: defaultModel, hasVariableSize: false, coarseSizes: [rowBytes], read, sized: () => defaultModel };
   }
   return {
     usual: defaultModel,
     hasVariableSize: true,
+    coarseSizes: fullLength.coarseSizes,
     read: fullLength.read,
     sized(rowBytes) {
       const found = opened.get(rowBytes);
       if (found) return found;
-      const { graph, toInput, reader } = fullLength.sized(rowBytes);
+      const { graph, toInput, reader, blockSize: own } = fullLength.sized(rowBytes);
       const [tokens = 1] = inputShapeOf(graph);
-      const blockSize = Math.max(1, Math.min(blockSizeOf(graph), Math.floor(largeTokensMax / tokens)));
-      const resized = sizedModel(loaded.onGraph(graph, toInput), model, { reader, blockSize });
+      const blockSize = own ?? Math.max(1, Math.min(blockSizeOf(graph), Math.floor(largeTokensMax / tokens)));
+      const resized = sizedModel(loaded.onGraph(graph, toInput), model, {
+        reader,
+        blockSize,
+        padsBlocks: own !== undefined,
+      });
       opened.set(rowBytes, resized);
       return resized;
     },
@@ -72,13 +82,14 @@ export async function openSizedModels(loaded: EngineModel, model: Described): Pr
 function sizedModel(
   loaded: EngineModel,
   { task, loss }: Pick<Described, 'task' | 'loss'>,
-  { reader, blockSize }: Pick<SizedModel, 'reader' | 'blockSize'>,
+  { reader, blockSize, padsBlocks }: Pick<SizedModel, 'reader' | 'blockSize' | 'padsBlocks'>,
 ): SizedModel {
   const trainable = outputWeights(loaded.graph);
   const opened = new Map<number, StageProgram>();
   return {
     reader,
     blockSize,
+    padsBlocks,
     model: loaded,
     program(rows = blockSize) {
       const found =

@@ -26,6 +26,7 @@ import { tagsOfSequence, wordSequences } from './tag-words.ts';
 import { movesSystemPrompt, templateFitter } from './template-support.ts';
 import { encodePair } from './text-pairs.ts';
 import { type ChatSettings, defaultSequenceLength, sequenceLengthMax, type TextSettings } from './text-settings.ts';
+import { trimmedToBucket } from './token-sequences.ts';
 import { openChatTokenizer, openTokenizer, padOrTruncate } from './tokenize.ts';
 import { unknownTokenWarnings } from './unknown-tokens.ts';
 
@@ -52,6 +53,8 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
   const separatorTokens = hasQuestions || arePairs ? tokenizer.between : [];
   const tokens = await chooseSequenceLength(requested, (bytes) => encode(bytes).length + separatorTokens.length);
   const keepsTokens = hasWordTokens(requested);
+  // The loss of question answering is a softmax over all positions, so it depends on the padding.
+  const hasBuckets = (requested.mayBucket && !isConcatenated && !hasQuestions) || undefined;
   const counted = { texts: 0, cutOff: 0 };
   const single: ChunkSample = (id, bytes, regions) => {
     const ids = encode(bytes);
@@ -88,10 +91,11 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
       ...(arePairs && { hasPairs: true }),
       ...(hasQuestions && { questions: { mayLack } }),
       ...(keepsTokens && { keepsTokens }),
+      ...(hasBuckets && { hasBuckets }),
     },
     key: digestOfJson([
       ...[chunkingRules, tokenizer.digest],
-      { tokens, areParts, encoding, labels, mayLack, keepsTokens, hasTypes, arePairs },
+      { tokens, areParts, encoding, labels, mayLack, keepsTokens, hasTypes, arePairs, hasBuckets },
       ...(isConcatenated ? joined.key : []),
     ]),
     vocabularyWarnings: () => unknownTokenWarnings(requested.some, read, tokenizer),
@@ -99,9 +103,9 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
     ...(hasQuestions && { classesOf: () => [] }),
     begin(set) {
       if (hasQuestions) return questionChunker({ ...asked, areJudged: set !== 'train' });
-      if (hasEntities) return tagged;
-      if (arePairs) return paired;
-      return isConcatenated ? concatenatingChunker({ ...tokenizer, ...joined, tokens, areParts, read }) : single;
+      if (isConcatenated) return concatenatingChunker({ ...tokenizer, ...joined, tokens, areParts, read });
+      const chunk = hasEntities ? tagged : arePairs ? paired : single;
+      return hasBuckets ? inBuckets(chunk) : chunk;
     },
     warnings() {
       if (hasQuestions) return questionWarnings(questions, tokens);
@@ -112,6 +116,10 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
     ...(isConcatenated &&
       continuationPrompts((bytes) => promptOf(read(bytes), { ...tokenizer, ...joined, tokens }), tokenizer)),
   };
+}
+
+function inBuckets(chunk: ChunkSample): ChunkSample {
+  return (...sample) => chunk(...sample).map((row) => ({ ...row, bytes: trimmedToBucket(row.bytes) }));
 }
 
 /** Builds prompts for a language model from the beginnings of texts. */

@@ -1,14 +1,15 @@
-// Length bucketing for inference on texts longer than the training sequence length. Short texts use the training
-// length; longer ones use doubling buckets up to the model's maximum, because padding costs as much as real tokens.
+// Reads texts for inference, also those that are longer than the training sequence length. Each is padded to the length
+// of its bucket. A model trained with `spec.defaults: 2` or lower has no buckets below its training length.
 
 import type { Graph } from '../../model/graph.ts';
+import { bucketLength, bucketOf, supportsBuckets } from '../../model/length-buckets.ts';
 import { contextLengthOf, withSequenceLength } from '../../model/sequence-length.ts';
 import type { FullLengthReader, FullLengthRow, Sample } from '../modality.ts';
 import { readText } from './read-text.ts';
 import { type WordEncoder, wordSequences } from './tag-words.ts';
 import { encodePair } from './text-pairs.ts';
 import { sequenceLengthMax, type TextSettings } from './text-settings.ts';
-import { sequenceReader, tokensInput } from './token-sequences.ts';
+import { sequenceReader, tokenBytes, tokensInput } from './token-sequences.ts';
 import { openTokenizer, padOrTruncate } from './tokenize.ts';
 
 /** Returns the maximum sequence length for inference. `tokens` is the training sequence length. */
@@ -38,25 +39,40 @@ export async function openFullLengthTexts(settings: TextSettings, graph: Graph):
     const ids = tokenizer.encode(text);
     return { ids: truncateTo(maxLength, ids, tokenizer.ends[1]), tokens: ids.length };
   };
-  const lengths = [tokens];
-  for (let length = tokens; length < maxLength; lengths.push(length)) length = Math.min(2 * length, maxLength);
+  const hasBuckets = settings.hasBuckets === true && supportsBuckets(graph);
+  const coarse = coarseLengths(hasBuckets ? coarseLengthMin : tokens, { tokens, maxLength });
+  const coarseLength = (count: number): number => coarse.find((one) => one >= count) ?? maxLength;
   const read = async ({ bytes }: Sample): Promise<FullLengthRow> => {
     const { ids, tokens: all } = encoded(readText(bytes as Uint8Array));
-    const length = lengths.find((one) => one >= ids.length) ?? maxLength;
+    const count = ids.length;
+    const length = hasBuckets ? bucketLength(count, count > tokens ? maxLength : tokens) : coarseLength(count);
     const row = new Uint8Array(padOrTruncate(ids, length).buffer);
-    return { bytes: row, ...(all > ids.length && { cut: { tokens: all, read: ids.length } }) };
+    return { bytes: row, ...(all > count && { cut: { tokens: all, read: count } }) };
   };
   return {
     read,
+    coarseSizes: coarse.map((length) => length * tokenBytes),
     sized(rowBytes) {
-      const length = { tokens: rowBytes / 4 };
+      const length = { tokens: rowBytes / tokenBytes };
+      const bucket = bucketOf(graph, length.tokens);
       return {
-        graph: length.tokens === tokens ? graph : (withSequenceLength(graph, length.tokens) as Graph),
+        graph: bucket.graph,
+        ...(hasBuckets && { blockSize: bucket.blockSize }),
         toInput: tokensInput(length),
         reader: { ...sequenceReader(length), read: async (sample) => (await read(sample)).bytes },
       };
     },
   };
+}
+
+const coarseLengthMin = 16;
+
+/** Returns lengths that double from `first` up to the training length, and from there up to the maximum. */
+function coarseLengths(first: number, { tokens, maxLength }: { tokens: number; maxLength: number }): number[] {
+  let length = Math.min(first, tokens);
+  const lengths = [length];
+  for (; length < maxLength; lengths.push(length)) length = Math.min(2 * length, length < tokens ? tokens : maxLength);
+  return lengths;
 }
 
 /** Truncates like transformers, preserving any trailing special tokens. */

@@ -4,7 +4,9 @@
 
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { Partition } from '@thaw/common/model/graph.ts';
+import { partitionIn } from '@thaw/common/model/length-buckets.ts';
 import { isPrefixOf, prefixComputes, sameBoundary } from '@thaw/common/model/stages/feature-levels.ts';
+import type { BucketModel } from '../../data/text-lengths.ts';
 import type { EngineModel, StageProgram } from '../../engine/engine.ts';
 import { nondeterminismError, sameBytes } from './determinism.ts';
 
@@ -58,6 +60,20 @@ export function prefixFeatures(options: PrefixFeaturesOptions) {
     featuresByBoundary.set(key, features as Float32Array);
     return features as Float32Array;
   };
+}
+
+export type ProbedBucket = BucketModel & { readonly input: Uint8Array };
+
+/** Checks the frozen prefix of a length bucket in the same way. `partition` is that of the full-length model. */
+export function checkBucket(bucket: ProbedBucket, partition: Partition, hasFixedPositions: boolean): void {
+  if (!prefixComputes(partition)) return;
+  const { model, blockSize } = bucket;
+  const program = model.prefixProgram({ from: null, targets: [partitionIn(bucket, partition)], blockSize });
+  try {
+    stableFeatures(program.run, bucket, hasFixedPositions ? otherNeighbors : rearranged);
+  } finally {
+    program.dispose();
+  }
 }
 
 /** Groups the boundaries that one pass can produce, deepest first. Boundaries that share no pass are omitted. */

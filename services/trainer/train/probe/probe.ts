@@ -12,6 +12,7 @@ import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import type { LabelColumn } from '@thaw/common/labels/label.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { Partition } from '@thaw/common/model/graph.ts';
+import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { type StageStatistics, stageStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
 import { stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
@@ -23,11 +24,12 @@ import type { SampleRef } from '../../cache/level.ts';
 import { weightDigests } from '../../cache/prefix-key.ts';
 import { sampleKeys } from '../../cache/sample-key.ts';
 import { labelsOf } from '../../data/labels.ts';
+import { bucketModel, distinctLengths, lengthsIn } from '../../data/text-lengths.ts';
 import type { EngineModel, MicroBatch, StageProgram } from '../../engine/engine.ts';
 import { type JobContext, programOptions } from '../stage/job-context.ts';
 import { microBatchOf } from '../stage/micro-batch.ts';
 import { computeTwice } from './determinism.ts';
-import { prefixFeatures } from './probe-prefix.ts';
+import { checkBucket, type ProbedBucket, prefixFeatures } from './probe-prefix.ts';
 
 export interface ProbeOptions {
   readonly model: EngineModel;
@@ -77,7 +79,12 @@ export async function runProbe(options: ProbeOptions): Promise<Probe> {
   let check: ((shape: StageShape) => string) | undefined;
   for (const shape of shapes) {
     if (digests.has(shape.name)) continue;
-    check ??= stageChecker(options, { refs, input: await readInput(), partitions });
+    check ??= stageChecker(options, {
+      refs,
+      input: await readInput(),
+      partitions,
+      bucket: await probedBucket(options),
+    });
     const digest = check(shape);
     digests.set(shape.name, digest);
     if (keys) cache?.keep(keys(shape.name), digest);
@@ -89,18 +96,29 @@ export async function runProbe(options: ProbeOptions): Promise<Probe> {
   return { digest, stageDigests: shapes.map(({ name }) => found.get(name) as string) };
 }
 
+/** Returns the shortest length bucket, whose programs differ most from the full-length ones; null without buckets. */
+async function probedBucket({ model, context, loadBlock }: ProbeOptions): Promise<ProbedBucket | null> {
+  const [length] = lengthsIn(context) ? distinctLengths(context) : [];
+  if (length === undefined || length === inputShapeOf(context.graph)[0]) return null;
+  const bucket = bucketModel({ model, loadBlock }, length);
+  const samples = probeSamples(context);
+  const refs = Array.from({ length: bucket.blockSize }, (_, i) => samples[i % samples.length] as SampleRef);
+  return { ...bucket, input: (await bucket.loadBlock(refs)).input };
+}
+
 interface Unchecked {
   readonly refs: readonly SampleRef[];
   /** The block of these samples. */
   readonly input: Uint8Array;
   /** The partitions of the stages that need checking. */
   readonly partitions: readonly Partition[];
+  readonly bucket: ProbedBucket | null;
 }
 
 /** Creates a function that checks a stage's program and returns its digest. */
 function stageChecker(
   { model, context, hasFixedPositions = false, tick }: ProbeOptions,
-  { refs, input, partitions }: Unchecked,
+  { refs, input, partitions, bucket }: Unchecked,
 ): (shape: StageShape) => string {
   const featuresOf = prefixFeatures({ model, partitions, input, hasFixedPositions, tick });
   return ({ trainable, microBatch, statistics }) => {
@@ -112,6 +130,7 @@ function stageChecker(
     try {
       const blockFeatures = featuresOf(program);
       hash.update(viewBytes(blockFeatures));
+      if (bucket) checkBucket(bucket, program.partition, hasFixedPositions);
       const features = withWindows(blockFeatures, { blockSize: refs.length, windows: windowsOfSample(context.graph) });
       for (const count of new Set([microBatch, Math.max(1, microBatch - 1)])) {
         hash.update(viewBytes(stableGradient(program, batchOfProbe(context, refs, features, { microBatch, count }))));

@@ -6,10 +6,8 @@ import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import {
   boundariesOfOtherJobs,
-  isPrefixOf,
   needsInputAgain,
   prefixComputes,
-  type StageCut,
   sameBoundary,
   stageCuts,
   upcomingBoundaries,
@@ -23,8 +21,8 @@ import type { Logger } from '@thaw/common/system/logger.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { hasFixedPositions, samplePositions } from '../../cache/block-positions.ts';
 import { choiceText } from '../../cache/disk/verify-rows.ts';
-import { addMemoryHits, type FeatureCounts } from '../../cache/feature-counts.ts';
-import type { FeatureSourceOptions, Route } from '../../cache/feature-options.ts';
+import { addMemoryHits, type FeatureChoice, type FeatureCounts } from '../../cache/feature-counts.ts';
+import type { FeatureSourceOptions } from '../../cache/feature-options.ts';
 import { type FeatureSource, featureSource } from '../../cache/feature-source.ts';
 import type { FeatureStore } from '../../cache/feature-store.ts';
 import { cachedInput, inputLevelName, type LoadBlock } from '../../cache/input-level.ts';
@@ -33,12 +31,15 @@ import { inputKey, prefixKey, weightDigests } from '../../cache/prefix-key.ts';
 import { windowsIn } from '../../cache/sample-windows.ts';
 import { featuresOfWindows } from '../../cache/window-features.ts';
 import type { ProgressBoard } from '../../comms/progress-board.ts';
+import { lengthsIn } from '../../data/text-lengths.ts';
 import { disposeAll } from '../../engine/device/device.ts';
-import type { EngineClass, EngineModel, PrefixProgram, StageProgram } from '../../engine/engine.ts';
+import type { EngineClass, EngineModel, StageProgram } from '../../engine/engine.ts';
 import { residentFeatures } from '../device/resident-features.ts';
 import { sampleBatches } from '../device/sample-batches.ts';
 import { probeSamples } from '../probe/probe.ts';
 import type { BatchSource } from './batch-source.ts';
+import { bucketSources } from './bucket-sources.ts';
+import { type LevelOf, routesTo } from './feature-routes.ts';
 import type { JobContext } from './job-context.ts';
 
 export interface FeatureOptions {
@@ -84,12 +85,6 @@ export interface StagePrograms {
   readonly oldTask: StageProgram | null;
 }
 
-/** A cache boundary with its level: the part of the feature cache that stores the features at that boundary. */
-interface LevelOf {
-  readonly partition: Partition;
-  readonly level: Level;
-}
-
 export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
   const { context, model, engineClass, store, reader } = options;
   const { graph, job } = context;
@@ -104,9 +99,10 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
     name: inputLevelName,
     rowBytes: reader.rowBytes,
   };
-  const positionOf = hasFixedPositions(engineClass)
-    ? samplePositions({ manifest: context.manifest, data: job.data, seed: job.train.seed }, blockSize)
-    : undefined;
+  const samples = { manifest: context.manifest, data: job.data, seed: job.train.seed };
+  const positionsIn = (size: number) => (hasFixedPositions(engineClass) ? samplePositions(samples, size) : undefined);
+  const positionOf = positionsIn(blockSize);
+  const lengthOf = lengthsIn(context);
   const { loadBlock, loadRows } = cachedInput({ ...options, level: input, blockSize });
   const readBefore = probeSamples(context);
 
@@ -143,29 +139,30 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
       ];
       const levels = levelsAt(graph, distinct(candidateBoundaries));
       const [previousTaskLevel] = oldTask && context.oldGraph ? levelsAt(context.oldGraph, [oldTask.partition]) : [];
-      store.retain(
-        [...levels, ...(previousTaskLevel ? [previousTaskLevel] : [])].map(({ level }) => level).concat(input),
-      );
-      const opened = routesTo(program, {
-        model,
-        levels,
-        toCome: [...upcomingBoundaries(cuts, index), ...otherJobBoundaries],
-      });
+      const toCome = [...upcomingBoundaries(cuts, index), ...otherJobBoundaries];
       const level = levels.find(({ partition }) => sameBoundary(partition, program.partition))?.level ?? null;
-      const source = featureSource({
-        ...options,
-        ...callbacks,
-        readBefore,
-        blockSize,
-        // Without frozen layers nothing is computed, so positions do not matter.
-        positionOf: level ? positionOf : undefined,
-        loadBlock,
-        level,
-        boundaryFloats: program.partition.boundaryFloats,
-        routes: opened.routes,
-        inputLevel: needsInputAgain(cuts, index) ? input : null,
-        onChoice: (choice) => options.log.info({ level: choice.level }, choiceText(choice)),
-      });
+      const onChoice = (choice: FeatureChoice): void => options.log.info({ level: choice.level }, choiceText(choice));
+      const shared = { ...options, ...callbacks, readBefore, loadBlock, onChoice };
+      const opened = routesTo(program, { model, blockSize, levels, toCome });
+      // Without frozen layers, the rows are token IDs, which are not worth shortening.
+      const buckets =
+        level &&
+        lengthOf &&
+        bucketSources(shared, { partition: program.partition, levels, toCome, lengthOf, positionsIn });
+      const retained = [...levels, ...(previousTaskLevel ? [previousTaskLevel] : [])].map((one) => one.level);
+      store.retain([...retained, ...(buckets?.levels ?? []), input]);
+      const source =
+        buckets?.source ??
+        featureSource({
+          ...shared,
+          blockSize,
+          // Without frozen layers nothing is computed, so positions do not matter.
+          positionOf: level ? positionOf : undefined,
+          level,
+          boundaryFloats: program.partition.boundaryFloats,
+          routes: opened.routes,
+          inputLevel: needsInputAgain(cuts, index) ? input : null,
+        });
       // The previous task's features always start from the samples, because the stage's boundaries belong to another
       // graph.
       const previousTaskSource = (one: StageProgram): FeatureSource =>
@@ -192,7 +189,7 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
         takesSamples,
         oldTask: oldTask && previousTaskSource(oldTask),
         loadBlock,
-        dispose: () => disposeAll([opened, resident]),
+        dispose: () => disposeAll([opened, buckets, resident]),
       };
     },
   };
@@ -200,78 +197,4 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
 
 function distinct(partitions: readonly Partition[]): Partition[] {
   return partitions.filter((one, i) => partitions.findIndex((other) => sameBoundary(one, other)) === i);
-}
-
-interface RouteOptions {
-  readonly model: EngineModel;
-  readonly levels: readonly LevelOf[];
-  /** Boundaries to cache for later use when a route passes them. */
-  readonly toCome: readonly StageCut['partition'][];
-}
-
-/**
- * Builds the routes to a program's boundary: from every earlier boundary, deepest first, and from the samples. A
- * route's program is compiled on first use.
- */
-function routesTo(program: StageProgram, { model, levels, toCome }: RouteOptions) {
-  const { partition } = program;
-  const intermediate = levels
-    .filter((other) => !sameBoundary(other.partition, partition) && isPrefixOf(other.partition, partition))
-    .sort((a, b) => b.partition.prefix.length - a.partition.prefix.length);
-  const opened: PrefixProgram[] = [];
-  const route = (from: LevelOf | null): Route | null => {
-    const passed = levels.filter(
-      (other) =>
-        toCome.some((wanted) => sameBoundary(wanted, other.partition)) &&
-        (from === null || (from !== other && isPrefixOf(from.partition, other.partition))),
-    );
-    return openRoute({ program, model, from, passed, opened });
-  };
-  const routes = [...intermediate, null].map(route).filter((found) => found !== null);
-  return {
-    routes,
-    dispose() {
-      for (const one of opened) one.dispose();
-    },
-  };
-}
-
-interface RouteParts {
-  readonly program: StageProgram;
-  readonly model: EngineModel;
-  /** The cached boundary that the route starts from; null starts from the samples. */
-  readonly from: LevelOf | null;
-  /** Other boundaries to output and cache in the same forward pass, where possible. */
-  readonly passed: readonly LevelOf[];
-  /** Collects the compiled programs, to be disposed with the stage's features. */
-  readonly opened: PrefixProgram[];
-}
-
-/**
- * Opens one route. It outputs only those intermediate boundaries that are bitwise identical to their own stage's
- * output. Returns null if the final boundary would not be.
- */
-function openRoute({ program, model, from, passed, opened }: RouteParts): Route | null {
-  const { partition } = program;
-  const start = from?.partition ?? null;
-  const leadsTo = (...targets: Partition[]): boolean => model.canPass({ from: start, targets });
-  if (!leadsTo(partition)) return null;
-  const passes: LevelOf[] = [];
-  for (const one of passed) {
-    if (leadsTo(partition, ...[...passes, one].map((other) => other.partition))) passes.push(one);
-  }
-  const targets = [partition, ...passes.map((one) => one.partition)];
-  let pass: PrefixProgram | null = null;
-  return {
-    from: from?.level ?? null,
-    passes: passes.map(({ level }) => level),
-    start(input) {
-      if (start === null && passes.length === 0) return program.startFeatures(input);
-      if (!pass) {
-        pass = model.prefixProgram({ from: start, targets, blockSize: blockSizeOf(model.graph) });
-        opened.push(pass);
-      }
-      return pass.start(input);
-    },
-  };
 }

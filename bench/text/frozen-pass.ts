@@ -1,0 +1,86 @@
+// The CPU time of the frozen pass over a whole text dataset with an empty cache, versus transformers with length-sorted
+// batches. Both sides use one thread and the same truncation, and tokenization is not measured. Only Thaw's time
+// includes loading the model, compiling it and writing the features to disk.
+
+import path from 'node:path';
+import { splitNames } from '@thaw/common/data/manifest.ts';
+import { writeManifest } from '@thaw/common/data/manifest-file.ts';
+import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import { prepareJob } from '@thaw/plan/prepare-job.ts';
+import { frozenFeatures } from '@thaw/trainer/inference/frozen-features.ts';
+import { ownCache } from '../../test/support/own-cache.ts';
+import { qualityPython } from '../../test/support/torch.ts';
+import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
+import { requirePython, runPeer } from '../harness/peer.ts';
+import { type DatasetSource, fetchDataset } from '../quality/datasets.ts';
+
+export interface FrozenPassResult {
+  readonly title: string;
+  readonly peer: string;
+  readonly texts: number;
+  readonly meanTokens: number;
+  readonly thawSeconds: number;
+  readonly peerSeconds: number;
+}
+
+interface PeerPass {
+  readonly seconds: number;
+  readonly meanTokens: number;
+  readonly version: string;
+}
+
+const model = 'sentence-transformers/all-MiniLM-L6-v2';
+
+const cases: Readonly<Record<string, DatasetSource & { readonly title: string }>> = {
+  banking: {
+    name: 'all_banking',
+    title: 'BANKING77',
+    repository: 'PolyAI-LDN/task-specific-datasets',
+    commit: '57ec275d8078af65b7731c2a98be812d844a6d6b',
+    paths: ['banking_data'],
+    data: 'data.csv',
+  },
+  reviews: {
+    name: 'reviews',
+    title: 'IMDb reviews (Maas et al.)',
+    repository: 'PVidyadhar/Detection-of-Fraud-apps-using-Sentiment-Analysis',
+    commit: '81406d56e9c006de30f9d50737fd66177a4a1434',
+    paths: ['aclImdb/test/pos', 'aclImdb/test/neg'],
+    data: 'data.csv',
+  },
+};
+
+export async function benchFrozenPass(options: BenchmarkOptions, print: Print): Promise<FrozenPassResult[]> {
+  const python = await requirePython(qualityPython());
+  const results: FrozenPassResult[] = [];
+  for (const [, dataset] of namedCases(cases, options.datasets)) {
+    const data = path.join(await fetchDataset(dataset, python), dataset.data);
+    await inFolder(async (folder) => {
+      const { tokens, ...thaw } = await thawPass(data, folder);
+      const peer = await runPeer<PeerPass>(python, 'text/frozen_pass.py', folder, { model, data, tokens });
+      const { seconds: peerSeconds, meanTokens, version } = peer;
+      results.push({ title: dataset.title, peer: version, meanTokens, ...thaw, peerSeconds });
+      print(JSON.stringify(results.at(-1)));
+    });
+  }
+  return results;
+}
+
+async function thawPass(data: string, folder: string) {
+  const cacheDirectory = await ownCache(path.join(folder, 'cache'));
+  const spec = { task: 'textClassification', model: `hf:${model}`, data, trainers: { threads: 1, gpus: 0 } };
+  const prepared = await prepareJob({
+    jobText: JSON.stringify(spec),
+    fileName: 'job.yaml',
+    baseDir: folder,
+    cacheDirectory,
+  });
+  const { job, graph, weights, manifest, dataRoot } = prepared;
+  const refs = splitNames.flatMap((set) => Array.from(manifest.sets[set].ids, (_, index) => ({ set, index, view: 0 })));
+  const subject = { job, graph, weights, manifest: writeManifest(manifest), dataRoot, cacheDirectory, refs };
+  const before = process.cpuUsage();
+  await frozenFeatures(subject, () => undefined);
+  const { user, system } = process.cpuUsage(before);
+  const { tokens } = job.model.preprocessing as TextSettings;
+  return { tokens, texts: refs.length, thawSeconds: (user + system) / 1e6 };
+}
