@@ -1,16 +1,15 @@
 // The CPU time of the frozen pass over a whole text dataset with an empty cache, versus transformers with length-sorted
-// batches. Both sides use one thread and the same truncation, and tokenization is not measured. Only Thaw's time
-// includes loading the model, compiling it and writing the features to disk.
+// batches. Both sides use one thread and the same truncation, and neither loading the model nor tokenization is
+// measured. Thaw's time includes compiling its programs, reading the sequences and writing the features to disk.
 
 import path from 'node:path';
 import { splitNames } from '@thaw/common/data/manifest.ts';
-import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
-import { frozenFeatures } from '@thaw/trainer/inference/frozen-features.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import { qualityPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
+import { openFeatures } from '../harness/job-features.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { type DatasetSource, fetchDataset } from '../quality/datasets.ts';
 
@@ -75,11 +74,11 @@ async function thawPass(data: string, folder: string) {
     baseDir: folder,
     cacheDirectory,
   });
-  const { job, graph, weights, manifest, dataRoot } = prepared;
+  const { job, manifest } = prepared;
   const refs = splitNames.flatMap((set) => Array.from(manifest.sets[set].ids, (_, index) => ({ set, index, view: 0 })));
-  const subject = { job, graph, weights, manifest: writeManifest(manifest), dataRoot, cacheDirectory, refs };
+  const { source } = await openFeatures(prepared, cacheDirectory);
   const before = process.cpuUsage();
-  await frozenFeatures(subject, () => undefined);
+  await source.fill(refs);
   const { user, system } = process.cpuUsage(before);
   const { tokens } = job.model.preprocessing as TextSettings;
   return { tokens, texts: refs.length, thawSeconds: (user + system) / 1e6 };

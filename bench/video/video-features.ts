@@ -5,20 +5,14 @@ import path from 'node:path';
 import { openTrainedModel } from '@thaw/cli/inference/open-trained-model.ts';
 import { timeContext } from '@thaw/cli/inference/time-context.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
-import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { PredictedSegment } from '@thaw/common/objectives/action-detection/action-segment.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
-import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
-import { openFeatureStore } from '@thaw/trainer/cache/open-store.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { windowsIn } from '@thaw/trainer/cache/sample-windows.ts';
-import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
 import { predictWindows } from '@thaw/trainer/engine/sliding-windows.ts';
-import { programOptions } from '@thaw/trainer/train/stage/job-context.ts';
-import { loadJobModel } from '@thaw/trainer/train/stage/load-job-model.ts';
-import { stageFeatures } from '@thaw/trainer/train/stage/stage-features.ts';
+import { openFeatures } from '../harness/job-features.ts';
 
 export interface FilmFeatures {
   readonly windowing: Windowing;
@@ -64,30 +58,4 @@ export async function filmFeatures(prepared: PreparedJob, cacheDirectory: string
     };
   };
   return { windowing, films, finder };
-}
-
-async function openFeatures(prepared: PreparedJob, cacheDirectory: string) {
-  const { job, graph, weights, manifest, dataRoot, stages } = prepared;
-  const shards = shardTrainSet(manifest, job.data.shards);
-  const context = { job, graph, source: weights, manifest, dataRoot, shards };
-  const network = await loadJobModel(context, {
-    onBad(samples) {
-      throw new Error(JSON.stringify(samples));
-    },
-  });
-  const counts = noFeatureCounts();
-  const log = { info: () => undefined, warn: console.error };
-  const store = openFeatureStore({ context, memoryBytes: 2 ** 30, cacheDirectory, counts, log });
-  const board = progressBoard(newBoardBuffer());
-  const trainable = (stages[0] as PreparedStage).trainable.map(({ name }) => name);
-  const options = programOptions(context, { trainable, microBatch: 1 });
-  const program = network.model.stageProgram(options);
-  const { engine } = network;
-  const { engineClass } = engine;
-  const { source } = stageFeatures({ ...network, context, engineClass, store, counts, board, log }).open(
-    { index: 0, stages: job.stages },
-    { program, oldTask: null },
-    { checkCanceled: async () => undefined, onFull: () => undefined },
-  );
-  return { source, engine, options };
 }

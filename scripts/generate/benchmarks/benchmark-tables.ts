@@ -22,6 +22,7 @@ import type { StepResult } from '../../../bench/images/step.ts';
 import type { SweepTime } from '../../../bench/images/sweep.ts';
 import type { TimeToResult } from '../../../bench/images/time-to-result.ts';
 import type { ServingResult } from '../../../bench/inference/serving.ts';
+import type { FrozenPassResult } from '../../../bench/text/frozen-pass.ts';
 import type { AccuracyResult } from '../../../bench/text/text-accuracy.ts';
 import type { TextRun, TextStep } from '../../../bench/text/texts.ts';
 import type { ClipsResult } from '../../../bench/video/clips.ts';
@@ -146,6 +147,17 @@ const tables = {
           seconds(result.torch.median / 1000),
           twoDecimals(result.ratio),
         ],
+  ),
+  'frozen-pass': each<FrozenPassResult>(
+    ['frozen pass of all-MiniLM-L6-v2, CPU time', 'texts', 'mean tokens', 'Thaw', 'transformers', 'ratio'],
+    ({ title, texts, meanTokens, thawSeconds, peerSeconds }) => [
+      title,
+      texts.toLocaleString('en'),
+      meanTokens.toFixed(0),
+      seconds(thawSeconds),
+      seconds(peerSeconds),
+      twoDecimals(thawSeconds / peerSeconds),
+    ],
   ),
   clips: each<ClipsResult>(
     ['forward pass, one 16 x 112 x 112 clip', 'frozen layers', 'unfrozen layers', 'Keras'],

@@ -20,15 +20,15 @@ function encoder(...steps: Step[]): Graph {
   return { version: graphVersion, layers: [...layers.values()], input: '0', output: `${all.length - 1}` } as Graph;
 }
 
-test('a bucket fits its text with less than 8 tokens or a quarter of padding, and is its own bucket', () => {
+test('a bucket fits its text with less than 4 tokens or a quarter of padding, and is its own bucket', () => {
   const lengths = new Set<number>();
   for (let tokens = 1; tokens <= 512; tokens++) {
     const length = bucketLength(tokens, 512);
-    assert.ok(length >= tokens && length < Math.max(tokens + 8, 1.25 * tokens), `${tokens}: ${length}`);
+    assert.ok(length >= tokens && length < Math.max(9, tokens + 4, 1.25 * tokens), `${tokens}: ${length}`);
     assert.equal(bucketLength(length, 512), length);
     lengths.add(length);
   }
-  assert.equal(lengths.size, 20);
+  assert.equal(lengths.size, 23);
   assert.deepEqual([bucketLength(0, 20), bucketLength(17, 20)], [8, 20]);
 });
 

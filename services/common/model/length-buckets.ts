@@ -8,10 +8,10 @@ import type { Graph, Partition } from './graph.ts';
 import { inputShapeOf } from './grid.ts';
 import { withSequenceLength } from './sequence-length.ts';
 
-/** Returns the bucket of a text: multiples of 8 up to 64, and then four lengths per doubling, up to `lengthMax`. */
+/** Returns the bucket of a text: multiples of 4 from 8 to 32, and then four lengths per doubling, up to `lengthMax`. */
 export function bucketLength(tokens: number, lengthMax: number): number {
-  const step = Math.max(8, 2 ** (Math.ceil(Math.log2(Math.max(tokens, 1))) - 3));
-  return Math.min(lengthMax, Math.max(1, Math.ceil(tokens / step)) * step);
+  const step = Math.max(4, 2 ** (Math.ceil(Math.log2(tokens)) - 3));
+  return Math.min(lengthMax, Math.max(8, Math.ceil(tokens / step) * step));
 }
 
 /** Number of texts that inference sorts into buckets at once. The last block of each bucket is padded. */
