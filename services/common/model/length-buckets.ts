@@ -3,7 +3,7 @@
 
 import type { Layer } from '../layers/layer.ts';
 import { elementsOf } from '../tensors/tensor.ts';
-import { blockSize, blockSizeOf } from './block-size.ts';
+import { blockSizeOf } from './block-size.ts';
 import type { Graph, Partition } from './graph.ts';
 import { inputShapeOf } from './grid.ts';
 import { withSequenceLength } from './sequence-length.ts';
@@ -35,11 +35,16 @@ export function bucketOf(graph: Graph, length: number): Bucket {
   const bucket = known.get(length) ?? {
     length,
     graph: withSequenceLength(graph, length) as Graph,
-    // An even count makes the block's tokens a multiple of the SIMD width, as blockSizeOf() does.
-    blockSize: Math.min(blockSize, 2 * Math.ceil(blockTokens / length / 2)),
+    blockSize: textsPerBlock(length),
   };
   knownBuckets.set(graph, known.set(length, bucket));
   return bucket;
+}
+
+/** The block's tokens are a multiple of the SIMD width, as with blockSizeOf(). */
+function textsPerBlock(length: number): number {
+  const multiple = length % 8 === 0 ? 2 : 4;
+  return multiple * Math.ceil(blockTokens / length / multiple);
 }
 
 /** Returns a partition of the full-length model for a bucket's model. */
