@@ -35,12 +35,12 @@ test('BERT gives the second text the second token type, and the model records th
   const prepare = await preparing(context, 'bert');
   const prepared = await prepare();
   assert.equal(await firstRow(prepared), '|.|.|');
-  assert.deepEqual(prepared.job.model.preprocessing, { tokens: 16, hasPairs: true });
+  assert.deepEqual(prepared.job.model.preprocessing, { tokens: 16, hasPairs: true, hasBuckets: true });
   const types = prepared.graph.layers.find(({ kind }) => kind === 'TokenTypes');
   assert.deepEqual([types?.config.separator, types?.weights[0]?.shape], [256, [2, 8]]);
   const alone = await prepare({ data: { source: 'file:pairs.csv', columns: { text: 'hypothesis' } } });
   assert.ok(alone.graph.layers.every(({ kind }) => kind !== 'TokenTypes'));
-  assert.deepEqual([await firstRow(alone), alone.job.model.preprocessing], ['|.|', { tokens: 16 }]);
+  assert.deepEqual([await firstRow(alone), alone.job.model.preprocessing], ['|.|', { tokens: 16, hasBuckets: true }]);
 });
 
 test('regression supports sentence pairs like classification', async (context) => {
@@ -51,7 +51,7 @@ test('regression supports sentence pairs like classification', async (context) =
     data: { source: 'file:pairs.csv', columns },
     output: { metric: 'mae' },
   });
-  assert.deepEqual([manifest.classes, job.model.preprocessing], [[], { tokens: 16, hasPairs: true }]);
+  assert.deepEqual([manifest.classes, job.model.preprocessing], [[], { tokens: 16, hasPairs: true, hasBuckets: true }]);
   assert.deepEqual(graph.layers.find(({ path }) => path === graph.output)?.outputShape, [1]);
 });
 

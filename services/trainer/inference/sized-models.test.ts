@@ -1,4 +1,4 @@
-// A trained model on texts of several sequence lengths: 16 as in training, 32, and the maximum of 48.
+// A trained model on texts of several sequence lengths: below the 16 of training, above it, and the maximum of 48.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -76,7 +76,10 @@ test('an unreadable text is reported once, and no truncation is reported if ther
   const { parts } = await runner.evaluate(labelled, (notice) => notices.push(notice));
   assert.deepEqual(
     parts.map(({ count, badSamples }) => [count, badSamples]),
-    [[1, 1]],
+    [
+      [0, 1],
+      [1, 0],
+    ],
   );
   assert.deepEqual(
     notices.filter(({ kind }) => kind !== 'progress'),

@@ -21,6 +21,8 @@ export function sequenceReader({ tokens }: Length): RowReader {
   return {
     key: JSON.stringify(['rows', tokens]),
     rowBytes: tokenBytes * tokens,
+    // Sequences are small, and concurrent reads of their file share a handle.
+    atOnce: 64,
     async read(sample) {
       const bytes = sample.bytes as Uint8Array;
       if (bytes.length >= tokenBytes * tokens) return bytes;

@@ -4,7 +4,7 @@ import type { JobContext } from './job-context.ts';
 import { microBatchOf, weightsOf } from './micro-batch.ts';
 
 const context = {
-  job: { task: 'imageClassification', train: { classWeights: [0.5, 2, 3] } },
+  job: { model: { preprocessing: {} }, task: 'imageClassification', train: { classWeights: [0.5, 2, 3] } },
   manifest: { classes: ['a', 'b', 'c'], sets: { train: { ids: ['x', 'y', 'z'], labels: [0, 1, 2] } } },
 } as unknown as JobContext;
 
