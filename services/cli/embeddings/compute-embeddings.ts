@@ -4,7 +4,6 @@
 import type { Layer } from '@thaw/common/layers/layer.ts';
 import { prefetchCapacity } from '@thaw/common/modalities/loader-layout.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import { textsPerBatch } from '@thaw/common/model/length-buckets.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
@@ -28,6 +27,8 @@ export interface EmbeddingRunOptions extends DeviceChoice {
 
 export type ChunkHandler = (samples: readonly NamedFile[], embedded: readonly Embedded[]) => Promise<void>;
 
+/** Texts per chunk. Texts are bucketed by length, and the last block of each bucket is padded. */
+const textsPerChunk = 512;
 /** Samples per chunk on a GPU, where they have fixed positions, so only large chunks fill their blocks. */
 const gpuChunkMax = 1024;
 /** Minimum number of blocks (fixed-size batches) per process, to amortize loading and compiling the model. */
@@ -52,7 +53,7 @@ export async function computeEmbeddings(
   const model = { task, graph, weights, preprocessing, loss, place, engine, gpus, cacheDirectory };
   const blockSize = blockSizeOf(graph);
   const chunkSize = Math.max(
-    modalityOf(task).canBeInline ? textsPerBatch : blockSize,
+    modalityOf(task).canBeInline ? textsPerChunk : blockSize,
     gpus > 0 ? gpuChunkSize(network) : 0,
   );
   const samplesPerProcessMin = Math.max(chunkSize, processBlocksMin * blockSize);

@@ -28,7 +28,12 @@ function batchesOf(mixup: Mixing | null) {
   const options = {
     directive: { epoch: 5, stageFirstStep: 5, epochFirstStep: 11, firstStep: 12, lastStep: 12 },
     context: {
-      job: { task: 'imageClassification', train: { seed, mixup, cutmix: null }, data: { views: 3, augment: [] } },
+      job: {
+        model: { preprocessing: {} },
+        task: 'imageClassification',
+        train: { seed, mixup, cutmix: null },
+        data: { views: 3, augment: [] },
+      },
       manifest: { sets: { train: { ids: samples.map(String), labels: samples } } },
       ...{ shards, graph: { layers: [] } },
     },

@@ -36,7 +36,11 @@ const ids = Array.from({ length: 23 }, (_, i) => `sample ${i}`);
 const labels = ids.map((_, i) => i % smallClasses);
 
 const context = {
-  job: { task: 'imageClassification', train: { seed: 3, loss: plainCrossEntropy, classWeights: [1, 2, 1, 0.5] } },
+  job: {
+    model: { preprocessing: {} },
+    task: 'imageClassification',
+    train: { seed: 3, loss: plainCrossEntropy, classWeights: [1, 2, 1, 0.5] },
+  },
   graph,
   source,
   manifest: { classes: ['a', 'b', 'c', 'd'], sets: { train: { ids, labels } } },

@@ -182,6 +182,7 @@ function aContext(options: Options): JobContext {
   const rows = Array.from({ length: 19 }, (_, i) => i);
   return {
     job: {
+      model: { preprocessing: {} },
       task: 'imageClassification',
       train: { seed, classWeights, mixup, cutmix },
       data: { views, augment: [] },
