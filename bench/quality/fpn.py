@@ -1,6 +1,6 @@
 """Semantic segmentation with a feature pyramid (FPN) on ResNet-18. All layers train for 10 epochs with a one-cycle
 schedule and random flips."""
-import json, pathlib, sys
+import json, pathlib, sys, time
 import numpy as np, timm, torch
 from PIL import Image
 from torch import nn
@@ -42,4 +42,4 @@ images, masks = load('test')
 with torch.no_grad():
     predicted = logits(images).argmax(1)
 ious = [((predicted == c) & (masks == c)).sum() / ((predicted == c) | (masks == c)).sum() for c in range(classes)]
-print(json.dumps(dict(meanIou=float(np.mean(ious)))))
+print(json.dumps(dict(meanIou=float(np.mean(ious)), cpuSeconds=round(time.process_time()))))

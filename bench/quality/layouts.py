@@ -189,6 +189,27 @@ def crops():
     target('classes.txt').write_text('background\ncrop\nweed\n')
 
 
+def streets():
+    size = (384, 288)
+    for part, counts in (('train', dict(train=32)), ('val', dict(valid=8)), ('test', dict(test=24))):
+        for split, image in divide(shuffled(sorted(source.glob(f'CamVid/{part}/*.png'))), **counts):
+            Image.open(image).resize(size, Image.BICUBIC).save(target(split, 'images', image.name))
+            mask = Image.open(source / f'CamVid/{part}annot' / image.name)
+            mask.resize(size, Image.NEAREST).save(target(split, 'masks', image.name))
+    names = 'sky building pole road pavement tree sign fence car pedestrian bicyclist other'
+    target('classes.txt').write_text(names.replace(' ', '\n') + '\n')
+
+
+def cracks():
+    from scipy.io import loadmat
+    for split, file in divide(shuffled(sorted(source.glob('groundTruth/*.mat'))), train=28, valid=6, test=24):
+        shutil.copy(source / f'image/{file.stem}.jpg', target(split, 'images', f'{file.stem}.jpg'))
+        # Segment 2 is the crack. Higher numbers are areas of road that cracks enclose.
+        mask = loadmat(file)['groundTruth']['Segmentation'][0, 0] == 2
+        Image.fromarray(mask.astype('uint8')).save(target(split, 'masks', f'{file.stem}.png'))
+    target('classes.txt').write_text('background\ncrack\n')
+
+
 out.mkdir(parents=True)
 globals()[options['layout']]()
 print('{}')

@@ -26,7 +26,7 @@ interface Measurement {
   readonly model?: string;
   /** Test metrics for each seed. */
   readonly runs: readonly Scores[];
-  /** CPU time with empty caches: of the first run, or of a recipe's feature extraction. */
+  /** CPU time with empty caches: of the first run, of a recipe's feature extraction, or of a recipe that reports it. */
   readonly cpuSeconds?: number;
 }
 
@@ -107,7 +107,10 @@ async function runDefaults({ dataset, folder, cwd }: Case, seeds: number, checko
 async function runRecipe(given: Case, python: Python, wanted?: string): Promise<Measurement> {
   const { dataset, folder, cwd } = given;
   const [script, data] = [`quality/${dataset.recipe.script}`, path.join(folder, dataset.data)];
-  if (dataset.recipe !== recipes.classes) return { runs: [await runPeer<Scores>(python, script, cwd, { data })] };
+  if (dataset.recipe !== recipes.classes) {
+    const { cpuSeconds, ...scores } = await runPeer<Scores>(python, script, cwd, { data });
+    return { runs: [scores], ...(cpuSeconds !== undefined && { cpuSeconds }) };
+  }
   const model = wanted ?? (await guessJob(data)).model;
   const { embeddings, cpuSeconds } = await embed(given, model);
   return { model, runs: [await runPeer<Scores>(python, script, cwd, { data, embeddings })], cpuSeconds };

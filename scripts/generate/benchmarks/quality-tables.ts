@@ -15,7 +15,7 @@ function scoreText({ runs }: QualityResult): string {
 
 const tables = {
   quality: {
-    header: ['dataset', 'Thaw 0.2.0', 'Thaw', 'seeds', 'recipe', 'CPU time (0.2.0, now)'],
+    header: ['dataset', 'Thaw 0.2.0', 'Thaw', 'seeds', 'recipe', 'CPU time (0.2.0, now)', 'recipe CPU time'],
     rows: (results: readonly QualityResult[]) =>
       datasets.map(({ name, title, repository, isHeldOut }) => {
         const [before, now, recipe] = ['baseline', 'thaw', 'recipe'].map((wanted) =>
@@ -29,6 +29,8 @@ const tables = {
           String(now?.runs.length ?? 0),
           score(recipe),
           [before, now].map((result) => (result ? `${result.cpuSeconds} s` : '–')).join(', '),
+          // A classification recipe's time covers only its feature extraction.
+          recipe?.cpuSeconds === undefined || recipe.model ? '–' : `${recipe.cpuSeconds} s`,
         ];
       }),
   },
