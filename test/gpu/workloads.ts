@@ -110,7 +110,14 @@ const taskParts: Readonly<Record<TaskName, Omit<Workload, 'task'>>> = {
   },
   imageTagging: { model: cnn(), data: part('spots.csv', (folder) => writeSpots(folder, { count: 30 })) },
   regression: { model: cnn(), data: part('discs.csv', (folder) => writeDiscs(folder, { count: 30 })) },
-  semanticSegmentation: { model: cnn(shapeInput), data: shapes },
+  semanticSegmentation: {
+    model: inFolder('model', (folder) => writeSyntheticModel(folder, syntheticFamilies.RegNetY), {
+      input: shapeInput,
+      head: [{ featurePyramid: {} }],
+    }),
+    data: shapes,
+    stages: [{ ...head, batchNorm: 'train' }, all],
+  },
   objectDetection: { model: cnn(shapeInput), data: shapes },
   instanceSegmentation: { model: cnn(shapeInput), data: shapes },
   keypointDetection: { model: cnn(shapeInput), data: shapes },

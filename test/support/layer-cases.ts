@@ -3,6 +3,7 @@
 
 import type { Layer } from '@thaw/common/layers/layer.ts';
 import { activations } from '@thaw/common/layers/layer-config.ts';
+import { addFeaturePyramid } from '@thaw/common/model/feature-pyramid.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { graphVersion } from '@thaw/common/model/graph.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
@@ -51,6 +52,17 @@ function sharedConvolution(): LayerCase {
   addLayer(layers, { path: 'x/bn', kind: 'BatchNormalization', config: {}, inputs: ['x/conv'] });
   addLayer(layers, { path: 'x/sum', kind: 'Add', config: {}, inputs: ['x/bn', 'x/conv'] });
   return { name: 'BatchNormalization of an output that is read twice', kinds: [], graph: graphOf(layers, 'x/sum') };
+}
+
+/** A feature pyramid on maps of 3 x 2 and 5 x 5 cells, so that the upsampled map is both cropped and padded. */
+function pyramid(): LayerCase {
+  const layers = startOf([20, 20, 2]);
+  const fine = { filters: 3, kernel_size: [4, 4], strides: [4, 4] };
+  const coarse = { filters: 3, kernel_size: [1, 3], strides: [2, 2] };
+  addLayer(layers, { path: 'x/fine', kind: 'Conv2D', config: fine, inputs: ['x/input'] });
+  const top = addLayer(layers, { path: 'x/coarse', kind: 'Conv2D', config: coarse, inputs: ['x/fine'] });
+  const output = addFeaturePyramid(layers, top, { path: 'x/pyramid', filters: 2 });
+  return { name: 'feature pyramid', kinds: [], graph: graphOf(layers, output) };
 }
 
 /** Scales or shifts channels by a function of their pooled values, as in squeeze-and-excitation. */
@@ -196,6 +208,7 @@ const shapes: readonly LayerCase[] = [
   excite('Add'),
   excite('Multiply'),
   join('Concatenate', [4, 2, 3], { axis: 3 }),
+  pyramid(),
 ];
 
 export const layerCases: readonly LayerCase[] = [

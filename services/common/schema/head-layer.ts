@@ -30,6 +30,12 @@ export const headLayerSchema = oneOf({
       activation: activation.default('relu'),
     })
     .describe('A convolution with "same" padding, for dense prediction tasks such as detection and segmentation.'),
+  featurePyramid: z
+    .strictObject({ filters: count('Number of channels at every level.').default(32) })
+    .describe(
+      "A feature pyramid network (FPN) for semantic segmentation: merges the backbone's feature maps into one with " +
+        'a stride of 4. It contains batch normalization, so train it with `batchNorm: train`.',
+    ),
   dropout: z
     .strictObject({ rate: z.number().min(0).lt(1).describe('Dropout probability during training.') })
     .describe('Dropout.'),

@@ -178,7 +178,7 @@ export function targetsOf(
   { labels, mixed }: Pick<MicroBatch, 'labels' | 'mixed'>,
 ): tf.Tensor {
   const { scale, grid, skeleton } = outputSpec;
-  const size = learning.targetSize?.(outputSpec) ?? outputSize(outputSpec);
+  const size = learning.targetSize?.(outputSpec, loss) ?? outputSize(outputSpec);
   const targets = new Float32Array(labels.length * size);
   const add = (of: LabelColumn, part: number): void => {
     const share = Math.fround(part);

@@ -105,8 +105,8 @@ export const modelSchema = z
       .optional()
       .describe(
         'Layers of the new head, excluding the output layer, which is derived from the task and dataset. Default: ' +
-          'convolutions for dense prediction tasks; otherwise globalAveragePooling if the backbone outputs feature ' +
-          'maps, or no layers.',
+          'a feature pyramid for semantic segmentation (docs/models.md); convolutions for other dense prediction ' +
+          'tasks; otherwise globalAveragePooling if the backbone outputs feature maps, or no layers.',
       ),
     adapters: adaptersSchema.optional(),
     dropout: dropoutSchema.optional(),

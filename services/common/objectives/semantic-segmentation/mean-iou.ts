@@ -17,6 +17,8 @@ import { upsampledArgmax } from './upsample.ts';
 
 /** The upsampling factor from the output grid to the masks shown in the report. */
 const reportUpscale = 4;
+/** Limits the upsampling of a fine grid, because a retained mask has to fit in a few kilobytes. */
+const reportSideMax = 112;
 
 export function maskAccumulator({ outputs: classes, grid, isTest }: EvaluationRequest): Accumulator<Mask> {
   return {
@@ -24,7 +26,8 @@ export function maskAccumulator({ outputs: classes, grid, isTest }: EvaluationRe
       const shape = { ...gridOf(grid), classes };
       const predicted = upsampledArgmax(probabilities, shape, truth);
       const coarse = (): Annotations => {
-        const size = { width: reportUpscale * shape.width, height: reportUpscale * shape.height };
+        const scale = Math.min(reportUpscale, reportSideMax / Math.max(shape.width, shape.height));
+        const size = { width: Math.ceil(scale * shape.width), height: Math.ceil(scale * shape.height) };
         const mask: Mask = { kind: 'mask', ...size, classes: upsampledArgmax(probabilities, shape, size) };
         return { kind: 'mask', width: truth.width, height: truth.height, mask };
       };

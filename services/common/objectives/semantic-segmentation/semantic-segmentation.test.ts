@@ -85,6 +85,14 @@ test('metrics pool pixels over all images, and test errors are retained at their
   assert.deepEqual(evaluated(semanticSegmentation, { ...network, isTest: false }, answers).sums.kept, {});
 });
 
+test('a test error on a fine grid is retained at a size that fits in a message', () => {
+  const model = { outputs: 2, grid: { height: 2, width: 224 }, scale };
+  const outputs = Array.from({ length: 2 * 224 }, () => [1, 0]).flat();
+  const { sums } = evaluated(semanticSegmentation, model, [{ label: aMask(2, [0, 1]), outputs, loss: 1 }]);
+  const retained = decodeRetainedAnnotations(sums.kept.mistakes?.samples[0]?.about ?? {});
+  assert.deepEqual(retained, { kind: 'mask', width: 2, height: 1, mask: aMask(112, Array<number>(112).fill(0)) });
+});
+
 test("a predicted mask has the image's size, and cropped-away pixels have no class", () => {
   const placement = { width: 4, height: 1, map: { ...identityAffine, left: -1 } };
   const seen = { outputs: 2, scale, grid: { height: 1, width: 2 }, size: { width: 7, height: 1 }, placement };

@@ -9,20 +9,18 @@ import type { Mask } from '../../labels/label.ts';
 import { ignoreIndex } from '../../labels/label.ts';
 import { transformMask } from '../../labels/transform-annotations.ts';
 import type { GridSize } from '../../model/output-spec.ts';
-import { classLosses, lossesOfClasses, plainCrossEntropy } from '../classification/losses.ts';
+import { classLosses } from '../classification/losses.ts';
 import { spatialHeadLayers, threeConvolutions } from '../convolutional-head.ts';
 import { gridOf } from '../grid-of.ts';
 import type { Objective, PredictionContext } from '../objective.ts';
 import { marginUncertainty } from '../suggestion.ts';
+import { crossEntropyDice, lossUpscale, maskLosses } from './losses.ts';
 import { maskAccumulator, maskDetails, maskMetrics, maskProblem, uniformMaskBaseline } from './mean-iou.ts';
-import { upsampledArgmax, upsampleTensor } from './upsample.ts';
-
-/** The loss upsamples the output grid by this factor, which gains 2 points of mean IoU. */
-const lossUpscale = 4;
+import { upsampledArgmax } from './upsample.ts';
 
 export const semanticSegmentation: Objective<Mask> = {
   labels: 'masks',
-  losses: { crossEntropy: classLosses.crossEntropy },
+  losses: { crossEntropy: classLosses.crossEntropy, crossEntropyDice },
   metrics: {
     meanIou: { title: 'mean IoU', better: 'more', shown: 'percent' },
     pixelAccuracy: { title: 'pixel accuracy', better: 'more', shown: 'percent' },
@@ -31,26 +29,19 @@ export const semanticSegmentation: Objective<Mask> = {
   grid: {
     stride: 16,
     microBatch: 2,
-    layers: spatialHeadLayers,
+    layers: [...spatialHeadLayers, 'featurePyramid'],
     head: (isOfTokens) => (isOfTokens ? [] : threeConvolutions),
   },
   learning: {
     outputActivation: () => 'softmax',
-    targetSize: ({ outputs, grid }) => gridOf(grid).height * gridOf(grid).width * lossUpscale ** 2 * outputs,
-    addTarget(row, mask, { share, grid }) {
+    targetSize: ({ outputs, grid }, loss) =>
+      gridOf(grid).height * gridOf(grid).width * lossUpscale(loss) ** 2 * outputs,
+    addTarget(row, mask, { share, grid, loss }) {
       const { height, width } = gridOf(grid);
-      addSoftTargets(row, mask, { share, grid: { height: height * lossUpscale, width: width * lossUpscale } });
+      const upscale = lossUpscale(loss);
+      addSoftTargets(row, mask, { share, grid: { height: height * upscale, width: width * upscale } });
     },
-    losses(ops, { outputs: coarse, targets }) {
-      const outputs = upsampleTensor(ops, coarse, lossUpscale);
-      const [samples = 0, height = 0, width = 0, classes = 0] = outputs.shape;
-      const cells = height * width;
-      const flat = {
-        outputs: ops.reshape(outputs, [samples * cells, classes]),
-        targets: ops.reshape(targets, [samples * cells, classes]),
-      };
-      return ops.mean(ops.reshape(lossesOfClasses(ops, flat, plainCrossEntropy), [samples, cells]), 1);
-    },
+    losses: maskLosses,
   },
   evaluation: {
     accumulator: maskAccumulator,

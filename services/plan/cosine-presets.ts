@@ -1,0 +1,62 @@
+// Expands presets into stages of fixed length with warmup and cosine decay. Boxes and masks become precise only as the
+// learning rate decays, so these stages do not stop early.
+
+import type { Preset, StageInput } from '@thaw/common/job/presets.ts';
+import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import { defaultPreset, type Schedule, scheduleSchema } from '@thaw/common/job/schema/train.ts';
+import { objectiveOf } from '@thaw/common/tasks.ts';
+
+export interface StagePlan extends Pick<StageInput, 'name' | 'trainable' | 'batchNorm' | 'onEnter' | 'onWorse'> {
+  /** The peak learning rate, as a multiple of the optimizer's. */
+  readonly rateFactor: number;
+  /** The stage has as many epochs as give this number of steps, within `epochRange`. */
+  readonly wantedSteps: number;
+  readonly epochRange: readonly [least: number, most: number];
+}
+
+export type Presets = Partial<Record<Preset, readonly StagePlan[]>>;
+
+export const headLayers = 'head/**';
+
+export const unfreezing = (name: string, layers: string, rateFactor: number): StagePlan => ({
+  name,
+  trainable: [headLayers, layers],
+  rateFactor,
+  wantedSteps: 300,
+  epochRange: [5, 10],
+  onEnter: 'restoreBest',
+  onWorse: 'rollback',
+});
+
+/** The presets that start with a new, batch-normalized head on a frozen backbone. */
+export function newHeadPresets(plan: Pick<StagePlan, 'rateFactor' | 'wantedSteps' | 'epochRange'>): Presets {
+  const head: StagePlan = { name: 'head', trainable: [headLayers], batchNorm: 'train', ...plan };
+  return {
+    'linear-probe': [head],
+    'last-blocks': [head, unfreezing('last-block', 'last(1)', 0.1), unfreezing('last-two-blocks', 'last(2)', 0.1)],
+    'lp-ft': [head, unfreezing('all', 'backbone/**', 0.1)],
+  };
+}
+
+const warmupStepsMax = 10;
+
+/** Returns null for a job with adapters, with its own stages, or with a preset that is not in `presets`. */
+export function cosineSchedule(spec: JobSpec, presets: Presets, trainSamples: number): Schedule | null {
+  const { task, model, data, train } = spec;
+  const { preset = defaultPreset, epochs: givenEpochs, stages } = train.schedule ?? {};
+  const plans = presets[preset];
+  if (stages || !plans || model.adapters) return null;
+  const batch = data.shards * (train.microBatch ?? objectiveOf(task).grid?.microBatch ?? 1);
+  const epochSteps = Math.ceil(trainSamples / batch);
+  const baseRate = Object.values(train.optimizer ?? {})[0]?.learningRate ?? 1e-3;
+  // A custom head may have no batch normalization.
+  const isNormalized = model.head?.some((layer) => layer.batchNormalization ?? layer.featurePyramid) ?? true;
+  return scheduleSchema.parse({
+    stages: plans.map(({ rateFactor, wantedSteps, epochRange: [least, most], ...stage }) => {
+      const epochs = givenEpochs ?? Math.min(most, Math.max(least, Math.round(wantedSteps / epochSteps)));
+      const warmup = Math.min(warmupStepsMax, Math.floor((epochs * epochSteps) / 10));
+      const batchNorm = isNormalized ? stage.batchNorm : 'frozen';
+      return { ...stage, epochs, warmup, batchNorm, curve: 'cosine', learningRate: rateFactor * baseRate };
+    }),
+  });
+}
