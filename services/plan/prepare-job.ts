@@ -45,6 +45,7 @@ import { planJob, sampleCounts } from './plan-job.ts';
 import { prepareStages } from './prepare-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { openPreviousTask, type PreviousTask, withPreviousTask } from './previous-task.ts';
+import { withSegmentationDefaults } from './segmentation-defaults.ts';
 import { type StoredDataset, storedChunks } from './stored-dataset.ts';
 
 export interface PrepareOptions {
@@ -113,10 +114,9 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   const cut = stored
     ? storedChunks(stored, samples)
     : await withJobLocation(parsed, () => chunkSamples({ data, samples }, chunking), locateDataField);
-  const completed = withDetectionDefaults(parsed, {
-    isDetector: source.detectorClasses !== undefined,
-    trainSamples: sampleCounts(cut.data.manifest).train,
-  });
+  const trainSamples = sampleCounts(cut.data.manifest).train;
+  const isDetector = source.detectorClasses !== undefined;
+  const completed = withSegmentationDefaults(withDetectionDefaults(parsed, { isDetector, trainSamples }), trainSamples);
   const job = resolveJob(completed, { ...factsOf(spec, pretrained, cut), hasTensorflow }, overrides);
   const model = await buildTrainableModel(
     { parsed, job, pretrained },

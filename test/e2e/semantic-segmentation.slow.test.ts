@@ -5,6 +5,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
+import { syntheticFamilies, writeSyntheticModel } from '../support/fixtures/synthetic-family.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
@@ -95,6 +96,23 @@ describe('spatial labels', { skip: await skipWithoutEngine() }, () => {
       Object.values(samples).reduce((sum, count) => sum + count, 0),
     );
     assert.ok(Math.abs((evaluated.meanIou as number) - (test.meanIou as number)) < 0.2);
+  });
+
+  it('trains the default feature pyramid, with bitwise identical weights for 1 and 2 trainers', async () => {
+    await writeSyntheticModel(path.join(folder, 'levels'), syntheticFamilies.RegNetY);
+    const job = {
+      task: 'semanticSegmentation',
+      model: { source: 'file:levels', input: { width: shapeWidth, height: shapeHeight } },
+      data: { source: 'shapes', shards: 2 },
+      train: { schedule: { preset: 'linear-probe', epochs: 4 } },
+    };
+    await writeFile(path.join(folder, 'pyramid.yaml'), JSON.stringify(job));
+    for (const trainers of ['1', '2'])
+      await thaw('run', 'pyramid.yaml', '--trainers', trainers, '--out', `pyramid-${trainers}`, '--fresh');
+    const [one, two] = [await reportOf('pyramid-1'), await reportOf('pyramid-2')];
+    assert.equal(one.weightsDigest, two.weightsDigest);
+    assert.deepEqual(one.test, two.test);
+    assert.ok((one.test.meanIou as number) > 0.7, `mean IoU ${one.test.meanIou}`);
   });
 
   it('rejects a head without spatial dimensions, and mixing that moves pixels without their labels', async () => {

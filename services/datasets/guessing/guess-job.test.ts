@@ -250,6 +250,15 @@ test('images with masks are identified by their folders', async (context) => {
   assert.equal(found, 'semanticSegmentation: 1 image with masks');
 });
 
+test('semantic segmentation gets 2 shards below 200 images', async (context) => {
+  const folder = await temporaryFolder(context);
+  const pair = (i: number) => ({ [`images/${i}.jpg`]: image, [`masks/${i}.png`]: image });
+  await writeFiles(folder, Object.assign({}, ...Array.from({ length: 199 }, (_, i) => pair(i))));
+  assert.equal((await guessJob(folder)).shards, 2);
+  await writeFiles(folder, pair(199));
+  assert.equal((await guessJob(folder)).shards, undefined);
+});
+
 test('each task gets a suitable model', async (context) => {
   const outlined = `<annotation><object><name>cat</name><polygon><x>1</x><y>1</y><x>3</x><y>1</y><x>3</x><y>3</y></polygon></object></annotation>`;
   for (const [files, expected] of [

@@ -95,6 +95,7 @@ export async function guessJob(location: string, given?: TaskName, named?: Colum
     },
     ...(chat && { hasAdapters: true }),
     ...(chat?.isSmall && { shards: fewShards }),
+    ...(task === 'semanticSegmentation' && samples.length < fewMasks.imagesBelow && { shards: fewMasks.shards }),
     reading,
     warnings: [
       ...labelWarnings(samples, labels, reading.labels),
@@ -204,3 +205,5 @@ const [defaultStepSequences, chatStepsMin] = [16, 30];
 const trainFraction = 0.8;
 /** Number of shards for a dataset that would have fewer steps per epoch. */
 const fewShards = 4;
+/** With few images, a segmentation head learns rare classes only from many small batches (ADR 30). */
+const fewMasks = { imagesBelow: 200, shards: 2 };

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { it } from 'node:test';
+import { outputShapeOf } from '@thaw/common/model/grid.ts';
+import { partitionFor } from '@thaw/common/model/stages/partition.ts';
+import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { writeShapes } from '../../test/support/fixtures/tiny-shapes.ts';
+import { prepareJob } from './prepare-job.ts';
+
+it('semantic segmentation defaults', async (context) => {
+  const baseDir = await temporaryFolder(context);
+  await writeShapes(baseDir, 40);
+  const model = { source: 'builtin:mobilenetV2', weights: { none: {} }, input: { width: 64, height: 48 } };
+  const jobText = JSON.stringify({ task: 'semanticSegmentation', model, data: { source: 'shapes', shards: 2 } });
+  const prepare = (...set: string[]) =>
+    prepareJob({ jobText, fileName: 'job.yaml', baseDir, cacheDirectory: path.join(baseDir, 'cache'), set });
+
+  await context.test('a pyramid trains on three cached feature maps, with the Dice loss and cosine decay', async () => {
+    const { job, graph } = await prepare();
+    assert.deepEqual(outputShapeOf(graph), [12, 16, 3]);
+    const trained = selectTrainable(graph, ['head/**']).tensors.map(({ name }) => name);
+    assert.deepEqual(
+      partitionFor(graph, trained).boundary,
+      [3, 6, 13].map((block) => `backbone/block_${block}_expand_relu`),
+    );
+    assert.deepEqual([job.train.loss, job.output.metric], [{ kind: 'crossEntropyDice', dice: 1 }, 'meanIou']);
+    assert.deepEqual(
+      job.stages.map((stage) => [stage.length, stage.learningRate, stage.warmupSteps, stage.curve, stage.batchNorm]),
+      [[{ kind: 'epochs', epochs: 31 }, 0.03, 10, 'cosine', 'train']],
+    );
+  });
+
+  await context.test("a job's own loss, learning rate and epochs apply to the pyramid", async () => {
+    const { job } = await prepare(
+      'train.loss={crossEntropy: {}}',
+      'train.optimizer={adam: {learningRate: 0.002}}',
+      'train.schedule={preset: lp-ft, epochs: 3}',
+    );
+    assert.deepEqual([job.model.head[0]?.kind, job.train.loss.kind], ['featurePyramid', 'crossEntropy']);
+    assert.deepEqual(
+      job.stages.map(({ length, learningRate }) => [length, learningRate]),
+      [0.002, 0.0002].map((rate) => [{ kind: 'epochs', epochs: 3 }, rate]),
+    );
+  });
+
+  await context.test('a custom head with a pyramid gets the same loss and schedule', async () => {
+    const { job } = await prepare('model.head=[{featurePyramid: {filters: 8}}]');
+    assert.deepEqual(job.model.head.slice(0, -1), [{ kind: 'featurePyramid', filters: 8 }]);
+    assert.deepEqual([job.train.loss.kind, job.stages[0]?.batchNorm], ['crossEntropyDice', 'train']);
+  });
+
+  await context.test('version 2 has one feature map, the cross-entropy and a constant learning rate', async () => {
+    const { job, graph } = await prepare('defaults=2');
+    assert.deepEqual(outputShapeOf(graph), [3, 4, 3]);
+    assert.deepEqual([job.train.loss.kind, job.stages[0]?.curve], ['crossEntropy', 'constant']);
+  });
+
+  for (const field of [
+    'model.cut=block_5_add',
+    'model.head=[{convolution: {filters: 8}}]',
+    'train.schedule={preset: full}',
+    'train.schedule={stages: [{name: head, trainable: [head/**], epochs: 1}]}',
+  ]) {
+    await context.test(`${field} resolves as in version 2`, async () => {
+      assert.equal((await prepare(field)).jobDigest, (await prepare(field, 'defaults=2')).jobDigest);
+    });
+  }
+});
