@@ -1,4 +1,4 @@
-// The default head, loss and schedule of semantic segmentation: a feature pyramid on the frozen backbone (ADR 30).
+// The default head, loss and schedule of semantic segmentation: a feature pyramid on the frozen backbone (ADR 32).
 
 import { hasThirdDefaults } from '@thaw/common/job/defaults-version.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';

@@ -205,5 +205,5 @@ const [defaultStepSequences, chatStepsMin] = [16, 30];
 const trainFraction = 0.8;
 /** Number of shards for a dataset that would have fewer steps per epoch. */
 const fewShards = 4;
-/** With few images, a segmentation head learns rare classes only from many small batches (ADR 30). */
+/** With few images, a segmentation head learns rare classes only from many small batches (ADR 32). */
 const fewMasks = { imagesBelow: 200, shards: 2 };
