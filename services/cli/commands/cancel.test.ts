@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { serveRun } from '../testing/served-run.ts';
@@ -51,17 +52,20 @@ for (const { what, args, state, event, asked, written, complaints, status } of [
     const folder = await temporaryFolder(context);
     const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
     const told: string[] = [];
+    let ending: Promise<void> | undefined;
     const run = await serveRun(context, folder, {
       view: {
         cancel(reason) {
           told.push(`cancel: ${reason}`);
-          setImmediate(() => void run.end(state, event));
+          ending = turn().then(() => run.end(state, event));
         },
       },
     });
     await cancelCommand(world)
       .exitOverride()
       .parseAsync(['out', ...args], { from: 'user' });
+    // The marker is visible before its folder is synced.
+    await ending;
     assert.deepEqual(told, [asked]);
     assert.match(world.stdoutText(), written);
     assert.match(world.stderrText(), complaints);
@@ -72,10 +76,16 @@ for (const { what, args, state, event, asked, written, complaints, status } of [
 it('calls a run cancelled that was killed while it ended', async (context) => {
   const folder = await temporaryFolder(context);
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
+  let ending: Promise<void> | undefined;
   const run = await serveRun(context, folder, {
-    view: { cancel: () => void setImmediate(() => void run.kill()) },
+    view: {
+      cancel() {
+        ending = turn().then(() => run.kill());
+      },
+    },
   });
   await cancelCommand(world).exitOverride().parseAsync(['out'], { from: 'user' });
+  await ending;
   assert.match(world.stdoutText(), /^digits: cancelled; /);
   assert.deepEqual([world.stderrText(), world.status()], ['', 0]);
 });
