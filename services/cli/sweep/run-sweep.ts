@@ -13,7 +13,7 @@ import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { advance, afterRun, type SweepPlan, sweepPlan, wantedRuns, withTrial } from '@thaw/common/sweep/advance.ts';
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
-import { jobsOfValues, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
+import { jobsOfValues, overridesWithDefaults, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { trialJobWithSharedFeatures } from '@thaw/common/sweep/shared-features.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
@@ -106,10 +106,8 @@ async function resumeSweep(out: string): Promise<SweepRecord> {
     const locations = sources.map(({ location }) => location);
     const baseDir = folderWith(locations, { baseDir: record.baseDir, out });
     // Trials that have not started yet must be comparable with the others.
-    const { defaults = 1 } = record;
-    const pin = `defaults=${defaults}`;
-    const pinned = defaults < latestDefaults && !record.set.includes(pin) && { defaults, set: [...record.set, pin] };
-    return { ...record, ...pinned, baseDir, trials: retryFailedTrials(record, sweep.spec.failuresMax) };
+    const set = overridesWithDefaults(record, record.defaults ?? 1);
+    return { ...record, set, baseDir, trials: retryFailedTrials(record, sweep.spec.failuresMax) };
   }
   throw new ThawError('OutputConflict', `${out} contains no sweep to resume; start over with --overwrite`);
 }

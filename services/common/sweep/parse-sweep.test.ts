@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isSweep, namedJob, parseSweep, sweepIdentity, trialName } from './parse-sweep.ts';
+import { latestDefaults } from '../job/defaults-version.ts';
+import { isSweep, namedJob, overridesWithDefaults, parseSweep, sweepIdentity, trialName } from './parse-sweep.ts';
 import { sweepSchema } from './schema.ts';
 
 test("trials with other models keep the job's input settings", () => {
@@ -125,4 +126,17 @@ test('the numbers of a sweep are taken up to their bounds, and not beyond', () =
       taken,
     );
   }
+});
+
+test('a resumed sweep keeps the defaults that it started with, unless its job sets a version', () => {
+  const resumed = (jobText: string, set: readonly string[], started: number) => {
+    const text = `kind: FineTuneSweep\nspec:\n  job: ${jobText}\n  parameters:\n    train.seed: {values: [1, 2]}\n`;
+    const given = { text, fileName: 'sweep.yaml', named: null, set };
+    return overridesWithDefaults(given, started);
+  };
+  assert.deepEqual(resumed(job, ['train.l2=0.5'], 2), ['train.l2=0.5', 'defaults=2']);
+  assert.deepEqual(resumed(job, ['defaults=2'], 2), ['defaults=2']);
+  assert.deepEqual(resumed(job, ['defaults=1'], 2), ['defaults=1']);
+  assert.deepEqual(resumed(job.replace('{', '{defaults: 1, '), [], 2), []);
+  assert.deepEqual(resumed(job, [], latestDefaults), []);
 });
