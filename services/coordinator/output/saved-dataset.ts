@@ -7,6 +7,7 @@ import { textColumn } from '@thaw/common/data/columns.ts';
 import { digestOfFileName } from '@thaw/common/data/digest.ts';
 import { type DataManifest, type SampleColumns, splitNames } from '@thaw/common/data/manifest.ts';
 import { manifestPrefix, readManifest } from '@thaw/common/data/manifest-file.ts';
+import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeAtomicWith, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
@@ -42,10 +43,13 @@ export async function saveDataset(out: string, prepared: PreparedJob): Promise<v
   await linkOrCopy(path.resolve(prepared.dataRoot, extracted), target).catch(() => undefined);
 }
 
-/** Returns null if the run was started by a release that stored only the manifest. Throws VersionUnknown. */
+/** Returns null if the run's release stored only the manifest. Throws StorageFailed or VersionUnknown. */
 export async function readSavedDataset(out: string): Promise<SavedDataset | null> {
   const file = factsFile(out);
-  const text = await readFile(file, 'utf8').catch(() => null);
+  const text = await readFile(file, 'utf8').catch((thrown: NodeJS.ErrnoException) => {
+    if (thrown.code === 'ENOENT') return null;
+    throw storageFailed(thrown, file, 'reading the dataset summary in the output folder');
+  });
   if (text === null) return null;
   const { version, ...saved } = JSON.parse(text) as SavedDataset & { readonly version: number };
   if (version === savedDatasetVersion) return saved;

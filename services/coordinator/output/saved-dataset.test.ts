@@ -1,0 +1,14 @@
+import assert from 'node:assert/strict';
+import { mkdir } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { readSavedDataset } from './saved-dataset.ts';
+
+test('a missing dataset summary is null, and an unreadable one is an error', async (context) => {
+  const out = await temporaryFolder(context);
+  assert.equal(await readSavedDataset(out), null);
+  await mkdir(path.join(resultFiles(out).dataset, 'dataset.json'), { recursive: true });
+  await assert.rejects(readSavedDataset(out), { code: 'StorageFailed', message: /dataset\.json/ });
+});
