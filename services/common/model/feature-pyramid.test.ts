@@ -2,32 +2,22 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
-import type { Layer } from '../layers/layer.ts';
 import type { Call } from '../layers/layer-kind.ts';
 import { kindOf } from '../layers/layers.ts';
+import { layerChain } from '../testing/layer-chain.ts';
 import type { Graph } from './graph.ts';
 import { outputShapeOf } from './grid.ts';
 import { headInput, replaceHead } from './head.ts';
-import { addLayer } from './infer.ts';
 
 /** A chain of convolutions, named `c0`, `c1` and so on, with a pyramid of two channels on the last one. */
 function withPyramid(inputShape: readonly number[], strides: readonly number[], padding = 'same'): Graph {
-  const layers = new Map<string, Layer>();
-  const input = 'backbone/input';
-  addLayer(layers, {
-    path: input,
-    kind: 'InputLayer',
-    config: { batch_input_shape: [null, ...inputShape] },
-    inputs: [],
-  });
-  let last = input;
-  for (const [i, stride] of strides.entries()) {
-    const config = { filters: 4, kernel_size: [3, 3], strides: [stride, stride], padding };
-    last = addLayer(layers, { path: `backbone/c${i}`, kind: 'Conv2D', config, inputs: [last] }).path;
-  }
-  const graph: Graph = { version: 1, layers: [...layers.values()], input, output: last };
+  const config = { filters: 4, kernel_size: [3, 3], padding };
+  const graph = layerChain(
+    inputShape,
+    ...strides.map((stride, i) => [`c${i}`, 'Conv2D', { ...config, strides: [stride, stride] }] as const),
+  );
   const output = { kind: 'convolution', filters: 3, size: 1, activation: 'softmax' } as const;
-  return replaceHead(graph, { cut: last, head: [{ kind: 'featurePyramid', filters: 2 }, output], inputShape });
+  return replaceHead(graph, { cut: graph.output, head: [{ kind: 'featurePyramid', filters: 2 }, output], inputShape });
 }
 
 const levelsOf = ({ layers }: Graph): string[] =>
