@@ -33,7 +33,7 @@ const field = 'spec.data.source';
 
 /**
  * Returns the run's dataset, or the first sample that has changed. Returns null if the run has no manifest, or if the
- * job file now describes another dataset. `current` is the job as it reads today, if it can be read.
+ * job file now describes another dataset. `current` is the job prepared from the current files, or null.
  */
 export async function openStoredDataset(
   options: ResumeOptions,

@@ -42,8 +42,8 @@ export async function* predictSamples(
   onProgress: (done: number, total: number) => void = () => undefined,
 ): AsyncGenerator<SamplePrediction> {
   const { predictions: rule } = objectiveOf(result.task);
-  // Yield each long video's prediction as soon as it is ready.
   const { windows: hasWindows, canBeInline } = modalityOf(result.task);
+  // A long video's prediction is yielded as soon as it is ready. Texts need large requests to fill their buckets.
   const inputsPerRequest = hasWindows ? 1 : canBeInline ? textsPerBatch : undefined;
   for await (const { sample, outputs, reason, cut } of computeOutputs(
     samples,

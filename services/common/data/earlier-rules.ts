@@ -1,5 +1,5 @@
 // Earlier versions of the rules for reading and splitting datasets, for resuming runs that those versions started. The
-// list is closed: a run now resumes from its stored manifest (coordinator/resumed-dataset.ts).
+// list is closed: later runs resume from their stored manifest (coordinator/resumed-dataset.ts).
 
 /**
  * The earlier rules versions, newest first. Each row applies to its version and to all lower ones.

@@ -37,10 +37,7 @@ export function decisiveFields(job: ResolvedJob): Readonly<Record<string, unknow
     apiVersion,
     task,
     model: { ...modelRules, ...adapterRules(adapters) },
-    data: {
-      ...dataRules,
-      split: split.kind === 'explicit' ? { kind: split.kind } : split,
-    },
+    data: { ...dataRules, split: split.kind === 'explicit' ? { kind: split.kind } : split },
     train,
     stages,
     threads: trainers.threads,

@@ -1,5 +1,5 @@
 // The top-down path of a feature pyramid network (FPN; Lin et al., CVPR 2017), which merges the backbone's feature maps
-// into one with a stride of 4. It uses only standard Keras layers, so every engine and export format supports it.
+// into one with a stride of 4. It uses only standard Keras layers, so it needs no kernel or export rule of its own.
 
 import { ThawError } from '../errors/thaw-error.ts';
 import type { Layer } from '../layers/layer.ts';

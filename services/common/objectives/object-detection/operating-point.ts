@@ -82,17 +82,17 @@ export function tuneConfidenceThreshold(sums: Counted): number | undefined {
   return roundedMedian(ranges);
 }
 
-/** The number of validation labels that weigh as much as the usual threshold. */
+/** Weight of the default threshold as a prior, in validation labels. */
 const priorLabels = 20;
 
 /**
- * Lowers a tuned threshold toward the usual one, the more the fewer labels it was tuned on. A few validation labels
- * understate how low correct scores can be. A threshold is never raised, because a weak model would then output nothing.
+ * Shrinks a tuned threshold toward the default threshold, because a threshold tuned on few labels tends to be too high.
+ * The threshold is never raised, because a weak model would then output nothing.
  */
-export function shrunkThreshold(tuned: number, sums: Counted, usual: number): number {
-  if (tuned <= usual) return tuned;
+export function shrunkThreshold(tuned: number, sums: Counted, prior: number): number {
+  if (tuned <= prior) return tuned;
   const { labeled } = predictionCounts(sums);
-  const blended = (labeled * logit(tuned) + priorLabels * logit(usual)) / (labeled + priorLabels);
+  const blended = (labeled * logit(tuned) + priorLabels * logit(prior)) / (labeled + priorLabels);
   return Math.min(tuned, Number((1 / (1 + Math.exp(-blended))).toFixed(2)));
 }
 
