@@ -21,7 +21,7 @@ export function* blocks(models: SizedModels, samples: readonly FullLengthRow[]):
 }
 
 /**
- * Yields batches without padding rows, for low latency. `sizes` are the batch sizes that pay at the training size,
+ * Yields batches without padding rows, for low latency. `sizes` are the efficient batch sizes at the training size,
  * largest first. A sample that runs alone is padded only to the next coarse size.
  */
 export function* smallBatches(
