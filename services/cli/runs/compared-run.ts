@@ -1,5 +1,6 @@
 // Per-run data for the comparison page, and the computation of hyperparameter importance.
 
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import type { MetricValues } from '@thaw/common/results/metric-text.ts';
 import type { Settings } from '@thaw/common/sweep/schema.ts';
 import { settingText } from '@thaw/common/sweep/settings-text.ts';
@@ -46,7 +47,7 @@ export function influences(runs: readonly ComparedRun[]): readonly Influence[] {
   const total = scored.reduce((sum, { result }) => sum + (result - mean) ** 2, 0);
   return fields
     .map((field) => {
-      const groups = grouped(scored, groupOf(field, scored));
+      const groups = groupBy(scored, groupOf(field, scored));
       const between = [...groups.values()].reduce(
         (sum, group) => sum + group.length * (meanOf(group.map(({ result }) => result)) - mean) ** 2,
         0,
@@ -68,15 +69,6 @@ function groupOf(field: string, scored: readonly ScoredRun[]): (one: ScoredRun) 
   if (values.size <= groupsMax * 2 || sorted.some(Number.isNaN)) return ({ settings }) => settingText(settings[field]);
   return ({ settings }) =>
     String(Math.floor((groupsMax * sorted.indexOf(Number(settings[field]))) / Math.max(1, sorted.length)));
-}
-
-function grouped<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const group = groups.get(keyOf(item)) ?? [];
-    groups.set(keyOf(item), [...group, item]);
-  }
-  return groups;
 }
 
 function meanOf(values: readonly number[]): number {

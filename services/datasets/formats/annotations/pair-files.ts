@@ -2,6 +2,7 @@
 
 import path from 'node:path';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { commonNamesOnly, splitNamed } from '../shared/split-names.ts';
@@ -31,7 +32,7 @@ export function pairFiles(images: readonly string[], labels: readonly string[]):
   const found = new Map<string, string>();
   const rest = new Set(labels);
   const match = (keyOf: (file: string) => string): void => {
-    const files = grouped(rest, keyOf);
+    const files = groupBy(rest, keyOf);
     for (const image of found.size === images.length || files.size === 0 ? [] : images) {
       const [file] = files.get(keyOf(image)) ?? [];
       if (file === undefined || found.has(image)) continue;
@@ -41,7 +42,7 @@ export function pairFiles(images: readonly string[], labels: readonly string[]):
   };
   match((file) => `${folderKey(file)}/${stemOf(file)}`);
   match((file) => `${folderKey(file)}/${stemOf(file).replace(affixes, '')}`);
-  const stems = rest.size === 0 ? new Map<string, string[]>() : grouped(images, stemOf);
+  const stems = rest.size === 0 ? new Map<string, string[]>() : groupBy(images, stemOf);
   for (const file of rest) {
     const [image, another] = stems.get(stemOf(file)) ?? [];
     if (image === undefined || another !== undefined || found.has(image)) continue;
@@ -55,17 +56,6 @@ export function pairFiles(images: readonly string[], labels: readonly string[]):
     }),
     lost: [...rest].filter((file) => !stems.has(stemOf(file))),
   };
-}
-
-function grouped(files: Iterable<string>, keyOf: (file: string) => string): Map<string, string[]> {
-  const groups = new Map<string, string[]>();
-  for (const file of files) {
-    const key = keyOf(file);
-    const group = groups.get(key);
-    if (group) group.push(file);
-    else groups.set(key, [file]);
-  }
-  return groups;
 }
 
 /** Returns the split that a folder in the path is named after, as in images/train2017 or obj_valid_data. */

@@ -3,6 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { parseDocument } from 'yaml';
 import { structureIn } from '../shared/cell-values.ts';
@@ -63,17 +64,11 @@ function columnsIn({ dataset_info: info, configs }: Fields, below: string): Map<
   );
   const described = (own.length > 0 ? own : all).map(({ features }) => features);
   const columns = new Map<string, ClassNames>();
-  for (const [name, features] of groupByName(described.flat().filter(isFields))) {
+  for (const [name, features] of groupBy(described.flat().filter(isFields), (one) => String(one.name))) {
     const names = new Set(features.map((one) => JSON.stringify(one))).size === 1 && namesIn(features[0]);
     if (names) columns.set(name, names);
   }
   return columns;
-}
-
-function groupByName(features: readonly Fields[]): Map<string, Fields[]> {
-  const groups = new Map<string, Fields[]>();
-  for (const one of features) groups.set(String(one.name), [...(groups.get(String(one.name)) ?? []), one]);
-  return groups;
 }
 
 /** Returns the class names in a feature's type, which may be nested in lists and structures. */

@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { skipFiles } from '../../shared/skip-files.ts';
@@ -12,7 +13,6 @@ import { losslessFileNames, type MaskFile } from './decode-mask.ts';
 import { masksAtOnce } from './legend/mask-summary.ts';
 import { type ChosenMasks, chooseMasks } from './pairing/choose-masks.ts';
 import type { FoundMasks } from './pairing/find-masks.ts';
-import { groupBy } from './pairing/path-words.ts';
 import type { PublishedDataset } from './published-datasets.ts';
 import { openMasks, whyEmpty } from './read-masks.ts';
 

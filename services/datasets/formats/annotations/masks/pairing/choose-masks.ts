@@ -1,8 +1,9 @@
 // Decides what to do with several masks of one image. Masks of the same type, such as scan_mask.png and scan_mask_1.png,
 // are parts that belong together. Different types, such as class indices and their colored rendering, are alternatives.
 
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import type { FoundMasks } from './find-masks.ts';
-import { folderWords, groupBy, hasLetter, nameTokens, recurringWords, runsOf } from './path-words.ts';
+import { folderWords, hasLetter, nameTokens, recurringWords, runsOf } from './path-words.ts';
 
 export interface ChosenMasks {
   /** The masks to merge for each image that has any. */

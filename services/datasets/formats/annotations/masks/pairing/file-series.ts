@@ -3,11 +3,13 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import { mapConcurrently } from '../../../../map-concurrently.ts';
+import { spread } from '../../../shared/typical.ts';
 import { decodeMask, losslessFileNames } from '../decode-mask.ts';
 import { distinctValues, levelOf, masksAtOnce } from '../legend/mask-summary.ts';
 import type { PngValues } from '../png-values.ts';
-import { folderWords, groupBy, hasLetter, isRoleWord, nameTokens, recurringWords, runsOf } from './path-words.ts';
+import { folderWords, hasLetter, isRoleWord, nameTokens, recurringWords, runsOf } from './path-words.ts';
 
 /** What the pixels suggest. Larger values are more typical of masks. */
 export const looks = { photo: 0, unknown: 1, colorMask: 2, grayMask: 3 } as const;
@@ -43,7 +45,7 @@ export async function findSeries(
   const groups = [...groupBy(files, patternOf).values()].sort((one, other) => other.length - one.length);
   const inspect = async ([rank, group]: [number, string[]]): Promise<Series> => {
     const isInspected = groups.length > 1 && rank < inspectedSeriesMax;
-    const sample = evenly(group, isInspected ? inspectedFilesMax : 0).map((file) => path.join(root, file));
+    const sample = spread(group, isInspected ? inspectedFilesMax : 0).map((file) => path.join(root, file));
     return { files: group, isNamed: isNamed(group[0] as string), look: await lookOfSeries(sample) };
   };
   const series: Series[] = [];
@@ -54,11 +56,6 @@ export async function findSeries(
 /** Hexadecimal ids have many short runs of letters, which would break a series into hundreds. */
 function isNameWord(word: string): boolean {
   return hasLetter(word) && !/^[a-f]+$/.test(word);
-}
-
-export function evenly<Item>(all: readonly Item[], count: number): Item[] {
-  const step = Math.max(1, all.length / count);
-  return Array.from({ length: Math.min(count, all.length) }, (_, i) => all[Math.floor(i * step)] as Item);
 }
 
 async function lookOfSeries(files: readonly string[]): Promise<Look> {

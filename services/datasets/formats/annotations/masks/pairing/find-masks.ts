@@ -3,11 +3,12 @@
 // test. Names such as masks/ decide only where the pixels are inconclusive.
 
 import path from 'node:path';
+import { spread } from '../../../shared/typical.ts';
 import type { AnnotationSource } from '../../listed-image.ts';
 import { isInClassFolder } from '../../pair-files.ts';
 import { hasAspectOfImage } from '../../require-size.ts';
 import { losslessFileNames } from '../decode-mask.ts';
-import { evenly, findSeries, looks, type Series } from './file-series.ts';
+import { findSeries, looks, type Series } from './file-series.ts';
 import { matchPaths, type PathMatches } from './match-paths.ts';
 import { folderWords, isImageWord, isRoleWord, nameTokens } from './path-words.ts';
 
@@ -82,7 +83,7 @@ const comparedMasksMax = 3;
 
 /** Whether most files of a series have an image of the same shape. */
 async function fitsImages(series: Series, found: FoundMasks, { root, of }: AnnotationSource): Promise<boolean> {
-  const fitting = evenly(pairsOf(series, found), comparedMasksMax).map(async ({ image, mask }) => {
+  const fitting = spread(pairsOf(series, found), comparedMasksMax).map(async ({ image, mask }) => {
     const [maskSize, imageSize] = await Promise.all([mask, image].map((file) => of.sizeOf?.(path.join(root, file))));
     return maskSize && imageSize && hasAspectOfImage(maskSize, imageSize);
   });

@@ -3,17 +3,9 @@
 // Names are compared first, and folders decide among images of the same name.
 
 import path from 'node:path';
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import { commonSplitOfPath } from '../../pair-files.ts';
-import {
-  folderWords,
-  groupBy,
-  hasLetter,
-  isImageWord,
-  isRoleWord,
-  nameTokens,
-  recurringWords,
-  runsOf,
-} from './path-words.ts';
+import { folderWords, hasLetter, isImageWord, isRoleWord, nameTokens, recurringWords, runsOf } from './path-words.ts';
 
 export interface PathMatches {
   /** The image of each mask that has one. It has several only if they differ in nothing but the extension. */

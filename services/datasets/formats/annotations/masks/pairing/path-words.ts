@@ -58,14 +58,3 @@ export function isRoleWord(word: string): boolean {
 export function isImageWord(word: string): boolean {
   return /^(jpeg|png)?(image|img|photo|picture|rgb|data)s?$/.test(word);
 }
-
-export function groupBy<Item>(items: Iterable<Item>, keyOf: (item: Item) => string): Map<string, Item[]> {
-  const groups = new Map<string, Item[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group) group.push(item);
-    else groups.set(key, [item]);
-  }
-  return groups;
-}
