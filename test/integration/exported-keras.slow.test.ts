@@ -9,6 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import { imageSettingsOf } from '../support/fixtures/image-settings.ts';
 import '@tensorflow/tfjs-backend-cpu';
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import type { Layer } from '@thaw/common/layers/layer.ts';
 import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-image.ts';
 import { graphVersion } from '@thaw/common/model/graph.ts';
@@ -41,12 +42,15 @@ const otherActivations: readonly unknown[] = [
   'mish',
   'quick_gelu',
 ];
-/** Every layer kind, side by side on one input, because Keras takes its time over each file. */
-const everyKind = sideBySide(
-  [...layerCases, ...frozenCases].filter(
-    ({ graph }) => !graph.layers.some(({ config }) => otherActivations.includes(config.activation)),
-  ),
+const exportable = [...layerCases, ...frozenCases].filter(
+  ({ graph }) => !graph.layers.some(({ config }) => otherActivations.includes(config.activation)),
 );
+const inputShapeOf = ({ graph }: LayerCase): string => String(graph.layers[0]?.outputShape);
+/** The cases of each input shape share one model, because Keras loads each file slowly. */
+const everyKind = [...groupBy(exportable, inputShapeOf)].map(([shape, group]) => ({
+  ...(group.length > 1 ? sideBySide(group) : (group[0] as LayerCase)),
+  name: `every layer kind with input ${shape}`,
+}));
 /** Keras' 3D convolution has no dilation on a CPU, and Keras has no layer that joins windows. */
 const everyClipKind = {
   ...sideBySide(clipCases.filter(({ kinds }) => !kinds.includes('JoinWindows'))),
@@ -61,7 +65,7 @@ const inflated: LayerCase = {
   kinds: [],
   graph: inflate(network.graph, initialWeights(network.graph.layers, 3), 5).graph,
 };
-const cases = [everyKind, everyClipKind, network, inflated];
+const cases = [...everyKind, everyClipKind, network, inflated];
 
 describe('a model exported for Keras', { skip }, () => {
   let folder = '';
