@@ -1,5 +1,6 @@
 // Warns about stages whose learning rate is likely to destroy pretrained features.
 
+import { hasFirstDefaults } from '@thaw/common/job/defaults-version.ts';
 import { fineTuningRate } from '@thaw/common/job/fit-preset.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { adapterLayers } from '@thaw/common/model/adapters/adapters.ts';
@@ -18,10 +19,11 @@ export function isTransformer({ layers }: Graph): boolean {
 export function learningRateWarnings(spec: JobSpec, graph: Graph, stages: readonly PreparedStage[]): string[] {
   if (spec.model.weights?.none) return [];
   const usual = fineTuningRate(isTransformer(graph));
+  const listed = spec.train.schedule?.stages;
   const adapters = new Set(graph.adapters?.flatMap(adapterLayers));
   return stages.flatMap(({ stage: { name, optimizer, learningRate, layerDecay }, layers }, index) => {
     const isAdaptive = optimizer.kind !== 'sgd' && optimizer.kind !== 'momentum';
-    const isChosen = spec.train.optimizer ?? spec.train.schedule?.stages?.[index]?.learningRate;
+    const isChosen = spec.train.optimizer ?? (listed ? listed[index]?.learningRate : !hasFirstDefaults(spec));
     const isChecked = isAdaptive && (isTransformer(graph) || !isChosen);
     const unfreezes = layers.some((path) => path.startsWith('backbone/') && !adapters.has(path));
     if (!isChecked || !unfreezes || learningRate * layerDecay < 10 * usual) return [];

@@ -8,7 +8,7 @@ import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { initCommand } from './init.ts';
+import { initCommand, initJob } from './init.ts';
 import { jobFileFor } from './job-to-run.ts';
 
 async function aFolder(context: TestContext, files: Readonly<Record<string, string | Uint8Array>>) {
@@ -54,6 +54,27 @@ for (const [data, files, file, job, offered] of [
     const text = await read(file);
     assert.deepEqual(parse(text), job);
     assert.deepEqual(parse(text.replaceAll(/# (?=\s*(train|schedule|seed):)/g, '')).train, offered);
+  });
+}
+
+const reviews = (rows: number) =>
+  `text,label\n${Array.from({ length: rows }, (_, row) => `review number ${row},${row % 2 ? 'good' : 'bad'}\n`).join('')}`;
+
+test('writes the last-blocks preset, with its reason, for a classifier with enough training samples', async (context) => {
+  const { init, read } = await aFolder(context, { 'many.csv': reviews(2600), 'few.csv': reviews(2400) });
+  await init('many.csv');
+  await init('few.csv');
+  const text = await read('many.yaml');
+  assert.match(text, /preset: last-blocks # .*2000/);
+  assert.deepEqual(parse(text.replace('# seed', 'seed')).train, { schedule: { preset: 'last-blocks' }, seed: 1 });
+  assert.equal(parse(await read('few.yaml')).train, undefined);
+});
+
+for (const field of ['model.adapters.rank=4', 'train.schedule.stages=[{name: a, epochs: 1}]', 'defaults=2']) {
+  test(`writes no preset for a run with --set ${field}`, async (context) => {
+    const { world, read } = await aFolder(context, { 'many.csv': reviews(2600) });
+    await initJob(world, 'many.csv', { set: [field] });
+    assert.equal(parse(await read('many.yaml')).train, undefined);
   });
 }
 

@@ -1,6 +1,7 @@
 // Formats the job file that `thaw init` writes for a dataset, with common settings as commented-out lines.
 
 import { manualPage } from '@thaw/common/environment/manual-page.ts';
+import { benefitsFromUnfreezing, fineTuningSamplesMin } from '@thaw/common/job/fine-tuning-stage.ts';
 import { roughTimeText } from '@thaw/common/text/number-text.ts';
 import type { GuessedJob } from '@thaw/datasets/guessing/guess-job.ts';
 import type { GpuSettings } from '@thaw/plan/gpu-settings.ts';
@@ -19,15 +20,22 @@ const schedules: Partial<Record<GuessedJob['task'], string>> = {
   actionDetection: 'schedule: {preset: linear-probe, epochs: 60}   # train the head on a frozen backbone',
 };
 
+const lastBlocksLine = 'schedule: {preset: last-blocks}   # train the head, then unfreeze the last blocks';
+const unfreezingReason = `slower than linear-probe, but usually better with ${fineTuningSamplesMin}+ samples`;
+/** Fields that choose the trained layers themselves, or that change what the preset means. */
+const scheduleFields = /^(spec\.)?(train\.schedule|model\.adapters|(train|model|defaults)=)/;
+
 interface Written {
   readonly dataPath: string;
   /** GPUs per trainer. */
   readonly gpus: number | undefined;
   readonly several?: GpuSettings | null | undefined;
+  /** The `--set` arguments of the run that the file is written for. */
+  readonly set?: readonly string[];
 }
 
-export function jobText(guessed: GuessedJob, { dataPath, gpus, several }: Written): string {
-  const { task, found, input, columns, group, hasAdapters } = guessed;
+export function jobText(guessed: GuessedJob, { dataPath, gpus, several, set = [] }: Written): string {
+  const { task, found, trainSamples, input, columns, group, hasAdapters } = guessed;
   const shards = several?.shards ?? guessed.shards;
   const settings = { ...(input && { input }), ...(hasAdapters && { adapters: { rank: 8 } }) };
   const model = input || hasAdapters ? { source: guessed.model, ...settings } : guessed.model;
@@ -40,27 +48,28 @@ export function jobText(guessed: GuessedJob, { dataPath, gpus, several }: Writte
     ...(shards !== undefined && { shards }),
   };
   const isShort = Object.keys(data).length === 1;
-  const schedule =
-    schedules[task] ?? 'schedule: {preset: last-blocks}   # train the head, then unfreeze the last blocks';
+  const unfreezes = benefitsFromUnfreezing(task, trainSamples) && !set.some((field) => scheduleFields.test(field));
+  const train = { ...(several && trainSettings(several)), ...(unfreezes && { schedule: { preset: 'last-blocks' } }) };
+  const hasTrain = Object.keys(train).length > 0;
   const job = new Document({
     task,
     model,
     data: isShort ? source : data,
     ...(gpus !== undefined && { trainers: { gpus, ...(several && { replicas: several.replicas }) } }),
-    ...(several && { train: trainSettings(several) }),
+    ...(hasTrain && { train }),
   });
-  for (const [field, reason] of Object.entries(several ? gpuReasons(several) : {})) {
+  const reasons = { ...(several && gpuReasons(several)), 'train.schedule.preset': unfreezingReason };
+  for (const [field, reason] of Object.entries(reasons)) {
     const value = job.getIn(field.split('.'), true) as Scalar | undefined;
     if (value) value.comment = ` ${reason}`;
   }
+  const suggested = [...(unfreezes ? [] : [schedules[task] ?? lastBlocksLine]), 'seed: 1'];
   // The suggested settings continue the `train` section, which comes last if the job has one.
   return `# ${notes.map((note) => note.replace(/\s+/g, ' ')).join(';\n# ')}.
 ${String(job).trimEnd()}
 
 # Uncomment the settings you want; \`thaw plan\` shows their effect. More settings: ${manualPage('recipes.md')}
-${several ? '  # ' : '# train:\n#   '}${schedule}
-${several ? '  # ' : '#   '}seed: 1
-`;
+${hasTrain ? '' : '# train:\n'}${suggested.map((line) => `${hasTrain ? '  # ' : '#   '}${line}\n`).join('')}`;
 }
 
 function trainSettings({ microBatch, localSteps }: GpuSettings): object {

@@ -148,6 +148,16 @@ const refused: readonly (readonly [what: string, changes: Fields, start: string]
     'spec.train.schedule.stages[0].advanceOn.mode: ',
   ],
   [
+    'a baseline in the first stage',
+    stages({ ...head, advanceOn: { metric: 'loss', baseline: 'previousStage' } }),
+    'spec.train.schedule.stages[0].advanceOn.baseline: ',
+  ],
+  [
+    'a baseline with epochs that are not compared',
+    stages(head, { ...head, name: 'again', advanceOn: { metric: 'loss', baseline: 'previousStage', minEpochs: 2 } }),
+    'spec.train.schedule.stages[1].advanceOn.baseline: ',
+  ],
+  [
     'restoring before anything was stored',
     stages({ ...head, onEnter: 'restoreBest' }),
     'spec.train.schedule.stages[0].onEnter: ',

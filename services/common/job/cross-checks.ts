@@ -200,11 +200,15 @@ function scheduleProblems({ train, model }: Spec): Problem[] {
       problems.push({ path: [...stagePath, 'warmup'], message });
     }
     problems.push(...rankedProblems(stage, index, stagePath));
-    const { metric, mode } = stage.advanceOn ?? {};
+    const { metric, mode, baseline, minEpochs } = stage.advanceOn ?? {};
     const expectedMode = metric !== undefined && isLowerBetter(metric) ? 'min' : 'max';
     if (metric && mode && mode !== expectedMode) {
       const message = `found ${mode} for ${metric}; expected ${expectedMode}, because a ${expectedMode === 'min' ? 'smaller' : 'larger'} ${metric} is better`;
       problems.push({ path: [...stagePath, 'advanceOn', 'mode'], message });
+    }
+    if (baseline && (index === 0 || minEpochs !== undefined)) {
+      const message = `found ${baseline} ${index === 0 ? 'in the first stage' : 'with minEpochs'}; remove it`;
+      problems.push({ path: [...stagePath, 'advanceOn', 'baseline'], message });
     }
     if (names.has(stage.name))
       problems.push({

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { resolvedTinyJob, someLabels } from '../../../test/support/fixtures/resolved-tiny-job.ts';
 import type { Fields } from '../../../test/support/fixtures/tiny-job.ts';
-import type { JobFacts } from './resolve.ts';
+import type { ResolvedStage } from '../schedule/resolved-stage.ts';
+import type { JobFacts, Overrides } from './resolve.ts';
 
 interface Changes {
   readonly model?: Fields;
@@ -10,14 +11,16 @@ interface Changes {
   readonly defaults?: number;
   readonly samples?: number;
   readonly facts?: Partial<JobFacts>;
+  readonly overrides?: Overrides;
 }
 
-function resolved({ model, train, defaults, samples = 80, facts }: Changes) {
+function resolved({ model, train, defaults, samples = 80, facts, overrides = {} }: Changes) {
   const unset = { microBatch: undefined, optimizer: undefined, schedule: undefined };
-  const spec = { defaults, model: { head: undefined, ...model }, train: { ...unset, ...train } };
+  const output = { metric: undefined };
+  const spec = { defaults, model: { head: undefined, ...model }, train: { ...unset, ...train }, output };
   return resolvedTinyJob(
     { spec },
-    { facts: { features: [7, 7, 512], labels: someLabels([samples - 2, 1, 1]), ...facts } },
+    { facts: { features: [7, 7, 512], labels: someLabels([samples - 2, 1, 1]), ...facts }, overrides },
   );
 }
 const preset = (name: string): Fields => ({ schedule: { preset: name, stages: undefined } });
@@ -72,4 +75,29 @@ test('pretrained layers get a safe learning rate and a warmup, unless the job se
   assert.deepEqual(last({ facts, train: preset('ulmfit') }), [1e-4, 0]);
   assert.deepEqual(last({ facts, train: { ...preset('full'), optimizer: {} } }), [0.02, 0]);
   assert.deepEqual(last({ facts, defaults: 1 }), [1e-3, 0]);
+});
+
+test('last-blocks trains the last third of a classifier in one short stage, given enough samples', () => {
+  const summary = (changes: Changes) => {
+    const facts = { blocks: 18, ...changes.facts };
+    const { stages } = resolved({ samples: 2000, train: preset('last-blocks'), ...changes, facts });
+    const { select, length, microBatch, learningRate, advanceOn } = stages.at(-1) as ResolvedStage;
+    const epochs = length.kind === 'epochs' && length.epochs;
+    return [stages.length, select[1], epochs, microBatch, learningRate, advanceOn?.metric, advanceOn?.patience].join();
+  };
+  const miniLm = { isTransformer: true, features: [384], blocks: 7 };
+  const weighted = { ...preset('last-blocks'), classWeights: { balanced: {} } };
+  assert.equal(summary({}), '2,last(6),5,4,0.001,accuracy,3');
+  assert.equal(summary({ samples: 50_000 }), '2,last(6),3,16,0.001,accuracy,2');
+  assert.equal(summary({ facts: miniLm }), '2,last(3),5,4,0.0002,accuracy,3');
+  assert.equal(summary({ train: weighted }), '2,last(6),5,4,0.001,balancedAccuracy,3');
+  assert.equal(summary({ train: { ...preset('last-blocks'), optimizer: {} } }), '2,last(6),5,4,0.002,accuracy,3');
+  for (const unchanged of [{ samples: 1999 }, { defaults: 2 }, { facts: { hasPretrainedHead: true } }])
+    assert.equal(summary(unchanged), '3,last(2),20,16,0.0001,loss,3');
+});
+
+test('a resumed last-blocks job resolves as it started', () => {
+  const changes = { samples: 3000, train: preset('last-blocks') };
+  const job = resolved(changes);
+  assert.deepEqual(resolved({ ...changes, overrides: { microBatch: job.train.microBatch } }), job);
 });

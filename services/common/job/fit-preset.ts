@@ -4,13 +4,17 @@ import { allAdapters } from '../model/stages/select.ts';
 import { includesWarmup } from '../schedule/learning-rate.ts';
 import { objectiveOf } from '../tasks.ts';
 import { hasFirstDefaults } from './defaults-version.ts';
+import { fineTuningStage, hasFineTuningStage } from './fine-tuning-stage.ts';
 import { probeLearningRate, trainsHeadFirst } from './linear-probe.ts';
 import type { StageInput } from './presets.ts';
 import type { JobSpec } from './schema/job.ts';
 import { defaultEpochs } from './schema/train.ts';
 
 export interface PresetFit {
+  readonly trainSamples: number;
   readonly stepsPerEpoch: number;
+  /** Number of backbone blocks with trainable weights. */
+  readonly blocks: number;
   /** The optimizer's learning rate. */
   readonly learningRate: number;
   /** Number of features, if the head is a linear probe. */
@@ -28,6 +32,9 @@ export function fineTuningRate(isTransformer: boolean | undefined): number {
 
 export function fitPreset(stages: readonly StageInput[], spec: JobSpec, fit: PresetFit): readonly StageInput[] {
   if (hasFirstDefaults(spec)) return stages;
+  const [head, second] = stages;
+  if (head && second && fit.probeWidth && hasFineTuningStage(spec, fit.trainSamples))
+    return [headStage(head, spec, fit), fineTuningStage(spec, fit)];
   const isRateOpen = !spec.train.optimizer && !spec.model.weights?.none;
   return stages.map((stage, index) => {
     if (index === 0 && trainsHeadFirst(spec)) return headStage(stage, spec, fit);

@@ -39,6 +39,8 @@ export interface AdvanceRule {
   readonly minDelta: number;
   /** The first epoch, counted from 1, that can remain the best. Default: 1. */
   readonly minEpochs?: number | undefined;
+  /** Set if an improvement must also beat the best epoch of the last stage that was not rolled back. */
+  readonly baseline?: 'previousStage' | undefined;
 }
 
 export type Optimizer =

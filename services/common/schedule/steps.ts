@@ -38,7 +38,9 @@ export function expectedSteps(stage: StoppingStage, isFirst: boolean, trend: Tre
   const { advanceOn, stepsPerEpoch, steps } = stage;
   if (!advanceOn) return steps;
   const { epochsDone, stale, lateness = isFirst ? firstLateness : laterLateness } = trend;
-  const waiting = stale === undefined ? advanceOn.patience + 1 : Math.max(1, advanceOn.patience - stale);
+  // Without a baseline, the first epoch always counts as an improvement.
+  const firstWait = advanceOn.patience + (advanceOn.baseline ? 0 : 1);
+  const waiting = stale === undefined ? firstWait : Math.max(1, advanceOn.patience - stale);
   const soonest = waiting + Math.max(0, (advanceOn.minEpochs ?? 1) - (epochsDone || 1));
   return Math.min(steps, (soonest * stepsPerEpoch) ** (1 - lateness) * steps ** lateness);
 }

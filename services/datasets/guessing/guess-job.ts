@@ -41,6 +41,7 @@ export interface GuessedJob extends DetectedTask {
   readonly choice?: string;
   /** A description of the dataset, as a phrase to follow "found". */
   readonly found: string;
+  readonly trainSamples: number;
   /** The number of shards, if a small dataset needs a smaller global batch than the default. */
   readonly shards?: number;
   /** The column to group by when splitting. */
@@ -86,6 +87,7 @@ export async function guessJob(location: string, given?: TaskName, named?: Colum
     task,
     model: modelFor(task, arePairs),
     found: descriptions[labels](samples, { noun: arePairs ? 'text pair' : of.noun, format: reading.format }),
+    trainSamples: splits.sets.filter((set) => set === 'train').length,
     columns,
     doubt,
     group: isGrouped ? splits.groupColumn : undefined,

@@ -48,6 +48,13 @@ export const stageSchema = z
         minEpochs: count(
           'Number of epochs to train before comparing them. No earlier epoch is selected as the best. Default: 1.',
         ).optional(),
+        baseline: z
+          .enum(['previousStage'])
+          .optional()
+          .describe(
+            "previousStage: an epoch counts as an improvement only if it also beats the previous stage's best epoch, " +
+              'so a stage that does not help ends after `patience` epochs.',
+          ),
       })
       .optional()
       .describe('Early stopping: ends the stage when a validation metric stops improving.'),

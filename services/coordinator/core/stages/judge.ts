@@ -7,6 +7,7 @@ import { epochsOf, type StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { AdvanceRule } from '@thaw/common/schedule/resolved-stage.ts';
 import { isLowerBetter } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { acceptedValue } from '../state/accepted-stages.ts';
 import type { PlateauState, StageRecord } from '../state/state.ts';
 
 export interface EvaluatedEpoch {
@@ -63,6 +64,12 @@ function endOf(plan: StagePlan, epochInStage: number, plateau: PlateauState | nu
     return `${advanceOn.metric} has not improved${by} for ${plural(advanceOn.patience, 'epoch')}`;
   }
   return epochInStage + 1 >= epochsOf(plan) ? `all ${plan.steps} steps are done` : null;
+}
+
+/** The early stopping state before a stage's first epoch. `before` lists the earlier stages. */
+export function initialPlateau({ advanceOn }: StagePlan, before: readonly StageRecord[]): PlateauState | null {
+  const best = advanceOn?.baseline && acceptedValue(before, advanceOn.metric);
+  return best === undefined ? null : { best, stale: 0 };
 }
 
 /** Updates the count of consecutive epochs without improvement. */

@@ -7,7 +7,7 @@ import { record } from '../state/event-log.ts';
 import { needsRanking } from '../state/ranking.ts';
 import { epochsKey, inputAfter, inputOf, stageKey } from '../state/stage-key.ts';
 import type { JobState, StageRecord, StageResult } from '../state/state.ts';
-import { type Judgment, judgeEpoch } from './judge.ts';
+import { initialPlateau, type Judgment, judgeEpoch } from './judge.ts';
 
 /** The cache key for the first epochs of the next stage, or null if they cannot be reused. */
 export function nextEpochsKey(
@@ -25,7 +25,7 @@ export function nextEpochsKey(
 export function extendCachedStage(state: JobState, now: number, shorter: StageResult): JobState | null {
   const stage = state.stages.length;
   const plan = state.plan.stages[stage];
-  const judged = plan ? replayEpochs(plan, shorter.record) : null;
+  const judged = plan ? replayEpochs(plan, shorter.record, state.stages) : null;
   const { record: trained, held, job } = shorter;
   if (!plan || !judged || trained.endedAt === null) return null;
   const { firstStep, steps, epochsDone, epochs } = trained;
@@ -65,10 +65,10 @@ type Judged = Pick<Judgment, 'best' | 'plateau'>;
  * Replays this stage's rules on the epochs of a shorter stage. Returns null if the stage would have stopped at one of
  * them, or if an epoch record or its early stopping metric is missing, as it can be in entries from older versions.
  */
-function replayEpochs(plan: StagePlan, trained: StageRecord): Judged | null {
+function replayEpochs(plan: StagePlan, trained: StageRecord, before: readonly StageRecord[]): Judged | null {
   const { epochs, epochsDone, steps, best } = trained;
   if (epochs.length < epochsDone || steps !== epochsDone * plan.stepsPerEpoch || trained.rolledBack) return null;
-  let judged: Pick<StageRecord, 'best' | 'plateau'> = { best: null, plateau: null };
+  let judged: Pick<StageRecord, 'best' | 'plateau'> = { best: null, plateau: initialPlateau(plan, before) };
   for (const [epochInStage, { epoch, validation }] of epochs.entries()) {
     if (!validation || (plan.advanceOn && validation[plan.advanceOn.metric] === undefined)) return null;
     const next = judgeEpoch(plan, { ...trained, ...judged }, { epoch, epochInStage, validation });

@@ -19,7 +19,7 @@ import { isPassDue } from '../membership/first-pass.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
 import { isPauseDue } from '../pauses/pause-point.ts';
 import { pauseHere } from '../pauses/suspending.ts';
-import { chosenEpoch, chosenWeights, entryOf, lastAcceptedStage } from '../state/accepted-stages.ts';
+import { acceptedValue, chosenEpoch, chosenWeights, entryOf, lastAcceptedStage } from '../state/accepted-stages.ts';
 import { holdsBest, isBestKeptForTest, unstoredBestEpoch } from '../state/best-epoch.ts';
 import { cacheStage } from '../state/cached-stage.ts';
 import { record } from '../state/event-log.ts';
@@ -36,6 +36,7 @@ import {
   type TrainWork,
   type Work,
 } from '../state/state.ts';
+import { initialPlateau } from './judge.ts';
 import { epochStart } from './progress.ts';
 
 /** Forms a generation from the ready trainers and enters the first untrained stage. */
@@ -129,7 +130,7 @@ function enterStage(state: JobState, now: number, stage: number): Decision {
     steps: 0,
     epochsDone: 0,
     epochs: [],
-    plateau: null,
+    plateau: initialPlateau(plan, state.stages),
     ...((mayRollBack(state) || plan.onWorse) && entry && { entry }),
     best: null,
   };
@@ -320,8 +321,7 @@ export function continueAfterEpoch(state: JobState, now: number): Decision {
 function isWorse(state: JobState): boolean {
   const { stage, best } = currentStage(state);
   const { onWorse, metric } = stagePlan(state, stage);
-  const before = lastAcceptedStage(state.stages.slice(0, -1));
-  const value = before?.epochs.find(({ epoch }) => epoch === before.best?.epoch)?.validation?.[metric];
+  const value = acceptedValue(state.stages.slice(0, -1), metric);
   if (!onWorse || !best || value === undefined) return false;
   return isLowerBetter(metric) ? best.value > value : best.value < value;
 }

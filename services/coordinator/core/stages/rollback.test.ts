@@ -199,6 +199,33 @@ describe('a stage that is rolled back where it is worse than the one before', ()
   });
 });
 
+describe('early stopping with the previous stage as its baseline', () => {
+  const rule = { metric: 'accuracy', mode: 'max', patience: 2, minDelta: 0 } as const;
+  const baseline = { ...rule, baseline: 'previousStage' } as const;
+  const planOf = (advanceOn: StagePlan['advanceOn'], epochs = 5) => {
+    const block = aStage({ name: 'block', facts: facts(String(epochs)), epochFacts: facts('e'), steps: 4 * epochs });
+    return aPlan({ stages: [head, { ...block, advanceOn }] });
+  };
+
+  for (const [what, advanceOn, validation, epochs] of [
+    ['ends a stage that only recovers', baseline, [6, 8, 5, 7, 8, 9, 9], 2],
+    ['does not count a tie', baseline, [6, 8, 8, 8, 9, 9, 9], 2],
+    ['continues a stage that beats the baseline in time', baseline, [6, 8, 5, 9, 7, 7, 7], 4],
+    ['is off by default', rule, [6, 8, 5, 7, 8, 9, 9], 5],
+  ] as const) {
+    it(what, () => {
+      assert.equal(new JobDriver(planOf(advanceOn)).gather(2).runToEnd(validation).state.stages[1]?.epochsDone, epochs);
+    });
+  }
+
+  it('also applies to the cached epochs of a shorter stage', () => {
+    const validation = [6, 8, 5, 7, 8, 9, 9];
+    const shorter = new JobDriver(planOf(baseline, 1)).gather(2).runToEnd(validation).cachedStages();
+    const extended = new JobDriver(planOf(baseline), shorter).gather(2);
+    assert.deepEqual(extended.state.stages[1]?.plateau, { best: 0.8, stale: 1 });
+  });
+});
+
 it('no source is stored where a reused stage is what training starts with', () => {
   const again = new JobDriver(aRuledPlan([head, block]), cached([head], good)).gather(2).reportAll([9]);
   assert.equal(again.work('train').train.restoreDigest, stateOf(0));

@@ -12,6 +12,12 @@ export function lastAcceptedStage(stages: readonly StageRecord[]): StageRecord |
   return stages.findLast(({ rolledBack }) => rolledBack === undefined);
 }
 
+/** A validation metric of the best epoch of the last accepted stage. */
+export function acceptedValue(stages: readonly StageRecord[], metric: string): number | undefined {
+  const accepted = lastAcceptedStage(stages);
+  return accepted?.epochs.find(({ epoch }) => epoch === accepted.best?.epoch)?.validation?.[metric];
+}
+
 /** The initial state of a stage that is entered now. Null means the pretrained model, which is not stored. */
 export function entryOf({ stages, held }: JobState, { onEnter }: Pick<StagePlan, 'onEnter'>): StoredState | null {
   const best = onEnter === 'restoreBest' ? lastAcceptedStage(stages)?.best?.stored : null;

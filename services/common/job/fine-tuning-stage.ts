@@ -1,0 +1,50 @@
+// The `last-blocks` preset of a classifier with thousands of training samples: after the probe, one short stage trains
+// the last third of the backbone with cosine decay. `thaw init` writes this preset where it applies (ADR 33).
+
+import type { TaskName } from '../task-names.ts';
+import { hasThirdDefaults } from './defaults-version.ts';
+import type { PresetFit } from './fit-preset.ts';
+import type { StageInput } from './presets.ts';
+import type { JobSpec } from './schema/job.ts';
+
+export const fineTuningSamplesMin = 2000;
+
+/** Whether unfreezing is likely to improve on the probe. Only these tasks have been measured. */
+export function benefitsFromUnfreezing(task: TaskName, trainSamples: number): boolean {
+  return (task === 'imageClassification' || task === 'textClassification') && trainSamples >= fineTuningSamplesMin;
+}
+
+export function hasFineTuningStage(spec: JobSpec, trainSamples: number): boolean {
+  const isPreset = spec.train.schedule?.preset === 'last-blocks' && hasThirdDefaults(spec);
+  return isPreset && benefitsFromUnfreezing(spec.task, trainSamples);
+}
+
+/** The default batch size is lowered until an epoch has this many steps, because the stage has only a few epochs. */
+export const fineTuningBatch = { epochSteps: 100, microBatchMin: 4 };
+
+const wantedSteps = 300;
+const [epochsMin, epochsMax] = [3, 5];
+
+export function fineTuningStage({ train, model, output }: JobSpec, fit: PresetFit): StageInput {
+  const fittedEpochs = Math.min(epochsMax, Math.max(epochsMin, Math.round(wantedSteps / fit.stepsPerEpoch)));
+  const epochs = train.schedule?.epochs ?? fittedEpochs;
+  // Fine-tuning makes a model overconfident, so the loss would reject epochs that predict better.
+  const metric = output.metric ?? (train.classWeights ? 'balancedAccuracy' : 'accuracy');
+  return {
+    name: 'last-blocks',
+    trainable: ['head/**', `last(${Math.ceil(fit.blocks / 3)})`],
+    epochs,
+    // The model usually gets worse at the peak learning rate, so the stage has over half its epochs to beat the probe.
+    advanceOn: { metric, patience: Math.floor(epochs / 2) + 1, baseline: 'previousStage' },
+    learningRate: train.optimizer || model.weights?.none ? fit.learningRate / 10 : peakLearningRate(fit),
+    warmup: Math.min(100, Math.ceil(fit.stepsPerEpoch / 2)),
+    curve: 'cosine',
+    onEnter: 'restoreBest',
+    onWorse: 'rollback',
+  };
+}
+
+/** A transformer's rate is inversely proportional to its width: 2e-4 for MiniLM, and 1e-4 for BERT or ViT-B. */
+function peakLearningRate({ isTransformer, probeWidth = 768 }: PresetFit): number {
+  return isTransformer ? Number(((1e-4 * 768) / Math.max(probeWidth, 384)).toPrecision(2)) : 1e-3;
+}
