@@ -32,6 +32,16 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       load: async () => (await import('./quality/quality.ts')).benchQuality,
       accumulates: true,
     },
+    unfreezing: {
+      summary: 'The linear probe and the default vs. full fine-tuning in PyTorch',
+      note: 'Takes two hours of CPU time. Results accumulate.',
+      options: {
+        datasets: 'solar,brains,characters,emotions,banking',
+        methods: 'linear-probe,default,pytorch (also: any preset)',
+      },
+      load: async () => (await import('./quality/unfreezing.ts')).benchUnfreezing,
+      accumulates: true,
+    },
     'local-steps': {
       summary: 'Test metrics with local steps vs. without',
       note: 'Takes three hours of CPU time. Results accumulate.',

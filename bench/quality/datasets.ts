@@ -173,6 +173,59 @@ export const datasets: readonly Dataset[] = [
   },
 ];
 
+export interface LargerDataset extends DatasetSource {
+  readonly title: string;
+  readonly isHeldOut?: true;
+  /** A flip changes the class. */
+  readonly isHandwriting?: true;
+}
+
+/** The datasets of the unfreezing benchmark. Each has over 2,000 training samples. */
+export const largerDatasets: Readonly<Record<string, LargerDataset>> = {
+  solar: {
+    name: 'all_solar',
+    title: 'ELPV solar cells',
+    repository: 'zae-bayern/elpv-dataset',
+    commit: '411fd729dad19511883306aa85e52f1962cba581',
+    paths: ['src/elpv_dataset/data'],
+    data: 'data',
+  },
+  brains: {
+    name: 'brains',
+    title: 'Brain tumor MRI',
+    repository: 'SartajBhuvaji/Brain-Tumor-Classification-DataSet',
+    commit: '3ea9f4eae54c67e5bddbf6f7a73582967a5f5f79',
+    paths: ['Training'],
+    data: 'data',
+  },
+  characters: {
+    name: 'characters',
+    title: 'Omniglot characters',
+    repository: 'brendenlake/omniglot',
+    commit: '057f034baf2ecb8530bc5710e5a23584d2a519cc',
+    paths: ['python/images_background_small2.zip'],
+    data: 'data',
+    isHandwriting: true,
+    isHeldOut: true,
+  },
+  emotions: {
+    name: 'emotions',
+    title: 'TweetEval emotion',
+    repository: 'cardiffnlp/tweeteval',
+    commit: '4fbd22cd78421f05b1ecdb4fc5725bc7a7bd8f66',
+    paths: ['datasets/emotion'],
+    data: 'data.csv',
+  },
+  banking: {
+    name: 'all_banking',
+    title: 'BANKING77',
+    repository: 'PolyAI-LDN/task-specific-datasets',
+    commit: '57ec275d8078af65b7731c2a98be812d844a6d6b',
+    paths: ['banking_data'],
+    data: 'data.csv',
+  },
+};
+
 /** Fetches and arranges a dataset unless it is cached. Returns the folder that contains its `data`. */
 export async function fetchDataset(dataset: DatasetSource, python: Python): Promise<string> {
   const { repository, commit, paths, name: layout } = dataset;

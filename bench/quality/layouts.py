@@ -146,6 +146,29 @@ def solar():
             shutil.copy(image, target(split, label, image.name))
 
 
+def all_solar():
+    folder = source / 'src/elpv_dataset/data'
+    rows = shuffled(line.split() for line in (folder / 'labels.csv').read_text().splitlines())
+    for split, (name, p, _) in divide(rows, train=2016, valid=250, test=358):
+        shutil.copy(folder / name, target(split, 'defective' if float(p) > 0 else 'functional', pathlib.Path(name).name))
+
+
+def brains():
+    # The published test set comes from other sources than its training set, so only the training set is used.
+    files = sorted(source.glob('Training/*/*.jpg'))
+    distinct = shuffled(sorted({Image.open(file).convert('L').resize((16, 16)).tobytes(): file for file in files}.values()))
+    for split, file in divide(distinct, train=2016, valid=250, test=len(distinct)):
+        shutil.copy(file, target(split, file.parent.name, file.name))
+
+
+def characters():
+    # Each character was drawn by 20 people, and each person is in one split.
+    shutil.unpack_archive(source / 'python/images_background_small2.zip', source)
+    for character in source.glob('images_background_small2/*/character*'):
+        for split, image in divide(sorted(character.glob('*.png')), train=13, valid=2, test=5):
+            shutil.copy(image, target(split, f'{character.parent.name}-{character.name}', image.name))
+
+
 def fights():
     # Source videos are assigned to three quotas per class; cross-validation then uses all selected clips.
     quotas, used, rows = (50, 8, 40), collections.Counter(), []

@@ -32,7 +32,7 @@ import { comparisonTables } from './comparison-tables.ts';
 import { gpuJobTables, gpuTables } from './gpu-tables.ts';
 import { localStepsTable, multiGpuTable } from './local-steps-tables.ts';
 import { networkTables } from './network-tables.ts';
-import { qualityTables } from './quality-tables.ts';
+import { qualityTables, unfreezingTable } from './quality-tables.ts';
 
 interface BenchmarkFile {
   readonly benchmark: string;
@@ -307,6 +307,7 @@ const severalTables: Readonly<Record<string, (results: readonly never[]) => stri
   'multi-gpu': multiGpuTable,
   'local-steps': localStepsTable,
   quality: qualityTables,
+  unfreezing: unfreezingTable,
 };
 
 /** Returns every table with its marker name, such as `benchmark step`. */

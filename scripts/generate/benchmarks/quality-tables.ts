@@ -1,8 +1,9 @@
 // Tables of the quality benchmark.
 
 import path from 'node:path';
-import { datasets } from '../../../bench/quality/datasets.ts';
+import { datasets, largerDatasets } from '../../../bench/quality/datasets.ts';
 import type { QualityResult } from '../../../bench/quality/quality.ts';
+import type { UnfreezingResult } from '../../../bench/quality/unfreezing.ts';
 import { tableOf } from '../markdown-table.ts';
 
 /** The mean of each metric over the seeds, in percent. */
@@ -48,4 +49,23 @@ const tables = {
 export function qualityTables(results: readonly QualityResult[]): string {
   const [quality, models] = Object.values(tables).map(({ header, rows }) => tableOf(header, rows(results)));
   return `${quality}\nThe default models were chosen by logistic regression on their features:\n\n${models}`;
+}
+
+const unfreezingMethods = {
+  'linear-probe': 'linear probe',
+  default: 'default (`last-blocks`)',
+  'lp-ft': '`lp-ft`',
+  pytorch: 'full fine-tuning in PyTorch',
+};
+
+export function unfreezingTable(results: readonly UnfreezingResult[]): string {
+  const rows = Object.entries(largerDatasets).map(([name, { title, repository, isHeldOut }]) => [
+    `[${title}](https://github.com/${repository})${isHeldOut ? ', held out' : ''}`,
+    ...Object.keys(unfreezingMethods).map((wanted) => {
+      const result = results.find(({ dataset, method }) => dataset === name && method === wanted);
+      if (!result) return 'not measured';
+      return `${(100 * result.test).toFixed(1)}${result.cpuSeconds === undefined ? '' : ` (${result.cpuSeconds} s)`}`;
+    }),
+  ]);
+  return tableOf(['dataset', ...Object.values(unfreezingMethods)], rows);
 }
