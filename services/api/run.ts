@@ -33,11 +33,14 @@ export function run(job: Job, options: RunOptions = {}): AsyncGenerator<RunEvent
 export interface ResumeOptions extends Omit<RunOptions, 'out' | 'overwrite' | 'set'> {
   /** Skips the remaining training and exports the best epoch so far. */
   readonly finish?: boolean;
+  /** Continues on other hardware, even if the run is then not reproducible. */
+  readonly allowEngineChange?: boolean;
 }
 
 /** Resumes the stopped run in the output folder `out`. */
-export function resume(out: string, { finish, ...options }: ResumeOptions = {}) {
-  return eventsOf(['--resume', out, ...(finish ? ['--finish'] : [])], options);
+export function resume(out: string, { finish, allowEngineChange, ...options }: ResumeOptions = {}) {
+  const flags = [...(finish ? ['--finish'] : []), ...(allowEngineChange ? ['--allow-engine-change'] : [])];
+  return eventsOf(['--resume', out, ...flags], options);
 }
 
 async function* eventsOf(args: readonly string[], options: RunOptions): AsyncGenerator<RunEvent, void> {

@@ -18,7 +18,12 @@ export async function prepareAgain(given: ResumeOptions, saved: SavedJob): Promi
   const options: ResumeOptions = {
     ...given,
     defaults,
-    overrides: { ...given.overrides, views: resolved.data.views, microBatch: resolved.train.microBatch },
+    overrides: {
+      ...given.overrides,
+      views: resolved.data.views,
+      microBatch: resolved.train.microBatch,
+      layerDecays: resolved.stages.map(({ layerDecay }) => layerDecay),
+    },
     // The wasm engine is always available, even if TensorFlow has been installed since.
     ...(resolved.trainers.engine === 'wasm' && { hasTensorflow: false }),
     ...(commit !== undefined && { begunWith: { source: resolved.model.source, commit } }),

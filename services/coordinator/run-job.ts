@@ -198,7 +198,11 @@ interface StartContext {
   readonly lines: readonly string[];
 }
 
-async function startState(taken: JobState, { options, plan, blobs, lines }: StartContext): Promise<StartState> {
+async function startState(stored: JobState, { options, plan, blobs, lines }: StartContext): Promise<StartState> {
+  // A takeover keeps the stored plan, but the permission belongs to this process.
+  const { allowsEngineChange: _, ...storedPlan } = stored.plan;
+  const permission = plan.allowsEngineChange && { allowsEngineChange: plan.allowsEngineChange };
+  const taken: JobState = { ...stored, plan: { ...storedPlan, ...permission } };
   const { runToken, resume, takeOver } = options;
   // A run that logged no event has nothing to resume, so it starts with the current plan.
   if (taken.eventSequence === 0 || !(resume || takeOver)) {

@@ -36,6 +36,8 @@ export interface ServeOptions
   readonly pause?: PausePoint | undefined;
   /** True to skip further training, and only test and export the resumed run's best epoch. */
   readonly finish?: boolean | undefined;
+  /** True if the run may continue on an engine with different results. */
+  readonly allowEngineChange?: boolean | undefined;
   /** Receives the shutdown functions immediately, because a job can be cancelled during preparation. */
   readonly onShutdownHandle: (shutdown: ShutdownHandle) => void;
 }
@@ -56,8 +58,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
     throw savedJob && !options.given ? withMovedHint(thrown, out) : thrown;
   });
   if (savedJob) requireSameJob(savedJob, prepared);
-  const { pause, finish } = options;
-  const plan = { ...prepared.plan, ...(pause && { pause }), ...(finish && { isToFinish: true as const }) };
+  const plan = planWithOptions(prepared.plan, options);
   const { uid, ...claimed } = await claim(options, prepared);
   if (!savedJob) await writeSavedJob(out, text, prepared);
   await saveDataset(out, prepared);
@@ -117,6 +118,18 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
       log.error({ err: error }, 'could not record the outcome in the output folder'),
     );
   }
+}
+
+function planWithOptions(
+  plan: PreparedJob['plan'],
+  { pause, finish, allowEngineChange }: ServeOptions,
+): PreparedJob['plan'] {
+  return {
+    ...plan,
+    ...(pause && { pause }),
+    ...(finish && { isToFinish: true }),
+    ...(allowEngineChange && { allowsEngineChange: true }),
+  };
 }
 
 /** Claims the output folder. A run that is resumed or taken over keeps everything there, its uid too. */

@@ -40,6 +40,8 @@ export interface RunOptions extends ClusterOptions, FieldOptions {
   readonly resume?: string;
   /** Whether the resumed run skips the remaining training and proceeds to testing and export. */
   readonly finish?: boolean;
+  /** Whether the resumed run may continue on an engine with different results. */
+  readonly allowEngineChange?: boolean | undefined;
   /** Number of folds of a cross-validation. */
   readonly folds?: number;
   readonly overwrite: boolean;

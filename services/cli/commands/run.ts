@@ -50,6 +50,10 @@ export function runCommand(world: World): Command {
     .option('--resume <folder>', 'resume the stopped run in this output folder from its latest checkpoint')
     .option('--finish', 'with --resume: skip the remaining training and export the best epoch so far', false)
     .option(
+      '--allow-engine-change',
+      'with --resume: continue on other hardware, even if the run is then not reproducible',
+    )
+    .option(
       '--overwrite',
       'replace an existing run in the output folder; with --kube, restart a job that has ended',
       false,
@@ -83,11 +87,22 @@ export function runCommand(world: World): Command {
  * Options that do not apply to a cluster, which stores outputs and checkpoints in its workspace and issues its own
  * certificates.
  */
-const localOnlyOptions = ['out', 'resume', 'finish', 'fresh', 'detach', 'listen', 'certs', 'insecure-plaintext'];
+const localOnlyOptions = [
+  'out',
+  'resume',
+  'finish',
+  'allow-engine-change',
+  'fresh',
+  'detach',
+  'listen',
+  'certs',
+  'insecure-plaintext',
+];
 
 function usageError(job: string | undefined, options: RunOptions): string | null {
   const { resume, out, overwrite, finish, folds } = options;
   if (finish && resume === undefined) return '--finish requires --resume FOLDER';
+  if (options.allowEngineChange && resume === undefined) return '--allow-engine-change requires --resume FOLDER';
   if (resume === undefined) return job === undefined ? "missing required argument 'job'" : null;
   if (job === undefined && fieldOverrides(options).length > 0)
     return '--resume uses the stored job, so it cannot be combined with --set, --epochs or --gpus';

@@ -41,7 +41,7 @@ function stoppingMessage(signal: NodeJS.Signals, hasStarted: boolean): string {
 function start(run: Run): Promise<LocalRun> {
   const { world, jobFile, out, options, trainers, ofJob, view, pause, stopping, children } = run;
   const { stagesSince = options.fresh ? Date.now() : 0 } = run;
-  const { overwrite, finish, trainers: trainersOverride } = options;
+  const { overwrite, finish, allowEngineChange, trainers: trainersOverride } = options;
   const resume = options.resume !== undefined;
   const { env, cacheDirectory } = world;
   const wire = wireOptions(world, options);
@@ -56,6 +56,7 @@ function start(run: Run): Promise<LocalRun> {
         resume,
         pause,
         finish,
+        allowEngineChange,
         trainersOverride,
         set: fieldOverrides(options),
         trainers,

@@ -38,6 +38,8 @@ export interface LocalRunOptions {
   readonly pause?: PausePoint | undefined;
   /** Whether to skip the remaining training and export the best epoch so far. */
   readonly finish?: boolean | undefined;
+  /** Whether the run may continue on an engine with different results. */
+  readonly allowEngineChange?: boolean | undefined;
   /** The value of --trainers, if given. */
   readonly trainersOverride: number | undefined;
   /** Field overrides from the command line. */
@@ -185,6 +187,7 @@ function coordinatorEnv(options: LocalRunOptions, slots: number): NodeJS.Process
     resume,
     pause,
     finish,
+    allowEngineChange: options.allowEngineChange,
     ...(options.set.length > 0 && { set: options.set }),
   };
   return {
@@ -212,8 +215,8 @@ function takeOverEnv(
   slots: number,
   { grpcPort, pageAddress }: ReadyCoordinator,
 ): NodeJS.ProcessEnv {
-  const { trainersOverride: trainers, stagesSince, pause, finish, wire } = options;
-  const overrides = { ...(trainers !== undefined && { trainers }), fresh: stagesSince, pause, finish, takeOver: true };
+  const { trainersOverride: trainers, stagesSince, pause, finish, allowEngineChange, wire } = options;
+  const overrides = { trainers, fresh: stagesSince, pause, finish, allowEngineChange, takeOver: true };
   return {
     ...coordinatorEnv(options, slots),
     THAW_JOB_FILE: '',

@@ -28,7 +28,7 @@ export interface TrialRun {
   readonly jobFile: string;
   readonly out: string;
   readonly shape: SweepShape;
-  readonly options: Pick<RunOptions, 'trainers'>;
+  readonly options: Pick<RunOptions, 'trainers' | 'allowEngineChange'>;
   /** Stages that were trained before this time are trained again, in milliseconds since 1970. */
   readonly stagesSince: number;
   /** Where the trial stops; null for the best one, which is tested and exported. */
@@ -86,7 +86,7 @@ async function startOrResume({
       ...noOptions,
       ...(options.trainers !== undefined && { trainers: options.trainers }),
       overwrite: !hasStarted,
-      ...(hasStarted && { resume: out }),
+      ...(hasStarted && { resume: out, allowEngineChange: options.allowEngineChange }),
     },
     trainers: options.trainers ?? jobTrainers.replicas,
     isAutoscaled: (stage) => jobTrainers.autoscale !== undefined || (isTrainerCountUnset && isAlone(stage)),

@@ -46,6 +46,8 @@ export const annotations = {
   cancelled: 'thaw.dev/cancelled',
   /** Set on a trial of a sweep: where it pauses to be compared with the others. */
   pause: 'thaw.dev/pause',
+  /** Set to `true` on a FineTuneJob that may resume on an engine with different results. */
+  allowEngineChange: 'thaw.dev/allow-engine-change',
   /** Set on a sweep trial: its hyperparameter values, for display. */
   settings: 'thaw.dev/settings',
   /** Set on a job's Deployments: the fingerprint of the operator key (`operatorKeyName`) behind its credentials. */

@@ -80,7 +80,9 @@ export const errorCatalogue = {
   EngineClassMismatch: {
     retryable: false,
     summary: "A trainer's engine would not produce results bitwise identical to the job's.",
-    remedy: 'Give all trainers the same engine, CPU features and thread count.',
+    remedy:
+      'Give all trainers the same CPU or GPU type and thread count. To resume a run on other hardware, add ' +
+      '`--allow-engine-change`, or on Kubernetes the annotation `thaw.dev/allow-engine-change`.',
   },
   NothingLeft: {
     retryable: false,

@@ -101,3 +101,11 @@ test('a resumed last-blocks job resolves as it started', () => {
   const job = resolved(changes);
   assert.deepEqual(resolved({ ...changes, overrides: { microBatch: job.train.microBatch } }), job);
 });
+
+test("a resumed job keeps the last digit of its preset's layer decay, but no other value", () => {
+  const decayWith = (...layerDecays: number[]) =>
+    resolved({ train: preset('fastai'), overrides: { layerDecays } }).stages[1]?.layerDecay as number;
+  const decay = decayWith();
+  const neighbor = decay * (1 + Number.EPSILON);
+  assert.deepEqual([decayWith(1, neighbor), decayWith(1, 0.5)], [neighbor, decay]);
+});

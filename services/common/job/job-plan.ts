@@ -77,6 +77,8 @@ export interface JobPlan extends BadSampleLimit {
   readonly pause?: PausePoint;
   /** Set by `--finish`: the run only tests and exports the best epoch that an earlier run stored. */
   readonly isToFinish?: true;
+  /** Set by `--allow-engine-change`: the run may continue on an engine with different results. */
+  readonly allowsEngineChange?: true;
 }
 
 /** Number of video windows in each split. Samples overlap, and a shared window counts once. */

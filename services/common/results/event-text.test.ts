@@ -218,6 +218,7 @@ test('baseline, trainer and final events have the right tone', () => {
     [{ kind: 'generationStarted', generation: 3, trainers: ['s', 't'], reason }, 'plain'],
     [{ kind: 'trainingPaused', step: 4, reason }, 'warning'],
     [{ kind: 'coordinatorReplaced', term: 2 }, 'bold'],
+    [{ kind: 'engineChanged', step: 41, reason: 'different engine class' }, 'warning'],
     [{ kind: 'jobFailed', code: 'X', message: 'why' }, 'warning'],
     [{ kind: 'jobCancelled', reason }, 'warning'],
   ] as const;

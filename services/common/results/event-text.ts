@@ -49,6 +49,8 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
     case 'trainerRefused':
     case 'generationStarted':
       return membershipText(event);
+    case 'engineChanged':
+      return prose(`the run is not reproducible from step ${event.step}: ${event.reason}`, 'warning');
     case 'sourceTested':
       return oneLine(`before training: ${metricsText(event.test)}`);
     case 'servedTested':

@@ -95,6 +95,8 @@ export type LogEntry =
       /** The trainer must compute its own features: it joined during training, and the feature cache is not shared. */
       readonly computesApart?: true;
     }
+  /** The run continues from this step on an engine with different results, because the user allowed it. */
+  | { readonly kind: 'engineChanged'; readonly step: number; readonly reason: string }
   /** A trainer disappeared or failed. */
   | { readonly kind: 'trainerLost'; readonly trainer: string; readonly pid: number; readonly reason: string }
   /** A trainer has left, because it was asked to leave or is not wanted any more. */

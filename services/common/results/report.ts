@@ -43,6 +43,8 @@ export interface Report {
   readonly loss: Loss;
   readonly engineClass: EngineClass__Output;
   readonly probeDigest: string;
+  /** Set if the run was resumed on an engine with different results, so that its weights are not reproducible. */
+  readonly engineChange?: EngineChange;
   /** Warnings shown before training, one sentence each; absent if there were none. */
   readonly warnings?: readonly string[];
   /** How the dataset was read; absent for a run that an earlier version started. */
@@ -106,6 +108,13 @@ export interface Completion {
   readonly prompt: string;
   readonly before: string;
   readonly after: string;
+}
+
+export interface EngineChange {
+  /** The first step that is not reproducible. */
+  readonly step: number;
+  /** How the two engines differ. */
+  readonly reason: string;
 }
 
 export interface Advice {

@@ -307,7 +307,7 @@ function onStored(state: JobState, now: number, work: Extract<Work, { kind: 'sto
   const isLogged = state.held?.epoch === epoch;
   const noted = isLogged ? held : record(held, now, { kind: 'stateStored', stage, ...stored, best });
   if (!storesAfterTest) return continueAfterEpoch(noted, now);
-  return followedBy({ state: noted, effects: [cacheStage(noted)] }, exportResult);
+  return followedBy({ state: noted, effects: cacheStage(noted) }, exportResult);
 }
 
 /**

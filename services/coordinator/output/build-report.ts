@@ -70,6 +70,7 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
     ...digestsAndSeed,
     engineClass: engine.engineClass,
     probeDigest: engine.probeDigest,
+    ...(state.engineChange && { engineChange: state.engineChange }),
     ...(plan.reading && { reading: plan.reading }),
     ...(plan.warnings && { warnings: plan.warnings }),
     trainers: generation.members.map(({ name }) => name).sort(),

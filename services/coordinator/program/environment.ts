@@ -34,6 +34,7 @@ export interface Environment {
     readonly takeOver?: boolean;
     readonly pause?: PausePoint;
     readonly finish?: boolean;
+    readonly allowEngineChange?: boolean;
   };
   readonly logFile: string | undefined;
   readonly logLevel: LogLevel | undefined;

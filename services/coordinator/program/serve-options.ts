@@ -49,6 +49,7 @@ export async function serveOptions(nodeProcess: NodeJS.Process, found: Environme
     takeOver: isTakenOver || (overrides.takeOver ?? false),
     pause: overrides.pause,
     finish: overrides.finish,
+    allowEngineChange: overrides.allowEngineChange,
     ...(isReplaced && { brokerMilliseconds: podMilliseconds, dismissed: new Promise<void>(() => undefined) }),
     newUid: () => uid ?? ulid(),
     runToken: randomBytes(8).toString('hex'),

@@ -87,7 +87,7 @@ export function aHello(index: number, changes: Partial<Hello__Output> = {}): Hel
 
 export function aReady(changes: Partial<Ready__Output> = {}): Ready__Output {
   const engineClass = { engine: 'cpu', version: '1', device: 'cpu', cpuFeatures: 'avx2', threads: 1, gpu: '' };
-  return { engineClass, probeDigest: 'abc', stageProbeDigests: [], metricsPort: 9000, ...changes };
+  return { engineClass, probeDigest: 'abc', stageProbeDigests: [], runtimeDigest: '', metricsPort: 9000, ...changes };
 }
 
 export function aTrained(lastStep: number, changes: Partial<Trained__Output> = {}): Trained__Output {

@@ -2,6 +2,7 @@
 
 import { type FineTuneJob, pauseOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import {
+  annotations,
   baseName,
   ports,
   resultFolder,
@@ -116,13 +117,18 @@ const overridesVariable = 'THAW_JOB_OVERRIDES';
 
 function overridesOf(job: FineTuneJob): string {
   const pause = pauseOf(job);
-  return pause === null ? '' : `{"pause":${pause}}`;
+  const allowsChange = job.metadata.annotations?.[annotations.allowEngineChange] === 'true';
+  const fields = [
+    ...(pause === null ? [] : [`"pause":${pause}`]),
+    ...(allowsChange ? ['"allowEngineChange":true'] : []),
+  ];
+  return fields.length === 0 ? '' : `{${fields.join()}}`;
 }
 
 /**
- * The strategic merge patch that gives a restarted coordinator its next pause point. Null if the Deployment is current.
+ * The strategic merge patch that gives a restarted coordinator the job's current annotations. Null if the Deployment is current.
  */
-export function pausingTemplate(job: FineTuneJob, existing: Deployment | undefined): object | null {
+export function overridesTemplate(job: FineTuneJob, existing: Deployment | undefined): object | null {
   const container = existing?.spec.template?.spec.containers.find(({ name }) => name === 'coordinator');
   const { value = '' } = container?.env?.find(({ name }) => name === overridesVariable) ?? {};
   const wanted = overridesOf(job);

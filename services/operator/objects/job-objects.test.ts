@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { aJob } from '../testing/some-facts.ts';
 import { brokerObjects } from './broker.ts';
-import { coordinatorAddress, coordinatorObjects, pausingTemplate } from './coordinator.ts';
+import { coordinatorAddress, coordinatorObjects, overridesTemplate } from './coordinator.ts';
 import { certificateKeys } from './credentials.ts';
 import type { Deployment } from './kubernetes.ts';
 import { policyObjects, takeoverPolicy } from './policies.ts';
@@ -122,14 +122,26 @@ test('a pod is replaced soon after its node is lost, and has what its user asks 
 
 test('a coordinator that is started again knows where its trial pauses now', () => {
   const { job, deployment } = coordinatorOf();
-  assert.equal(pausingTemplate(job, deployment), null);
-  assert.equal(pausingTemplate(job, undefined), null);
+  assert.equal(overridesTemplate(job, deployment), null);
+  assert.equal(overridesTemplate(job, undefined), null);
   const pause = '{"stage":0,"epochs":2,"comparedBy":"accuracy"}';
   const paused = { ...job, metadata: { ...job.metadata, annotations: { 'thaw.dev/pause': pause } } };
   const env = [{ name: 'THAW_JOB_OVERRIDES', value: `{"pause":${pause}}` }];
-  assert.deepEqual(pausingTemplate(paused, deployment), { spec: { containers: [{ name: 'coordinator', env }] } });
-  assert.equal(pausingTemplate(paused, undefined), null);
-  assert.equal(pausingTemplate(paused, coordinatorObjects(paused, settings).at(-1) as Deployment), null);
+  assert.deepEqual(overridesTemplate(paused, deployment), { spec: { containers: [{ name: 'coordinator', env }] } });
+  assert.equal(overridesTemplate(paused, undefined), null);
+  assert.equal(overridesTemplate(paused, coordinatorObjects(paused, settings).at(-1) as Deployment), null);
+});
+
+test('a restarted coordinator may change the engine only if the annotation is true', () => {
+  const job = aJob();
+  const deployment = coordinatorObjects(job, settings).at(-1) as Deployment;
+  const patchFor = (value: string) => {
+    const annotations = { 'thaw.dev/allow-engine-change': value };
+    return overridesTemplate({ ...job, metadata: { ...job.metadata, annotations } }, deployment);
+  };
+  const env = [{ name: 'THAW_JOB_OVERRIDES', value: '{"allowEngineChange":true}' }];
+  assert.deepEqual(patchFor('true'), { spec: { containers: [{ name: 'coordinator', env }] } });
+  assert.equal(patchFor('false'), null);
 });
 
 test('each pod can be reached by those who need it, and everybody reads metrics', () => {

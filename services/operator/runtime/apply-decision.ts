@@ -9,7 +9,7 @@ import type { Mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { Facts } from '../core/facts.ts';
 import type { Decision } from '../core/reconcile.ts';
-import { pausingTemplate } from '../objects/coordinator.ts';
+import { overridesTemplate } from '../objects/coordinator.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
 import type { OperatorKey } from '../objects/operator-key.ts';
 import { overlaid } from '../objects/overlay.ts';
@@ -62,7 +62,7 @@ export async function applyDecision(facts: Facts, decision: Decision, dependenci
   if (decision.isDone && existing.size > 0) await removeObjects(api, job);
 }
 
-/** Patches for a role's template while it has no pods: trainer resources, a trial's pause point and Kueue placement. */
+/** Patches for a role's template while it has no pods: trainer resources, coordinator overrides and Kueue placement. */
 async function templateOf(
   { job, coordinator }: Facts,
   role: PodRole,
@@ -71,9 +71,9 @@ async function templateOf(
   const needs = coordinator.reported?.trainerNeeds;
   const roleDeployment = deployments.objects.get(`${job.metadata.namespace}/${roleName(job.metadata, role)}`);
   const resized = role === 'trainer' && needs && roleDeployment ? resizedTemplate(roleDeployment, job, needs) : null;
-  const pausing = role === 'coordinator' ? pausingTemplate(job, roleDeployment) : null;
+  const overrides = role === 'coordinator' ? overridesTemplate(job, roleDeployment) : null;
   const placed = await workloads.template(job, role, roleDeployment);
-  return [placed, resized, pausing].reduce<unknown>(
+  return [placed, resized, overrides].reduce<unknown>(
     (all, one) => (all && one ? overlaid(all, one) : (all ?? one)),
     null,
   );

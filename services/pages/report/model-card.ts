@@ -90,6 +90,9 @@ export function modelCard(
     `- augmentation: ${job.data.augment.map(({ kind }) => kind).join(', ') || 'none'}`,
     `- seed ${report.seed}, ${plural(report.shards, 'shard')}, ${plural(report.steps, 'step')}`,
     `- engine: ${report.engineClass.engine} ${report.engineClass.version} on ${report.engineClass.gpu || report.engineClass.device}`,
+    ...(report.engineChange
+      ? [`- not reproducible from step ${report.engineChange.step}, where the engine changed`]
+      : []),
     ...(report.warnings ?? []).map((warning) => `- warning: ${markdownText(warning)}`),
     `- job \`${report.jobDigest}\``,
     `- weights \`${report.weightsDigest}\``,

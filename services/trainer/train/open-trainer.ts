@@ -15,6 +15,7 @@ import { openSamples } from '../data/open-samples.ts';
 import { jobWorkload } from './job-workload.ts';
 import { runProbe } from './probe/probe.ts';
 import { probeCache } from './probe/probe-cache.ts';
+import { checkRuntime } from './probe/runtime-check.ts';
 import { fetchJob } from './stage/job-context.ts';
 import { loadJobModel } from './stage/load-job-model.ts';
 import { stageFeatures } from './stage/stage-features.ts';
@@ -64,6 +65,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const cache = probeCache(options.cacheDirectory, engineClass, loaded.reader.key);
   const probeOptions = { model, context, loadBlock, hasFixedPositions: hasFixedPositions(engineClass), cache };
   const probe = await runProbe({ ...probeOptions, tick: () => link.board.tick() });
+  const runtimeDigest = await checkRuntime(context, loadBlock);
   const [collective, stateCollective] = link.startCollectives(2, welcome).map((port) => collectiveClient(port)) as [
     Collective,
     Collective,
@@ -81,7 +83,9 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const { digest: probeDigest, stageDigests: stageProbeDigests } = probe;
   log.info({ probeDigest, engineClass, ...link.metrics }, 'ready');
   const { metricsPort } = link.metrics;
-  link.send({ ready: { engineClass, probeDigest, stageProbeDigests: [...stageProbeDigests], metricsPort } });
+  link.send({
+    ready: { engineClass, probeDigest, stageProbeDigests: [...stageProbeDigests], runtimeDigest, metricsPort },
+  });
   const { graphDigest, weightsDigests, manifestDigest } = welcome;
   const rules = jobSettingsDigest(context.job, loaded.reader.key);
   const jobKey = { rules, graphDigest, weightsDigests, manifestDigest, program: stageProbeDigests[0] };

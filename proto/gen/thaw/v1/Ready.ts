@@ -7,6 +7,7 @@ export interface Ready {
   'probeDigest'?: (string);
   'metricsPort'?: (number);
   'stageProbeDigests'?: (string)[];
+  'runtimeDigest'?: (string);
 }
 
 export interface Ready__Output {
@@ -14,4 +15,5 @@ export interface Ready__Output {
   'probeDigest': (string);
   'metricsPort': (number);
   'stageProbeDigests': (string)[];
+  'runtimeDigest': (string);
 }

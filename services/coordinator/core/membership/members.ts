@@ -2,11 +2,9 @@
 // selects those that train. A trainer is rejected if it has another protocol version, was started for another job, or
 // does not compute bitwise identical results.
 
-import { canonicalJson } from '@thaw/common/data/digest.ts';
 import { disconnectedCodes, type ErrorCode, errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import type { JobFailure } from '@thaw/common/results/phase.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type { Failure__Output } from '@thaw/proto/gen/thaw/v1/Failure.ts';
 import type { Hello__Output } from '@thaw/proto/gen/thaw/v1/Hello.ts';
 import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
@@ -16,6 +14,7 @@ import type { CoreEvent, Decision, Effect } from '../state/events.ts';
 import { isDone, type JobEngine, type JobState, type Member } from '../state/state.ts';
 import { isTraining } from './choose-members.ts';
 import { revisionsToSend } from './directive.ts';
+import { canChangeEngine, changeEngine, engineDifference } from './engine-match.ts';
 import { fail } from './failing.ts';
 import { recomputesFeatures } from './first-pass.ts';
 
@@ -64,15 +63,17 @@ function refusalOf(state: JobState, hello: Hello__Output): Refusal | null {
 export function onReady(state: JobState, now: number, from: string, ready: Ready__Output): Decision {
   const member = memberOf(state, from);
   if (!member || member.ready || isDone(state) || !ready.engineClass) return noEffects(state);
-  const { probeDigest, stageProbeDigests, engineClass, metricsPort } = ready;
-  const trainerEngine: JobEngine = { engineClass, probeDigest, stageProbeDigests };
-  const engine = state.engine ?? trainerEngine;
-  const difference = engineDifference(engine, trainerEngine);
-  if (difference) {
+  const { probeDigest, stageProbeDigests, runtimeDigest, engineClass, metricsPort } = ready;
+  const trainerEngine: JobEngine = { engineClass, probeDigest, stageProbeDigests, runtimeDigest };
+  const difference = state.engine && engineDifference(state.engine, trainerEngine);
+  if (difference && !(state.plan.allowsEngineChange && canChangeEngine(state, member))) {
     const message = `${member.name} would not compute bitwise identical results: ${difference}`;
     const { name } = member;
     return refuse(withoutMember(state, member), now, { incarnation: from, name, code: 'EngineClassMismatch', message });
   }
+  const matched = difference ? changeEngine(state, now, trainerEngine, difference) : state;
+  // A job keeps its first engine's versions, which are part of its stage cache keys.
+  const engine = { ...(matched.engine ?? trainerEngine), runtimeDigest };
   const members = state.members.map((other) => (other === member ? { ...member, ready: true, metricsPort } : other));
   // Trainers on the run's own machine share features through the local cache.
   const computesOwnFeatures = member.isGuest && state.directive !== null && recomputesFeatures(state);
@@ -82,25 +83,10 @@ export function onReady(state: JobState, now: number, from: string, ready: Ready
     probeDigest,
     ...(computesOwnFeatures && { computesApart: true as const }),
   };
-  const joined = record({ ...state, engine, members }, now, { kind: 'trainerReady', ...facts });
+  const joined = record({ ...matched, engine, members }, now, { kind: 'trainerReady', ...facts });
   // Stage cache keys depend on the engine, so the lookup starts as soon as the engine is known.
   const search: Effect[] = state.engine ? [] : [{ kind: 'findStages' }];
   return { state: joined, effects: search };
-}
-
-/** Describes how two engines differ, or returns null if their results are bitwise identical. */
-function engineDifference(job: JobEngine, trainer: JobEngine): string | null {
-  const sameClass = canonicalJson(job.engineClass) === canonicalJson(trainer.engineClass);
-  if (sameClass && job.probeDigest === trainer.probeDigest) return null;
-  const cause = sameClass
-    ? 'same engine class, but the determinism check gave a different digest'
-    : 'different engine class';
-  return `${cause}. Trainer: ${describeEngine(trainer)}. Job: ${describeEngine(job)}`;
-}
-
-function describeEngine({ engineClass, probeDigest }: JobEngine): string {
-  const { engine, version, device, cpuFeatures, threads, gpu }: EngineClass__Output = engineClass;
-  return `${engine} ${version} on ${gpu || device} [${cpuFeatures}], ${plural(threads, 'thread')}, check digest ${probeDigest}`;
 }
 
 function refuse(

@@ -24,12 +24,16 @@ export function onResumed(state: JobState, now: number, event: Resumed): Decisio
   const stepsRedone = Math.max(0, Math.max(state.cursor.step, state.reachedStep) - (snapshot?.step ?? 0));
   const fresh = initialState(plan, { uid: state.uid, runToken, reign: state.reign, term: state.term });
   const { term, write, engine, generation, directivesIssued, plansIssued, eventSequence, outbox, featureGain } = state;
+  const { engineChange } = state;
+  // The new engine repeats every step after the checkpoint.
+  const firstStep = (snapshot?.step ?? 0) + 1;
   // A new run token means that the user has resumed the run.
   const isStillSuspended = state.suspended !== null && runToken === state.runToken;
   const restored: JobState = {
     ...fresh,
     ...{ write, engine, generation, directivesIssued, plansIssued, eventSequence, outbox },
     ...(featureGain && { featureGain }),
+    ...(engineChange && { engineChange: { ...engineChange, step: Math.min(engineChange.step, firstStep) } }),
     ...(state.isPassOver && { isPassOver: state.isPassOver }),
     ...(isSameReign && state.hasSlowExchangeLogged && { hasSlowExchangeLogged: true }),
     ...(isSameReign && { wanted: state.wanted, members: state.members }),

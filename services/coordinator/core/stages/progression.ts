@@ -183,7 +183,7 @@ export function continueAfterRanking(state: JobState, now: number, ranking: Rank
     ...ranking,
   });
   const next = enterNextStage(ranked, now);
-  return { state: next.state, effects: [...next.effects, cacheStage(ranked)] };
+  return { state: next.state, effects: [...next.effects, ...cacheStage(ranked)] };
 }
 
 /** How members set up their training state before an epoch. An empty `restoreDigest` keeps the current state. */
@@ -338,7 +338,7 @@ function leaveStage(state: JobState, now: number): Decision {
   const next = enterNextStage(closed, now);
   if (state.storesAfterTest) return next;
   // The stage is cached first, because a job that pauses here deletes every state that it does not need itself.
-  return { state: next.state, effects: [cacheStage(closed), ...next.effects] };
+  return { state: next.state, effects: [...cacheStage(closed), ...next.effects] };
 }
 
 /** Rolls the current stage back to its initial state. Step and epoch counters are not reset. */

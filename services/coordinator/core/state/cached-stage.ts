@@ -22,7 +22,9 @@ export function statesAfter(results: readonly StageResult[]): Digest[] {
 }
 
 /** Caches the stage that has just ended, or after which blocks were just ranked. */
-export function cacheStage(state: JobState): Effect {
+export function cacheStage(state: JobState): Effect[] {
+  // A stage's key names one engine, but two may have trained it.
+  if (state.engineChange) return [];
   const { plan, uid, held } = state;
   const record = currentStage(state);
   invariant(record.endedAt !== null && held !== null, 'a stage has ended and its last state is stored');
@@ -31,5 +33,5 @@ export function cacheStage(state: JobState): Effect {
   // A reused stage still belongs to the job that trained it when blocks are ranked after it.
   const { reused } = record;
   const job = reused ? { name: reused.job, uid: reused.uid } : { name: plan.name, uid };
-  return { kind: 'keepStage', result: { ...result, job, record: { ...record, reused: null } } };
+  return [{ kind: 'keepStage', result: { ...result, job, record: { ...record, reused: null } } }];
 }

@@ -17,7 +17,7 @@ import type { JobPlan, PausePoint } from '@thaw/common/job/job-plan.ts';
 import type { ActivitySeconds } from '@thaw/common/results/activities.ts';
 import type { LogEntry } from '@thaw/common/results/job-event.ts';
 import { isTerminalPhase, type JobFailure, type Phase } from '@thaw/common/results/phase.ts';
-import type { FeatureCacheReport } from '@thaw/common/results/report.ts';
+import type { EngineChange, FeatureCacheReport } from '@thaw/common/results/report.ts';
 import type { TrialProgress } from '@thaw/common/sweep/trial-progress.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
@@ -59,6 +59,8 @@ export interface JobState {
   readonly members: readonly Member[];
   /** The engine that the first ready trainer reported. All other trainers must match it. */
   readonly engine: JobEngine | null;
+  /** The first change to an engine with different results. Absent while the run is reproducible. */
+  readonly engineChange?: EngineChange;
   /** True once the stage cache lookup is done. Training waits for it. */
   readonly reuseKnown: boolean;
   readonly generation: Generation | null;
@@ -151,6 +153,8 @@ export interface JobEngine {
   readonly probeDigest: string;
   /** Digest of the determinism check for each stage. Empty if trainers do not report it. */
   readonly stageProbeDigests: readonly string[];
+  /** Digest of the check of the math functions and sample decoders. Absent in states of 0.2.0. */
+  readonly runtimeDigest?: string;
 }
 
 export interface Member {

@@ -6,7 +6,7 @@ import { collapsible, type Fact, factList, type Section } from '../../../parts.t
 import type { PageData } from '../page-data.ts';
 
 export function reproduceSection({ report, job, origin }: PageData): Section {
-  const { engineClass } = report;
+  const { engineClass, engineChange } = report;
   const samples = Object.entries(report.samples).map(([set, count]) => `${groupedText(count)} ${set}`);
   const facts: Fact[] = [
     ['weights', markup`<code>${report.weightsDigest}</code>`],
@@ -22,9 +22,12 @@ export function reproduceSection({ report, job, origin }: PageData): Section {
     ['trainers', report.trainers.join(', ')],
     ['run', markup`<code>${report.uid}</code>`],
   ];
-  const body = markup`<p>Training is deterministic: the same job file and data give bitwise identical weights on any number of trainers of the same engine class. <code>thaw plan JOB.yaml</code> prints the job digest, which must match the one below. Then</p>
+  const method = engineChange
+    ? markup`<p class="note">This run is not reproducible from step ${engineChange.step}, where it was resumed on another engine: ${engineChange.reason}.</p>`
+    : markup`<p>Training is deterministic: the same job file and data give bitwise identical weights on any number of trainers of the same engine class. <code>thaw plan JOB.yaml</code> prints the job digest, which must match the one below. Then</p>
 <pre><code>thaw run JOB.yaml --out ANOTHER-FOLDER</code></pre>
-<p>produces the weights digest below. Another engine class rounds differently and gives a different digest.</p>
+<p>produces the weights digest below. Another engine class rounds differently and gives a different digest.</p>`;
+  const body = markup`${method}
 ${factList(facts)}
 ${collapsible('The job with every default filled in', markup`<pre tabindex="0"><code>${JSON.stringify(job, null, 2)}</code></pre>`)}`;
   return { id: 'reproduce', title: 'How to reproduce', body };

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
+import { aHello, aPlan, aReady, incarnationOf, JobDriver } from '../../testing/builders.ts';
+import { logged } from '../../testing/driver-actions.ts';
+
+const first = aReady({ runtimeDigest: 'math' });
+const withClass = (changes: object) =>
+  ({ engineClass: { ...first.engineClass, ...changes } }) as Partial<Ready__Output>;
+
+/** Lets a trainer join, and returns whether it was accepted. */
+function joins(play: JobDriver, index: number, changes: Partial<Ready__Output> = {}, isGuest = false): boolean {
+  play.dispatch({ kind: 'hello', hello: aHello(index, { isGuest }) });
+  const effects = play.dispatch({ kind: 'ready', from: incarnationOf(index), ready: { ...first, ...changes } });
+  return !effects.some(({ kind }) => kind === 'refuse');
+}
+
+/** A job whose engine is known, but whose only trainer is gone. */
+function abandoned(plan: object, changes: Partial<Ready__Output> = {}): JobDriver {
+  const play = new JobDriver(aPlan(plan));
+  joins(play, 0, changes);
+  play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'silent' });
+  return play;
+}
+
+const differing = {
+  'another CPU': withClass({ cpuFeatures: 'avx512f' }),
+  'another GPU driver': withClass({ gpu: 'driver 600' }),
+  'another determinism check digest': { probeDigest: 'other' },
+  'other math functions': { runtimeDigest: 'other' },
+};
+
+it('a trainer with other library versions and equal digests is accepted, and the job keeps its versions', () => {
+  const play = abandoned({});
+  assert.ok(joins(play, 1, withClass({ version: 'node 24' })));
+  assert.deepEqual([play.state.engine?.engineClass, play.state.engineChange], [first.engineClass, undefined]);
+});
+
+it('a job without a runtime digest takes that of its next trainer', () => {
+  const play = abandoned({}, { runtimeDigest: '' });
+  assert.deepEqual([joins(play, 1), joins(play, 2, { runtimeDigest: 'other' })], [true, false]);
+});
+
+for (const [what, changes] of Object.entries(differing)) {
+  describe(`a trainer with ${what}`, () => {
+    it('is refused', () => assert.equal(joins(abandoned({}), 1, changes), false));
+
+    it("replaces the job's engine if that is allowed, once for all trainers", () => {
+      const play = abandoned({ allowsEngineChange: true });
+      assert.deepEqual([joins(play, 1, changes), joins(play, 2), joins(play, 3, changes)], [true, false, true]);
+      assert.equal(play.state.engineChange?.step, 1);
+      assert.deepEqual(logged(play, 'engineChanged'), [{ kind: 'engineChanged', ...play.state.engineChange }]);
+    });
+
+    it('does not replace it as a guest', () => {
+      assert.equal(joins(abandoned({ allowsEngineChange: true }), 1, changes, true), false);
+    });
+  });
+}
+
+it('a job caches no stage after its engine has changed', () => {
+  const cachedAfter = (changes: Partial<Ready__Output>): number => {
+    const play = abandoned({ allowsEngineChange: true });
+    for (const index of [1, 2]) joins(play, index, changes);
+    assert.equal(play.runToEnd().state.phase, 'Exporting');
+    return play.cachedStages().length;
+  };
+  assert.deepEqual([cachedAfter({}), cachedAfter({ probeDigest: 'other' })], [1, 0]);
+});
