@@ -42,7 +42,7 @@ export interface FieldOptions {
 export function addFieldOptions(command: Command): Command {
   return command
     .addOption(setOption())
-    .option('--epochs <n>', 'maximum epochs per stage (with one stage or a schedule.preset)', positiveInteger)
+    .option('--epochs <n>', 'maximum epochs per stage', positiveInteger)
     .addOption(gpusOption());
 }
 

@@ -45,8 +45,14 @@ test('epochs are those of the only stage, or of the preset, which is the usual o
   assert.deepEqual(set(withSchedule({ preset: 'full' }), 'epochs=5'), withSchedule({ preset: 'full', epochs: 5 }));
   const stages = [{ name: 'a', epochs: 1 }];
   assert.deepEqual(set(withSchedule({ stages }), 'epochs=5'), withSchedule({ stages: [{ name: 'a', epochs: 5 }] }));
-  assert.throws(() => set(withSchedule({ stages: [...stages, ...stages] }), 'epochs=5'), {
+});
+
+test('epochs cap each of several stages, and are refused for a stage with steps', () => {
+  const withStages = (...stages: object[]) => ({ spec: { train: { schedule: { stages } } } });
+  const capped = set(withStages({ epochs: 8 }, { epochs: 2 }, { epochs: 6 }), 'epochs=5');
+  assert.deepEqual(capped, withStages({ epochs: 5 }, { epochs: 2 }, { epochs: 5 }));
+  assert.throws(() => set(withStages({ epochs: 8 }, { steps: 20 }), 'epochs=5'), {
     code: 'JobInvalid',
-    message: /^--epochs 5: .*2 stages.*--set train\.schedule\.stages\[0\]\.epochs=5$/,
+    message: /^--epochs 5: .*--set train\.schedule\.stages\[1\]\.steps=/,
   });
 });

@@ -47,35 +47,40 @@ export function fieldPath(name: string): FieldPath {
 
 /** Applies overrides to a job. The last override of a field wins. Array items must already exist. */
 export function withFields(value: unknown, fields: readonly SetField[]): unknown {
-  return fields.reduce((job, field) => replaced(job, expandShorthand(job, field), 0), value);
+  const applied = (job: unknown, field: SetField): unknown => replaced(job, field, 0);
+  return fields.reduce((job, field) => expandShorthand(job, field).reduce(applied, job), value);
 }
 
 const withSource: ReadonlySet<string> = new Set(['spec.model', 'spec.data']);
 
 /** Expands shorthand. As in a job file, a string for `model` or `data` sets its source. */
-function expandShorthand(job: unknown, field: SetField): SetField {
+function expandShorthand(job: unknown, field: SetField): SetField[] {
   const name = field.path.join('.');
-  if (name === epochsPath) return epochsOf(job, field);
-  return withSource.has(name) && typeof field.value === 'string'
-    ? { ...field, path: [...field.path, 'source'] }
-    : field;
+  if (name === epochsPath) return epochFields(job, field);
+  const isSource = withSource.has(name) && typeof field.value === 'string';
+  return [isSource ? { ...field, path: [...field.path, 'source'] } : field];
 }
 
 /** The pseudo-field for `--epochs 5`. The real field depends on the schedule. */
 export const epochsField = 'epochs';
 const epochsPath = `spec.${epochsField}`;
 
-function epochsOf(job: unknown, field: SetField): SetField {
+/** Sets the epochs of a preset or a single stage, and caps those of several stages. */
+function epochFields(job: unknown, field: SetField): SetField[] {
   const schedule = ['spec', 'train', 'schedule'];
   const { stages, preset } = (valueAt(job, schedule) ?? {}) as { readonly stages?: unknown; readonly preset?: unknown };
   if (!Array.isArray(stages)) {
-    if (preset !== undefined) return { ...field, path: [...schedule, 'epochs'] };
-    return { ...field, path: schedule, value: { preset: defaultPreset, epochs: field.value } };
+    if (preset !== undefined) return [{ ...field, path: [...schedule, 'epochs'] }];
+    return [{ ...field, path: schedule, value: { preset: defaultPreset, epochs: field.value } }];
   }
-  if (stages.length === 1) return { ...field, path: [...schedule, 'stages', 0, 'epochs'] };
-  const found = `the job has ${stages.length} stages`;
-  const expected = `set the epochs per stage, such as --set train.schedule.stages[0].epochs=${field.value}`;
-  throw new ThawError('JobInvalid', `--epochs ${field.value}: ${found}; ${expected}`);
+  return stages.flatMap((stage, index) => {
+    if (valueAt(stage, ['steps']) !== undefined) {
+      const steps = `train.schedule.stages[${index}].steps`;
+      throw new ThawError('JobInvalid', `--epochs ${field.value}: found a stage with steps; use --set ${steps}=N`);
+    }
+    const isShortEnough = stages.length > 1 && Number(valueAt(stage, ['epochs'])) <= Number(field.value);
+    return isShortEnough ? [] : [{ ...field, path: [...schedule, 'stages', index, 'epochs'] }];
+  });
 }
 
 function replaced(value: unknown, field: SetField, depth: number): unknown {
