@@ -15,8 +15,8 @@ export interface Entry {
   readonly accumulates?: boolean;
 }
 
-const measuresGpuSteps = ({ networks, members, tflops, baseline }: BenchmarkOptions): boolean =>
-  [networks, members, tflops, baseline].some((option) => option !== undefined);
+const measuresGpuSteps = ({ networks, members }: BenchmarkOptions): boolean =>
+  networks !== undefined || members !== undefined;
 
 export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> = {
   Quality: {
@@ -25,9 +25,8 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       note: 'Results accumulate. An hf: method is logistic regression on that model.',
       options: {
         datasets: 'banking,raccoons (default: all)',
-        methods: 'thaw,recipe (also: baseline, hf:OWNER/NAME)',
+        methods: 'thaw,recipe (also: hf:OWNER/NAME)',
         passes: '3 (seeds)',
-        baseline: 'COMMIT',
       },
       load: async () => (await import('./quality/quality.ts')).benchQuality,
       accumulates: true,
@@ -61,11 +60,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       options: { cases: 'classes-200,classes-2000,ner,answers,pairs', passes: '3 (seeds)' },
       load: async () => (await import('./text/text-accuracy.ts')).benchTextAccuracy,
     },
-    detr: {
-      summary: 'Object detection vs. DETR at equal CPU time',
-      note: 'Takes 10 minutes.',
-      load: async () => (await import('./detection/detr.ts')).benchDetr,
-    },
     rcnn: {
       summary: 'Instance masks and keypoints vs. torchvision',
       note: 'Takes 30 minutes of CPU time per case.',
@@ -88,11 +82,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       },
       load: async () => (await import('./engine/start.ts')).benchStart,
     },
-    'epoch-time': {
-      summary: 'Epochs on a frozen backbone vs. Keras',
-      options: { images: '256', sizes: '224', epochs: '4' },
-      load: async () => (await import('./images/epoch-time.ts')).benchEpochTime,
-    },
     'time-to-result': {
       summary: 'A whole staged job vs. PyTorch DDP',
       options: {
@@ -103,11 +92,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
         workers: '1 (DataLoader processes per PyTorch process)',
       },
       load: async () => (await import('./images/time-to-result.ts')).benchTimeToResult,
-    },
-    step: {
-      summary: 'One step of an image model vs. PyTorch',
-      options: { networks: 'vgg16,mobilenetV2', sizes: '96,224', steps: '10' },
-      load: async () => (await import('./images/step.ts')).benchStep,
     },
     texts: {
       summary: 'Steps and epochs of distilgpt2 vs. PyTorch',
@@ -123,11 +107,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       summary: 'The frozen pass over short and long texts vs. transformers',
       options: { datasets: 'banking,reviews' },
       load: async () => (await import('./text/frozen-pass.ts')).benchFrozenPass,
-    },
-    sweep: {
-      summary: 'A sweep vs. separate runs and Optuna',
-      options: { images: '500 (per digit)', networks: 'halving,grid,alone,Optuna (halving always runs)' },
-      load: async () => (await import('./images/sweep.ts')).benchSweep,
     },
   },
   'Models and engines': {
@@ -157,15 +136,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       options: { passes: '3' },
       load: async () => (await import('./engine/engines.ts')).benchEngines,
     },
-    profile: {
-      summary: 'Time, memory and copies of one step in TensorFlow',
-      options: {
-        networks: 'mobilenetV2 (one built-in model)',
-        select: "'head/**,last(1)' (trainable layers)",
-        gpus: '0',
-      },
-      load: async () => (await import('./engine/profile.ts')).benchProfile,
-    },
     gpu: {
       summary: 'Whole jobs or single steps on a null CUDA driver',
       note: 'Whole jobs need 16 GB of disk. The options after --folder measure steps.',
@@ -174,8 +144,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
         folder: 'PATH (keeps the jobs)',
         networks: 'resnet50,distilbert,smollm2,frozen-resnet50,vjepa2,keras',
         members: '1,2',
-        tflops: '1 (of the simulated GPU for vjepa2)',
-        baseline: 'COMMIT',
       },
       load: async (options) =>
         measuresGpuSteps(options)
@@ -206,21 +174,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       summary: 'Trained tokens of each chat template vs. TRL',
       load: async () => (await import('./chat/loss-masks.ts')).benchLossMasks,
     },
-    'chat-accuracy': {
-      summary: 'Exact matches after training with default settings',
-      note: 'Takes 20 minutes.',
-      load: async () => (await import('./chat/chat-accuracy.ts')).benchChatAccuracy,
-    },
-    'chat-exports': {
-      summary: 'Generated tokens vs. transformers and llama.cpp',
-      note: 'Needs llama-server on PATH.',
-      options: { folder: 'FOLDER (keeps and reuses the trained model)' },
-      load: async () => (await import('./chat/chat-exports.ts')).benchChatExports,
-    },
-    prefill: {
-      summary: 'Prefill and decoding time vs. transformers',
-      load: async () => (await import('./chat/prefill.ts')).benchPrefill,
-    },
     memory: {
       summary: 'Peak memory with large frozen models',
       note: 'The limit case needs root.',
@@ -229,50 +182,16 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
   },
   Video: {
-    clips: {
-      summary: 'Inflated ResNets vs. Keras and PyTorch',
-      options: {
-        networks: 'resnet18,resnet50',
-        passes: '3 (0: epochs only)',
-        images: '200 (videos, 0: no epochs)',
-        epochs: '3',
-      },
-      load: async () => (await import('./video/clips.ts')).benchClips,
-    },
     decoding: {
       summary: 'Video decoding vs. PyAV and torchcodec',
       options: { images: '21 (clips per video)', passes: '5' },
       load: async () => (await import('./video/decoding.ts')).benchDecoding,
-    },
-    'camera-moves': {
-      summary: 'Accuracy of V-JEPA 2 vs. an inflated ResNet-18',
-      load: async () => (await import('./video/camera-moves.ts')).benchCameraMoves,
     },
     'action-detection': {
       summary: 'Temporal action detection vs. ActionFormer',
       note: "Build the clone's libs/utils extension in place first. Takes 20 minutes.",
       options: { folder: 'FOLDER (required: a clone of happyharrycn/actionformer_release)' },
       load: async () => (await import('./video/action-detection.ts')).benchActionDetection,
-    },
-    'feature-reuse': {
-      summary: 'Cost of a second task on cached features',
-      note: 'Takes 30 minutes of CPU time.',
-      options: { folder: 'FOLDER (keeps 2 GB of features for feature-grid)' },
-      load: async () => (await import('./video/feature-reuse.ts')).benchFeatureReuse,
-    },
-    'feature-grid': {
-      summary: 'Accuracy by size of the cached features',
-      options: { folder: 'FOLDER (required: the folder of a feature-reuse run)' },
-      load: async () => (await import('./video/feature-grid.ts')).benchFeatureGrid,
-    },
-    'feature-recovery': {
-      summary: 'Feature extraction lost to killed trainers',
-      load: async () => (await import('./video/feature-recovery.ts')).benchFeatureRecovery,
-    },
-    retraining: {
-      summary: 'Cost of a scheduled run with 10% new clips',
-      note: 'Needs test/cluster with an installed operator. Takes 40 minutes.',
-      load: async () => (await import('./video/retraining.ts')).benchRetraining,
     },
   },
   Inference: {
@@ -318,7 +237,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     scaling: {
       summary: 'Throughput of a whole job on simulated hosts',
       note: 'Needs root.',
-      options: { members: '1,2,4,8', megabits: '40', steps: '7', baseline: 'COMMIT' },
+      options: { members: '1,2,4,8', megabits: '40', steps: '7' },
       load: async () => (await import('./allreduce/scaling.ts')).benchScaling,
     },
     switch: {
@@ -357,11 +276,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       summary: 'Indexing a table of 250,000 clips vs. class folders',
       options: { images: '250000 (clips)', passes: '3' },
       load: async () => (await import('./data/joined-clips.ts')).benchJoinedClips,
-    },
-    downloads: {
-      summary: 'Share of a remote dataset that each trainer reads',
-      options: { members: '1,2,4' },
-      load: async () => (await import('./data/downloads.ts')).benchDownloads,
     },
     bucket: {
       summary: 'Feature extraction from videos in an S3 bucket',

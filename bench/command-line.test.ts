@@ -8,18 +8,18 @@ import { benchmarks } from './catalog.ts';
 import { parseCommand } from './command-line.ts';
 
 test('options become numbers and lists', () => {
-  const command = parseCommand(['step', '--sizes', '96,224', '--steps=2', '--networks', 'vgg16']);
-  assert.deepEqual('options' in command && command.options, { sizes: [96, 224], steps: 2, networks: ['vgg16'] });
+  const command = parseCommand(['time-to-result', '--sizes', '96,224', '--epochs=2', '--networks', 'vgg16']);
+  assert.deepEqual('options' in command && command.options, { sizes: [96, 224], epochs: 2, networks: ['vgg16'] });
 });
 
 test('a mistake is named before anything runs', () => {
   const mistakes = {
     alreduce: /mean allreduce/,
-    'step --stpes 2': /--stpes/,
-    'step --megabits 2': /--megabits/,
-    'step --steps': /--steps needs/,
-    'step --sizes 96,x': /--sizes: /,
-    'step vgg16': /"vgg16"/,
+    'start --psases 2': /--psases/,
+    'start --megabits 2': /--megabits/,
+    'start --passes': /--passes needs/,
+    'start --sizes 96,x': /--sizes: /,
+    'start vgg16': /"vgg16"/,
   };
   for (const [line, expected] of Object.entries(mistakes)) assert.throws(() => parseCommand(line.split(' ')), expected);
 });

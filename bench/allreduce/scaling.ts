@@ -9,12 +9,10 @@ import { writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { stepLog } from '../../test/support/step-log.ts';
 import { eventsOf, killAll, runThaw, startThaw, type ThawProcess } from '../../test/support/thaw-process.ts';
 import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
-import { type Checkout, checkOut } from '../harness/checkout.ts';
 import { spreadOf } from '../harness/statistics.ts';
 import { type Host, withHosts } from './hosts.ts';
 
 export interface ScalingResult {
-  readonly version: Checkout['version'];
   readonly hosts: number;
   readonly samplesPerSecond: number;
   /** Samples per second with perfectly divided compute, followed by a ring all-reduce at link speed. */
@@ -38,28 +36,23 @@ const spec = {
 const joinMillisecondsMax = 300_000;
 
 export async function benchScaling(options: BenchmarkOptions, print: Print): Promise<ScalingResult[]> {
-  const { members = [1, 2, 4, 8], megabits = 40, steps = 7, baseline } = options;
+  const { members = [1, 2, 4, 8], megabits = 40, steps = 7 } = options;
   const sendSeconds = (8 * gradientBytes) / (megabits * 1e6);
   const computeSeconds = 5 * sendSeconds;
   const results: ScalingResult[] = [];
   await inFolder(async (cwd) => {
     await writeTinyJob(cwd, { images: { perClass: 300 }, changes: { spec } });
     await runThaw(['certs', 'certs'], { cwd });
-    const current: Checkout = { version: 'current', root: repositoryRoot };
-    for (const checkout of [current, ...(baseline ? [await checkOut(baseline, cwd)] : [])]) {
-      // The hosts cannot download anything, so the checkout sets itself up first.
-      await runThaw(['validate', 'job.yaml'], { cwd, checkout: checkout.root });
-      await withHosts(Math.max(...members), megabits, async (all) => {
-        for await (const [hosts, seconds] of stepTimes(all, checkout, { cwd, members, steps, computeSeconds })) {
-          const samplesPerSecond = (shards * microBatch) / seconds;
-          const bound = (shards * microBatch) / (computeSeconds / hosts + 2 * (1 - 1 / hosts) * sendSeconds);
-          results.push({ version: checkout.version, hosts, samplesPerSecond, bound });
-          print(
-            `${checkout.version}, ${hosts} hosts: ${samplesPerSecond.toFixed(2)} samples/s (bound ${bound.toFixed(2)})`,
-          );
-        }
-      });
-    }
+    // The hosts cannot download anything, so Thaw is set up first.
+    await runThaw(['validate', 'job.yaml'], { cwd });
+    await withHosts(Math.max(...members), megabits, async (all) => {
+      for await (const [hosts, seconds] of stepTimes(all, { cwd, members, steps, computeSeconds })) {
+        const samplesPerSecond = (shards * microBatch) / seconds;
+        const bound = (shards * microBatch) / (computeSeconds / hosts + 2 * (1 - 1 / hosts) * sendSeconds);
+        results.push({ hosts, samplesPerSecond, bound });
+        print(`${hosts} hosts: ${samplesPerSecond.toFixed(2)} samples/s (bound ${bound.toFixed(2)})`);
+      }
+    });
   });
   return results;
 }
@@ -72,11 +65,7 @@ interface Scaling {
 }
 
 /** Grows one run to each number of hosts, and yields its median step time in seconds. */
-async function* stepTimes(
-  hosts: readonly Host[],
-  { version, root }: Checkout,
-  { cwd, members, steps, computeSeconds }: Scaling,
-) {
+async function* stepTimes(hosts: readonly Host[], { cwd, members, steps, computeSeconds }: Scaling) {
   const env = {
     THAW_LOG_LEVEL: 'debug',
     NODE_OPTIONS: `--require ${JSON.stringify(path.join(repositoryRoot, 'bench/allreduce/wait-in-graphs.cjs'))}`,
@@ -85,10 +74,10 @@ async function* stepTimes(
   const started: ThawProcess[] = [];
   const startNext = async (...args: string[]): Promise<ThawProcess> => {
     const { through } = hosts[started.length] as Host;
-    started.push(await startThaw([...args, '--certs', 'certs'], { cwd, env, through, checkout: root }));
+    started.push(await startThaw([...args, '--certs', 'certs'], { cwd, env, through }));
     return started.at(-1) as ThawProcess;
   };
-  const [address, out] = [`${hosts[0]?.address}:7000`, path.join(cwd, `out-${version}`)];
+  const [address, out] = [`${hosts[0]?.address}:7000`, path.join(cwd, 'out')];
   const run = await startNext('run', 'job.yaml', '--out', out, '--listen', address, '--json');
   const log = stepLog(resultFiles(out).logs);
   const timesWith = async (count: number): Promise<number[]> => {

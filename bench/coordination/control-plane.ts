@@ -13,7 +13,6 @@ import type { Announcement } from '@thaw/coordinator/run-job.ts';
 import { cpuSeconds } from '../../test/support/cpu-seconds.ts';
 import { type NatsServer, natsServerFile, startNatsServer } from '../../test/support/nats-server.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
-import { writeLineChart } from '../harness/line-chart.ts';
 import { type Spread, spreadOf } from '../harness/statistics.ts';
 import type { ControlPlaneCoordinator } from './control-plane-coordinator.ts';
 import type { ControlPlaneDevices, DeviceFigures } from './control-plane-devices.ts';
@@ -62,7 +61,6 @@ export async function benchControlPlane(
       await rm(folder, { recursive: true, force: true });
     }
   }
-  await drawn(results);
   return results;
 }
 
@@ -177,33 +175,6 @@ function answer<T>(child: ChildProcess): Promise<T> {
       child.off('exit', exited);
       resolve(message as T);
     });
-  });
-}
-
-function drawn(results: readonly ControlPlaneResult[]): Promise<void> {
-  const series = (name: string, of: (result: ControlPlaneResult) => number) => ({
-    name,
-    points: results.map((one) => [one.devices, of(one)] as const),
-  });
-  return writeLineChart('control-plane', {
-    title: 'One coordinator with simulated devices, on two CPU cores',
-    x: 'devices',
-    panels: [
-      {
-        y: 'coordinator CPU time, milliseconds',
-        series: [
-          series('per step', (one) => one.coordinatorCpuMillisecondsPerStep),
-          series('per second', (one) => one.coordinatorCpuPerSecond * 1000),
-        ],
-      },
-      {
-        y: 'milliseconds, median',
-        series: [
-          series('step announcements', (one) => one.announceMilliseconds.median),
-          series('membership change', (one) => one.changeMilliseconds.median),
-        ],
-      },
-    ],
   });
 }
 

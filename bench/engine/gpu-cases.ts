@@ -4,13 +4,13 @@ import { fullSizeSteps, fullSizeWorkloads } from '../../test/gpu/full-size.ts';
 import type { Call } from '../../test/gpu/null-gpu.ts';
 import { type Cost, steadyBlocks, steadySteps, steadyTokens } from '../../test/gpu/steady-state.ts';
 import type { Workload } from '../../test/gpu/workloads.ts';
-import { writeVideos } from '../video/clip-epochs.ts';
+import { writeVideos } from '../video/synthetic-videos.ts';
 
 export interface GpuCase {
   readonly workload: Workload;
   /** Epochs of the workload, if it has more than one. */
   readonly epochs?: number;
-  /** Whether the driver runs in timing mode, to measure how busy the device is. */
+  /** Whether the driver runs in timing mode, in which a simulated GPU of 1 TFLOPS paces the data loader. */
   readonly isTimed?: boolean;
   readonly units: readonly Unit[];
 }

@@ -6,7 +6,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { cudaLibraryPaths } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
-import { engineDirectory, repositoryRoot } from '../../services/setup/locations.mjs';
+import { engineDirectory } from '../../services/setup/locations.mjs';
 import { type Call, nullGpu } from '../../test/gpu/null-gpu.ts';
 import { type Cost, countsOf } from '../../test/gpu/steady-state.ts';
 import { logsPeaks, peakBytes } from '../../test/gpu/train-workload.ts';
@@ -14,18 +14,16 @@ import { writeWorkload } from '../../test/gpu/workloads.ts';
 import { pythonWith } from '../../test/support/python.ts';
 import { eventsOf, killAll, startThaw, until } from '../../test/support/thaw-process.ts';
 import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
-import { type Checkout, checkOut } from '../harness/checkout.ts';
 import { requirePython } from '../harness/peer.ts';
 import { spreadOf } from '../harness/statistics.ts';
 import { type GpuCase, gpuCases, shards } from './gpu-cases.ts';
 
-export type GpuResult = UnitResult | BusyResult | KerasResult;
+export type GpuResult = UnitResult | KerasResult;
 
 /** Medians over the steady steps, blocks or tokens of one trainer. */
 export interface UnitResult extends Cost {
   readonly kind: 'unit';
   readonly name: string;
-  readonly version: Checkout['version'];
   readonly trainers: number;
   /** Number of steps, blocks or tokens that were measured. */
   readonly periods: number;
@@ -33,15 +31,6 @@ export interface UnitResult extends Cost {
   /** Peak of the GPU allocator over the whole job. */
   readonly peakBytes: number;
   readonly estimatedA100Ms: number;
-}
-
-interface BusyResult {
-  readonly kind: 'busy';
-  readonly version: Checkout['version'];
-  readonly tflops: number;
-  /** Means per block of clips. */
-  readonly busyMs: number;
-  readonly wallMs: number;
 }
 
 interface KerasResult extends ReturnType<typeof countsOf> {
@@ -72,20 +61,13 @@ export async function benchGpu(options: BenchmarkOptions, print: Print): Promise
 }
 
 async function* measureAll(folder: string, options: BenchmarkOptions): AsyncGenerator<GpuResult> {
-  const { networks = [], members = [], baseline, tflops = 1 } = options;
-  const checkouts: Checkout[] = [{ version: 'current', root: repositoryRoot }];
-  if (baseline) checkouts.unshift(await checkOut(baseline, folder));
+  const { networks = [], members = [] } = options;
   for (const [name, one] of Object.entries<GpuCase>(gpuCases)) {
     if (!networks.includes(name)) continue;
     const cwd = path.join(folder, name);
     await mkdir(cwd);
     await writeWorkload(cwd, one.workload);
-    for (const trainers of members) {
-      // Several trainers of a baseline with a host step may not fit in the machine's memory.
-      for (const checkout of trainers === 1 ? checkouts : checkouts.slice(-1)) {
-        yield* await measureCase(cwd, checkout, one, { trainers, tflops });
-      }
-    }
+    for (const trainers of members) yield* await measureCase(cwd, one, trainers);
     await rm(cwd, { recursive: true });
   }
   if (networks.includes('keras')) yield await measureKeras(folder);
@@ -98,10 +80,10 @@ interface Training {
 }
 
 /** Trains the folder's job with an empty cache, skipping the test and export. Returns the calls of one trainer. */
-async function train(cwd: string, { root }: Checkout, { trainers, epochs = 1, settings }: Training) {
+async function train(cwd: string, { trainers, epochs = 1, settings }: Training) {
   const folder = await mkdtemp(path.join(cwd, 'run-'));
   const gpu = await nullGpu(folder, { ...threadPerElement, ...logsPeaks, NULL_GPU_COUNT: `${trainers}`, ...settings });
-  const job = { ...gpu, cwd, out: path.join(folder, 'out'), checkout: root };
+  const job = { ...gpu, cwd, out: path.join(folder, 'out') };
   const thaw = await startThaw(['run', 'job.yaml', '--out', job.out, '--json', '--trainers', `${trainers}`], job);
   const isTrained = () => eventsOf(thaw.stdout()).filter(({ kind }) => kind === 'epochEvaluated').length >= epochs;
   await until(thaw, isTrained).finally(() => killAll(thaw));
@@ -113,27 +95,21 @@ async function train(cwd: string, { root }: Checkout, { trainers, epochs = 1, se
   return { calls, peak };
 }
 
-async function measureCase(
-  cwd: string,
-  checkout: Checkout,
-  one: GpuCase,
-  { trainers, tflops }: { trainers: number; tflops: number },
-): Promise<GpuResult[]> {
+async function measureCase(cwd: string, one: GpuCase, trainers: number): Promise<GpuResult[]> {
   const units = one.units.filter(({ isStep }) => isStep || trainers === 1);
   if (units.length === 0) return [];
   // Trainers exchange only nonzero gradients. These are subnormal and would distort the host time of a single trainer.
   const settings = {
     NULL_GPU_WORD: trainers > 1 ? '1' : '0',
-    ...(one.isTimed && { NULL_GPU_TIMING: '1', NULL_GPU_TFLOPS: String(tflops) }),
+    ...(one.isTimed && { NULL_GPU_TIMING: '1', NULL_GPU_TFLOPS: '1' }),
   };
-  const { calls, peak } = await train(cwd, checkout, { trainers, epochs: one.epochs, settings });
-  return units.flatMap(({ name, inputBytes, costs }): GpuResult[] => {
+  const { calls, peak } = await train(cwd, { trainers, epochs: one.epochs, settings });
+  return units.map(({ name, inputBytes, costs }): UnitResult => {
     const periods = costs(calls, trainers);
     const cost = medians(periods);
-    const unit: UnitResult = {
+    return {
       kind: 'unit',
       name,
-      version: checkout.version,
       trainers,
       periods: periods.length,
       inputBytes: inputBytes / trainers,
@@ -141,9 +117,6 @@ async function measureCase(
       peakBytes: peak,
       estimatedA100Ms: estimatedA100Ms(cost),
     };
-    if (!one.isTimed) return [unit];
-    const mean = (key: keyof Cost): number => periods.reduce((sum, period) => sum + period[key], 0) / periods.length;
-    return [unit, { kind: 'busy', version: checkout.version, tflops, busyMs: mean('busyMs'), wallMs: mean('wallMs') }];
   });
 }
 
@@ -178,16 +151,11 @@ async function measureKeras(folder: string): Promise<KerasResult> {
 
 function lineOf(result: GpuResult): string {
   const [mb, ms] = [(bytes: number) => `${(bytes / 1e6).toFixed(3)} MB`, (time: number) => `${time.toFixed(1)} ms`];
-  if (result.kind === 'busy') {
-    const { version, tflops, busyMs, wallMs } = result;
-    const share = `${((100 * busyMs) / wallMs).toFixed(1)} %`;
-    return `V-JEPA 2 frozen, simulated ${tflops} TFLOPS (${version}): busy ${ms(busyMs)} of ${ms(wallMs)}, ${share}`;
-  }
   const counts =
     `up ${mb(result.uploadBytes)} in ${result.uploads}, down ${mb(result.downloadBytes)} in ${result.downloads}, ` +
     `${result.launches} launches, ${(result.flops / 1e9).toFixed(1)} GFLOP`;
   if (result.kind === 'keras') return `${result.peer}, ResNet-50, batch 16: ${counts}`;
-  const line = `${result.name} (${result.version}, trainers: ${result.trainers}): inputs ${mb(result.inputBytes)}, ${counts}`;
+  const line = `${result.name} (trainers: ${result.trainers}): inputs ${mb(result.inputBytes)}, ${counts}`;
   if (result.trainers > 1) return line;
   return (
     `${line}\n  main thread ${ms(result.outsideMs)} outside and ${ms(result.insideMs)} inside TensorFlow, ` +

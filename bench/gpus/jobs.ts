@@ -7,7 +7,7 @@ import { syntheticText } from '../../test/gpu/full-size.ts';
 import { ffmpeg } from '../../test/support/fixtures/small-video.ts';
 import { writeImages } from '../../test/support/fixtures/tiny-images.ts';
 import type { Fields } from '../../test/support/fixtures/tiny-job.ts';
-import { uniqueMp4 } from '../video/clip-epochs.ts';
+import { uniqueMp4 } from '../video/synthetic-videos.ts';
 
 export interface GpuJob {
   readonly title: string;

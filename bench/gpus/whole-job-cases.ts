@@ -7,7 +7,7 @@ import type { Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { qualityPython } from '../../test/support/torch.ts';
 import { requirePython } from '../harness/peer.ts';
 import { type Dataset, datasets, fetchDataset } from '../quality/datasets.ts';
-import { uniqueMp4 } from '../video/clip-epochs.ts';
+import { uniqueMp4 } from '../video/synthetic-videos.ts';
 import { type GpuJob, gpuJobs } from './jobs.ts';
 
 export interface WholeJob extends Omit<GpuJob, 'stage'> {

@@ -30,10 +30,6 @@ export const optionsSchema = z
     datasets: names.readonly(),
     methods: names.readonly(),
     cases: names.readonly(),
-    baseline: text,
-    tflops: amount,
-    gpus: amount,
-    select: text,
     engine: z.enum(['tensorflow', 'wasm'], 'expected tensorflow or wasm'),
     folder: text,
   })

@@ -14,7 +14,6 @@ import { ownCache } from '../../test/support/own-cache.ts';
 import type { Python } from '../../test/support/python.ts';
 import { qualityPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, type Print, UsageError } from '../harness/benchmark.ts';
-import { checkOut } from '../harness/checkout.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { readResults, writeResults } from '../harness/result-file.ts';
 import { timedCommand } from '../harness/thaw-run.ts';
@@ -32,7 +31,7 @@ interface Measurement {
 
 export interface QualityResult extends Measurement {
   readonly dataset: string;
-  /** `thaw`, `baseline`, `recipe`, or a model whose features logistic regression is fitted on. */
+  /** `thaw`, `recipe`, or a model whose features logistic regression is fitted on. */
   readonly method: string;
 }
 
@@ -45,20 +44,18 @@ interface Case {
 }
 
 export async function benchQuality(options: BenchmarkOptions, print: Print): Promise<QualityResult[]> {
-  const { baseline, passes = 3, methods = ['thaw', 'recipe', ...(baseline ? ['baseline'] : [])] } = options;
+  const { passes = 3, methods = ['thaw', 'recipe'] } = options;
   const chosen = options.datasets?.map(datasetNamed) ?? datasets;
-  if (methods.includes('baseline') && !baseline)
-    throw new UsageError('the method "baseline" requires --baseline COMMIT');
   const python = await requirePython(qualityPython());
   await inFolder(async (scratch) => {
-    const checkout = baseline && (await checkOut(baseline, scratch)).root;
     for (const dataset of chosen) {
       const folder = await fetchDataset(dataset, python);
       for (const method of methods) {
         const given = { dataset, folder, cwd: await mkdtemp(path.join(scratch, `${dataset.name}-`)) };
-        const measured = ['thaw', 'baseline'].includes(method)
-          ? await runDefaults(given, passes, method === 'baseline' ? checkout : undefined)
-          : await runRecipe(given, python, method === 'recipe' ? undefined : method);
+        const measured =
+          method === 'thaw'
+            ? await runDefaults(given, passes)
+            : await runRecipe(given, python, method === 'recipe' ? undefined : method);
         print(`${dataset.name}, ${method}: ${JSON.stringify(measured)}`);
         await save({ dataset: dataset.name, method, ...measured });
       }
@@ -81,8 +78,8 @@ async function save(result: QualityResult): Promise<void> {
 }
 
 /** Later seeds and folds reuse the first run's cached features. Folds are averaged by their number of test samples. */
-async function runDefaults({ dataset, folder, cwd }: Case, seeds: number, checkout?: string): Promise<Measurement> {
-  const where = { cwd, env: { THAW_CACHE: await ownCache(path.join(cwd, 'cache')) }, ...(checkout && { checkout }) };
+async function runDefaults({ dataset, folder, cwd }: Case, seeds: number): Promise<Measurement> {
+  const where = { cwd, env: { THAW_CACHE: await ownCache(path.join(cwd, 'cache')) } };
   const folds = dataset.folds ? allFolds(dataset.folds).map((fold) => [`data.split.fold=${fold}`]) : [[]];
   const runs: Scores[] = [];
   const times: number[] = [];

@@ -19,10 +19,10 @@ import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmar
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { type Spread, spreadOf } from '../harness/statistics.ts';
 import { timedRun } from '../harness/thaw-run.ts';
-import { thawSteps } from '../images/step.ts';
+import { processes, thawSteps } from './timed-steps.ts';
 
 const source = 'distilbert/distilgpt2';
-const [processes, microBatch, tokens, warmSteps] = [2, 4, 128, 2];
+const [microBatch, tokens, warmSteps] = [4, 128, 2];
 
 interface Trained {
   /** Number of final blocks that are trained, without adapters. */
@@ -115,7 +115,7 @@ async function measureSteps(folder: string, { what, trained, steps, passes, pyth
     const found = await runPeer<{ steps: number[]; version: string }>(python, 'text/texts.py', folder, asked);
     peer = found.version;
     torch?.push(...found.steps);
-    const thaw = await thawSteps(folder, { steps, warmSteps, time: 'processor' });
+    const thaw = await thawSteps(folder, { steps, warmSteps });
     for (const [step, rest] of thaw.rest.entries()) {
       later?.push(rest);
       first?.push(rest + (thaw.prefix[step] as number));

@@ -19,8 +19,6 @@ export interface ThawOptions {
   readonly user?: number;
   /** A wrapper program and its arguments, such as `nsenter …`. */
   readonly through?: readonly string[];
-  /** The root of another checkout, whose `thaw` runs instead of this one's. */
-  readonly checkout?: string;
 }
 
 export interface Ended {
@@ -54,7 +52,7 @@ const mark = 'THAW_TEST_RUN';
 const pollMilliseconds = 20;
 
 export async function startThaw(args: readonly string[], options: ThawOptions): Promise<ThawProcess> {
-  const { cwd, env, user, checkout, through = [] } = options;
+  const { cwd, env, user, through = [] } = options;
   await compileChangedPrograms();
   const id = randomBytes(8).toString('hex');
   const own = path.join(cwd, `tmp-${id}`);
@@ -63,8 +61,7 @@ export async function startThaw(args: readonly string[], options: ThawOptions): 
   await chmod(temporary, 0o777);
   const cache = env?.THAW_CACHE ?? (await ownCache(path.join(own, 'cache')));
   const started = performance.now();
-  const program = checkout ? [path.join(checkout, 'thaw')] : [process.execPath, commandLine];
-  const [command, ...rest] = [...through, ...program, ...args];
+  const [command, ...rest] = [...through, process.execPath, commandLine, ...args];
   const child = spawn(command as string, rest, {
     cwd,
     env: {

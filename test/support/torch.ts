@@ -46,12 +46,6 @@ export function videoPython(): Promise<Python | string> {
   return pythonWith(textPackages, ['av==18.1.0', 'torchcodec==1.0.0', 'torchvision==0.29.2', 'pillow==12.0.0']);
 }
 
-/** PyTorch with timm, and Optuna for hyperparameter search. */
-export function tuningPython(): Promise<Python | string> {
-  const optuna = ['optuna==5.1.0', 'colorlog==6.10.1', 'sqlalchemy==2.0.44', 'alembic==1.17.2', 'mako==1.3.10'];
-  return pythonWith(textPackages, [...optuna, 'timm==1.0.32', 'torchvision==0.29.2', 'pillow==12.0.0']);
-}
-
 /** The packages of the quality benchmark's recipes. */
 export function qualityPython(): Promise<Python | string> {
   return pythonWith(textPackages, ['timm==1.0.32', 'torchvision==0.29.2', 'pillow==12.0.0', 'pycocotools==2.0.11']);

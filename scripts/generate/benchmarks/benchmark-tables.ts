@@ -1,38 +1,24 @@
 // Generates the benchmark tables of README.md and docs/benchmarks.md from the benchmark result files. In the latter,
 // each table is followed by the command that reproduces it and the machine it was measured on.
 
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { AllreduceResult } from '../../../bench/allreduce/allreduce.ts';
-import type { BroadcastResult } from '../../../bench/coordination/broadcast.ts';
-import type { ControlPlaneResult } from '../../../bench/coordination/control-plane.ts';
+import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
 import type { GoodputResult } from '../../../bench/coordination/goodput.ts';
-import type { OutageResult } from '../../../bench/coordination/outage.ts';
-import type { SwitchResult } from '../../../bench/coordination/switch.ts';
-import type { JoinedClipsResult } from '../../../bench/data/joined-clips.ts';
-import type { LargeSetResult } from '../../../bench/data/large-set.ts';
-import type { EngineResult } from '../../../bench/engine/engines.ts';
 import type { ProductsResult } from '../../../bench/engine/products.ts';
 import type { Start } from '../../../bench/engine/start.ts';
 import type { BenchmarkOptions } from '../../../bench/harness/benchmark.ts';
-import { meanOf, percentage, spreadOf } from '../../../bench/harness/statistics.ts';
-import type { EpochTimeResult } from '../../../bench/images/epoch-time.ts';
+import { meanOf, percentage } from '../../../bench/harness/statistics.ts';
 import type { ForgettingResult } from '../../../bench/images/forgetting.ts';
-import type { StepResult } from '../../../bench/images/step.ts';
-import type { SweepTime } from '../../../bench/images/sweep.ts';
 import type { TimeToResult } from '../../../bench/images/time-to-result.ts';
-import type { ServingResult } from '../../../bench/inference/serving.ts';
-import type { FrozenPassResult } from '../../../bench/text/frozen-pass.ts';
+import type { PublishedResult } from '../../../bench/models/published.ts';
 import type { AccuracyResult } from '../../../bench/text/text-accuracy.ts';
-import type { TextRun, TextStep } from '../../../bench/text/texts.ts';
-import type { ClipsResult } from '../../../bench/video/clips.ts';
-import type { DecodingResult } from '../../../bench/video/decoding.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
-import { comparisonTables } from './comparison-tables.ts';
-import { gpuJobTables, gpuTables } from './gpu-tables.ts';
+import { caseName, percent, rowsByGroup, seconds, twoDecimals } from './cells.ts';
+import { gpuJobTable, gpuStepTable } from './gpu-tables.ts';
 import { localStepsTable, multiGpuTable } from './local-steps-tables.ts';
-import { networkTables } from './network-tables.ts';
-import { qualityTables, unfreezingTable } from './quality-tables.ts';
+import { qualityTable, unfreezingTable } from './quality-tables.ts';
+import { type Summary, summaries } from './summary-tables.ts';
 
 interface BenchmarkFile {
   readonly benchmark: string;
@@ -41,74 +27,31 @@ interface BenchmarkFile {
   readonly results: readonly never[];
 }
 
-interface Table<Result> {
-  readonly header: readonly string[];
-  readonly rows: (results: readonly Result[]) => readonly Row[];
-}
-
 const folder = path.join('bench', 'results');
-const twoDecimals = (value: number): string => value.toFixed(2);
-const seconds = (value: number): string => `${value < 20 ? Number(value.toPrecision(2)) : Math.round(value)} s`;
-const percent = (value: number): string => `${Math.round(100 * value)}%`;
-const range = (values: readonly number[]): string => {
-  const [low, mean, high] = [
-    Math.min(...values),
-    values.reduce((a, b) => a + b, 0) / values.length,
-    Math.max(...values),
-  ];
-  return `${percent(mean)} (${[low, high].map((one) => Math.round(100 * one)).join(' to ')})`;
-};
+
+const range = (values: readonly number[]): string =>
+  `${percent(meanOf(values))} (${Math.round(100 * Math.min(...values))} to ${Math.round(100 * Math.max(...values))})`;
 
 const versusPeer = ({ thawSeconds, peerSeconds, ratio }: Start['step']): string =>
   `${seconds(thawSeconds)}, ${seconds(peerSeconds)}, ${twoDecimals(ratio)}`;
 
-function each<Result>(header: readonly string[], row: (result: Result) => Row): Table<Result> {
-  return { header, rows: (results) => results.map(row) };
+function each<Result>(header: readonly string[], row: (result: Result) => Row) {
+  return (results: readonly Result[]): string => tableOf(header, results.map(row));
 }
 
-function groupsOf<Result>(results: readonly Result[], nameOf: (result: Result) => string): Map<string, Result[]> {
-  const groups = new Map<string, Result[]>();
-  for (const result of results) groups.set(nameOf(result), [...(groups.get(nameOf(result)) ?? []), result]);
-  return groups;
+function linkCase({ hosts, trainersPerHost, topology }: LinkResult): string {
+  if (topology === 'broker') return `${hosts}, through the job's broker`;
+  return trainersPerHost > 1 ? `${hosts}, with ${trainersPerHost} trainers each` : `${hosts}`;
 }
 
-const transports = {
-  memory: 'through shared memory',
-  broker: 'through the broker',
-  int16: 'through the broker, `int16`',
-} as const;
-
-/** Display names for the case IDs in the result files. */
-const caseNames: Readonly<Record<string, string>> = {
-  full: 'full fine-tuning',
-  gradual: 'gradual unfreezing',
-  'the rule': 'gradual unfreezing with rollback',
-  'frozen for 10 s': 'paused for 10 s',
-};
-const caseName = (id: string): string =>
-  caseNames[id] ?? id.replace(/frozen part/, 'frozen prefix').replace(/pictures/, 'images');
-
-const tables = {
-  'epoch-time': each<EpochTimeResult>(
-    ['frozen VGG16 vs. Keras', 'Thaw', 'Keras', 'ratio'],
-    ({ thawSeconds, peerSeconds, firstRatio, laterRatio }) => [
-      'first epoch / later epoch',
-      thawSeconds.slice(0, 2).map(seconds).join(' / '),
-      peerSeconds.slice(0, 2).map(seconds).join(' / '),
-      `${twoDecimals(firstRatio)} / ${laterRatio.toFixed(3)}`,
-    ],
-  ),
-  'time-to-result': each<TimeToResult>(
-    ['end-to-end time, including the test', 'Thaw', 'PyTorch', 'ratio', 'Thaw startup', 'Thaw stages'],
-    ({ network, size, thawSeconds, peerSeconds, ratio, thawStartSeconds, thawStageSeconds }) => [
-      `${network} at ${size} px`,
-      seconds(thawSeconds),
-      seconds(peerSeconds),
-      twoDecimals(ratio),
-      seconds(thawStartSeconds),
-      thawStageSeconds.map(seconds).join(', '),
-    ],
-  ),
+/** The tables that show one result file, by its name. */
+const tables: Readonly<Record<string, (results: readonly never[]) => string>> = {
+  quality: qualityTable,
+  unfreezing: unfreezingTable,
+  'gpu-jobs': gpuJobTable,
+  gpu: gpuStepTable,
+  'multi-gpu': multiGpuTable,
+  'local-steps': localStepsTable,
   start: each<Start>(
     [
       'model',
@@ -125,163 +68,6 @@ const tables = {
       `${peaks.trainer} MB, ${peaks.coordinator} MB`,
     ],
   ),
-  step: each<StepResult>(
-    ['step time relative to PyTorch', 'frozen prefix', 'trainable layers'],
-    ({ network, size, prefixRatio, restRatio }) => [
-      `${network} at ${size} px`,
-      twoDecimals(prefixRatio),
-      twoDecimals(restRatio),
-    ],
-  ),
-  texts: each<TextStep | TextRun>(['distilgpt2, CPU time vs. PyTorch', 'Thaw', 'PyTorch', 'ratio'], (result) =>
-    'epochs' in result
-      ? [
-          `${result.what}, ${result.epochs} epochs, end to end`,
-          seconds(result.thawProcessorSeconds),
-          seconds(result.torchProcessorSeconds),
-          twoDecimals(result.processorRatio),
-        ]
-      : [
-          `${result.what}, one step`,
-          seconds(result.thaw.median / 1000),
-          seconds(result.torch.median / 1000),
-          twoDecimals(result.ratio),
-        ],
-  ),
-  'frozen-pass': each<FrozenPassResult>(
-    ['frozen pass of all-MiniLM-L6-v2, CPU time', 'texts', 'mean tokens', 'Thaw', 'transformers', 'ratio'],
-    ({ title, texts, meanTokens, thawSeconds, peerSeconds }) => [
-      title,
-      texts.toLocaleString('en'),
-      meanTokens.toFixed(0),
-      seconds(thawSeconds),
-      seconds(peerSeconds),
-      twoDecimals(thawSeconds / peerSeconds),
-    ],
-  ),
-  clips: each<ClipsResult>(
-    ['forward pass, one 16 x 112 x 112 clip', 'frozen layers', 'unfrozen layers', 'Keras'],
-    ({ network, seconds: { frozen, thawed, keras } }) => [
-      network,
-      ...[frozen, thawed, keras].map(({ median }) => `${twoDecimals(median)} s`),
-    ],
-  ),
-  decoding: each<DecodingResult>(
-    ['clips per CPU second', 'Thaw', 'PyAV', 'torchcodec'],
-    ({ video, clipsPerSecond: { Thaw, PyAV, torchcodec } }) => [
-      video,
-      ...[Thaw, PyAV, torchcodec].map(({ median }) => median.toFixed(1)),
-    ],
-  ),
-  serving: each<ServingResult>(
-    [
-      'Thaw vs. FastAPI with onnxruntime',
-      'concurrent requests',
-      'throughput relative to FastAPI',
-      'CPU time per request (Thaw, FastAPI)',
-    ],
-    ({ network, atOnce, perSecondRatio, thaw, peer }) => [
-      network,
-      atOnce,
-      twoDecimals(perSecondRatio),
-      `${Math.round(thaw.processor)} ms, ${Math.round(peer.processor)} ms`,
-    ],
-  ),
-  sweep: each<SweepTime>(['twelve trials', 'time', 'best accuracy'], ({ what, seconds: taken, accuracy }) => [
-    what,
-    seconds(taken),
-    percent(accuracy),
-  ]),
-  ...networkTables,
-  ...comparisonTables,
-  allreduce: {
-    header: ['trainers', '1 MB', '4 MB', '16 MB', '64 MB', 'throughput relative to Gloo'],
-    rows: (results: readonly AllreduceResult[]) => {
-      const groups = groupsOf(results, ({ way, members }) => `${members} ${transports[way]}`);
-      return Array.from(groups, ([name, all]) => {
-        const shares = all.map(({ ratioToGloo }) => ratioToGloo);
-        const speeds = all.map(({ gigabytesPerSecond }) => `${twoDecimals(gigabytesPerSecond)} GB/s`);
-        return [name, ...speeds, `${twoDecimals(Math.min(...shares))} to ${twoDecimals(Math.max(...shares))}`];
-      });
-    },
-  },
-  switch: each<SwitchResult>(
-    ['trainers', 'state size', 'time lost by the remaining trainers', 'normal step time (before, after)'],
-    ({ from, to, stateMegabytes, medianSeconds, usualSeconds }) => [
-      `from ${from} to ${to}`,
-      `${stateMegabytes} MB`,
-      `${twoDecimals(medianSeconds)} s`,
-      usualSeconds.map((one) => `${twoDecimals(one)} s`).join(', '),
-    ],
-  ),
-  goodput: each<GoodputResult>(
-    ['one trainer killed every 20 s', 'goodput (time spent on new steps)', 'recovery time'],
-    ({ kills, goodput, goodputUndisturbed, recoverySeconds }) => [
-      `${kills} kills`,
-      `${percent(goodput)} (${percent(goodputUndisturbed)} without failures)`,
-      `${twoDecimals(spreadOf(recoverySeconds).median)} s, at most ${twoDecimals(Math.max(...recoverySeconds))} s`,
-    ],
-  ),
-  outage: each<OutageResult>(
-    ['coordinator state', 'steps per second, relative to the previous epoch'],
-    ({ what, ratios }) => [
-      caseName(what),
-      `${twoDecimals(spreadOf(ratios).median)} (${twoDecimals(Math.min(...ratios))} to ${twoDecimals(Math.max(...ratios))})`,
-    ],
-  ),
-  'control-plane': each<ControlPlaneResult>(
-    [
-      'devices',
-      'coordinator CPU time per step',
-      'time to deliver all announcements',
-      'time to continue with one device fewer',
-    ],
-    ({ devices, coordinatorCpuMillisecondsPerStep: cpu, announceMilliseconds, changeMilliseconds }) => [
-      devices,
-      `${cpu.toFixed(1)} ms`,
-      `${Math.round(announceMilliseconds.median)} ms`,
-      `${twoDecimals(changeMilliseconds.median / 1000)} s`,
-    ],
-  ),
-  broadcast: each<BroadcastResult>(
-    ['500 MB of weights to', 'sent by', 'copies from the coordinator', 'time'],
-    ({ trainers, way, coordinatorCopies, seconds: taken }) => [
-      `${trainers} trainer${trainers === 1 ? '' : 's'}`,
-      way === 'chain' ? 'other trainers' : 'the coordinator only',
-      twoDecimals(coordinatorCopies),
-      seconds(taken),
-    ],
-  ),
-  'large-set': each<LargeSetResult>(
-    ['one million images', 'time', 'CPU time', 'memory'],
-    ({ what, seconds: taken, processes }) => [
-      `\`${what.replace(/,|$/, '`$&')}`,
-      seconds(taken),
-      processes.map(({ role, cpuSeconds }) => `${role} ${seconds(cpuSeconds)}`).join(', '),
-      `${Math.round(Math.max(...processes.map(({ peakMegabytes }) => peakMegabytes)))} MB`,
-    ],
-  ),
-  'joined-clips': each<JoinedClipsResult>(
-    ['', 'class folders', 'table', 'ratio'],
-    ({ what, clips, folderSeconds, tableSeconds }) => [
-      `${what} (${clips.toLocaleString('en')} clips)`,
-      seconds(folderSeconds),
-      seconds(tableSeconds),
-      twoDecimals(tableSeconds / folderSeconds),
-    ],
-  ),
-  forgetting: {
-    header: ['training method', 'new task accuracy', 'previous task accuracy afterwards'],
-    rows: (results: readonly ForgettingResult[]) =>
-      Array.from(
-        groupsOf(results, ({ way }) => way),
-        ([method, all]) => [
-          caseName(method),
-          range(all.map(({ newAccuracy }) => newAccuracy)),
-          range(all.map(({ oldAfter }) => oldAfter)),
-        ],
-      ),
-  },
   products: each<ProductsResult>(
     [
       'bfloat16 vs. float32',
@@ -295,39 +81,75 @@ const tables = {
       ...[frozen, gradients].flatMap(({ ratio, distance }) => [twoDecimals(ratio), `${(100 * distance).toFixed(1)}%`]),
     ],
   ),
-  engines: each<EngineResult>(['`wasm` engine vs. TensorFlow', 'ratio'], ({ work, ratio }) => [
-    caseName(work),
-    twoDecimals(ratio),
-  ]),
-} satisfies Readonly<Record<string, Table<never>>>;
-
-const severalTables: Readonly<Record<string, (results: readonly never[]) => string>> = {
-  gpu: gpuTables,
-  'gpu-jobs': gpuJobTables,
-  'multi-gpu': multiGpuTable,
-  'local-steps': localStepsTable,
-  quality: qualityTables,
-  unfreezing: unfreezingTable,
+  published: (results: readonly PublishedResult[]) =>
+    tableOf(
+      ['model', 'logit difference, 20 images', 'loss difference, 60 steps', 'frozen pass, ratio', 'step, ratio'],
+      results.flatMap(({ name, logitDifference, training }) => {
+        if (!training) return [];
+        const model = name.replace(/^timm\/(\w+).*/, '$1');
+        const loss = `${(100 * training.lossDifference).toPrecision(1)}%`;
+        const ratios = [training.frozenRatio, training.stepRatio].map(twoDecimals);
+        return [[`\`${model}\``, logitDifference.toExponential(1), loss, ...ratios]];
+      }),
+    ),
+  forgetting: (results: readonly ForgettingResult[]) =>
+    tableOf(
+      ['training method', 'new task accuracy', 'previous task accuracy afterwards'],
+      rowsByGroup(
+        results,
+        ({ way }) => caseName(way),
+        (name, all) => [name, range(all.map((one) => one.newAccuracy)), range(all.map((one) => one.oldAfter))],
+      ),
+    ),
+  'allreduce-links': (results: readonly LinkResult[]) =>
+    tableOf(
+      ['hosts', 'Gloo', 'Thaw (ratio)', 'with `int16` (ratio)', 'bytes on the busiest link, relative to a ring'],
+      rowsByGroup(results, linkCase, (name, all) => {
+        const [plain, short] = [32, 16].map((wanted) => all.find(({ bits }) => bits === wanted));
+        const gloo = plain?.glooSeconds ?? Number.NaN;
+        const time = (one?: LinkResult) =>
+          one ? `${twoDecimals(one.seconds)} s (${twoDecimals(one.seconds / gloo)})` : '';
+        return [
+          name,
+          `${twoDecimals(gloo)} s`,
+          time(plain),
+          time(short),
+          twoDecimals(plain?.bytesToRing ?? Number.NaN),
+        ];
+      }),
+    ),
 };
 
-/** Returns every table with its marker name, such as `benchmark step`. */
-export async function benchmarkTables(root: string): Promise<[string, string][]> {
-  // Some benchmarks are cited only in prose.
-  const known = Object.keys({ ...tables, ...severalTables }).map((key) => `${key}.json`);
-  const names = (await readdir(path.join(root, folder))).filter((name) => known.includes(name));
-  return Promise.all(
-    names.map(async (name): Promise<[string, string]> => {
-      const { benchmark, machine, options, results } = await readResults(root, name);
-      const key = path.basename(name, '.json');
-      const table = tables[key as keyof typeof tables] as Table<never>;
-      const text = severalTables[key]?.(results) ?? tableOf(table.header, table.rows(results));
-      const command = ['npm run bench --', benchmark, ...Object.entries(options).map(optionText)].join(' ');
-      return [
-        `benchmark ${key}`,
-        `${text}\n\`${command}\`, ${machine.cores} cores (${machine.cpu.replace(/\(R\)| Processor/g, '')})\n`,
-      ];
-    }),
+/** Returns every table with its marker name, such as `benchmark start`. */
+export async function benchmarkTables(root: string): Promise<(readonly [string, string])[]> {
+  const single = Object.entries(tables).map(async ([name, table]) => {
+    const file = await readResults(root, `${name}.json`);
+    return [`benchmark ${name}`, `${table(file.results)}\n${sourcesText([file])}`] as const;
+  });
+  const combined = Object.entries(summaries).map(
+    async ([name, summary]) => [`benchmarks of ${name}`, await summaryText(root, summary)] as const,
   );
+  return Promise.all([...single, ...combined]);
+}
+
+async function summaryText(root: string, { header, parts }: Summary): Promise<string> {
+  const read = await Promise.all(
+    Object.entries(parts).map(async ([name, rows]) => ({ rows, file: await readResults(root, `${name}.json`) })),
+  );
+  const all = read.flatMap(({ rows, file }) => rows(file.results).map((row) => [...row, `\`${file.benchmark}\``]));
+  return `${tableOf([...header, 'benchmark'], all)}\n${sourcesText(read.map(({ file }) => file))}`;
+}
+
+/** The commands that reproduce the files, grouped by machine. */
+function sourcesText(files: readonly BenchmarkFile[]): string {
+  const command = ({ benchmark, options }: BenchmarkFile): string =>
+    `\`${['npm run bench --', benchmark, ...Object.entries(options).map(optionText)].join(' ')}\``;
+  const machines = rowsByGroup(
+    files,
+    ({ machine }) => `${machine.cores} cores (${machine.cpu.replace(/\(R\)| Processor/g, '')})`,
+    (machine, all) => [...all.map(command), machine],
+  );
+  return `${machines.map((words) => words.join(', ')).join('; ')}\n`;
 }
 
 /** Returns the README's table. */

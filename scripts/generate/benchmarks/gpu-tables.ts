@@ -1,6 +1,5 @@
-// Formats the results of the GPU benchmark. A cell shows the baseline's value, if there is one, and the current one.
+// Formats the results of the GPU benchmark.
 
-import { activities } from '@thaw/common/results/activities.ts';
 import type { GpuResult, UnitResult } from '../../../bench/engine/gpu.ts';
 import type { WholeJobResult } from '../../../bench/gpus/whole-jobs.ts';
 import { tableOf } from '../markdown-table.ts';
@@ -20,13 +19,10 @@ const traffic: Columns = {
   'to device, MB (copies)': ({ uploadBytes, uploads }) => copies(uploadBytes, uploads),
   'to host, MB (copies)': ({ downloadBytes, downloads }) => copies(downloadBytes, downloads),
 };
-const work: Columns = {
+const costs: Columns = {
   launches: ({ launches }) => number(launches),
   GFLOP: ({ flops }) => number(flops / 1e9),
-};
-const costs: Columns = {
-  'host time outside TensorFlow, ms': ({ outsideMs }) => number(outsideMs),
-  'inside, ms': ({ insideMs }) => number(insideMs),
+  'host time, ms': ({ outsideMs }) => number(outsideMs),
   'peak device memory, MB': ({ peakBytes }) => megabytes(peakBytes),
   'estimated A100 time, ms': ({ estimatedA100Ms }) => number(estimatedA100Ms),
 };
@@ -34,63 +30,48 @@ const costs: Columns = {
 /** The share of time for which the benchmark reports the necessary CPU cores. */
 const busyShare = 0.85;
 
-export function gpuJobTables(results: readonly WholeJobResult[]): string {
+export function gpuJobTable(results: readonly WholeJobResult[]): string {
   const share = ({ seconds, busySeconds }: WholeJobResult['training']): string =>
     `${((100 * busySeconds) / seconds).toFixed(0)}% of ${seconds.toFixed(0)} s`;
-  const busy = results.map(({ title, whole, training, hostBytes }) => [
+  const busy = results.map(({ title, whole, training, hostBytes, secondsByActivity }) => [
     title,
     share(whole),
     share(training),
+    `${secondsByActivity.features.toFixed(0)} s`,
     Math.ceil((busyShare * whole.cpuSeconds) / whole.busySeconds),
     `${(hostBytes.peak / 1e9).toFixed(1)} / ${(hostBytes.requested / 1e9).toFixed(1)}`,
-  ]);
-  const parts = results.map(({ title, secondsByActivity }) => [
-    title,
-    ...activities.map((activity) => secondsByActivity[activity].toFixed(1)),
   ]);
   const titles = [
     'GPU busy, whole command',
     'first step to end of test',
+    'features',
     'cores for 85%',
     'host memory, peak / request, GB',
   ];
-  return [tableOf(['job', ...titles], busy), tableOf(['seconds', ...activities], parts)].join('\n');
+  return tableOf(['job', ...titles], busy);
 }
 
-export function gpuTables(results: readonly GpuResult[]): string {
+export function gpuStepTable(results: readonly GpuResult[]): string {
   const units = results.filter((result) => result.kind === 'unit');
   const on = (count: number) => units.filter(({ trainers }) => trainers === count);
   const keras = results
     .filter((result) => result.kind === 'keras')
     .map((step) => [
       `${step.peer}, ResNet-50, batch 16`,
+      '',
       copies(step.uploadBytes, step.uploads),
       copies(step.downloadBytes, step.downloads),
       number(step.launches),
       number(step.flops / 1e9),
+      ...['', '', ''],
     ]);
-  const busy = results
-    .filter((result) => result.kind === 'busy')
-    .map(({ version, tflops, busyMs, wallMs }) => [
-      version,
-      tflops,
-      number(busyMs),
-      number(wallMs),
-      `${number((100 * busyMs) / wallMs)}%`,
-    ]);
-  return [
-    unitTable('one trainer', on(1), { ...traffic, ...work }),
-    unitTable('one trainer', on(1), costs),
-    unitTable('each of two trainers', on(2), traffic),
-    tableOf(['train step', ...Object.keys({ ...traffic, ...work }).slice(1)], keras),
-    tableOf(['V-JEPA 2 frozen, 8 clips', 'simulated TFLOPS', 'kernel time, ms', 'wall time, ms', 'device busy'], busy),
-  ].join('\n');
-}
-
-function unitTable(title: string, results: readonly UnitResult[], columns: Columns): string {
-  const rows = [...new Set(results.map(({ name }) => name))].map((name) => {
-    const versions = results.filter((result) => result.name === name);
-    return [name, ...Object.values(columns).map((cell) => [...new Set(versions.map(cell))].join(' → '))];
+  const rows = [...on(1), ...on(2)].map((unit) => {
+    const isAlone = unit.trainers === 1;
+    return [
+      isAlone ? unit.name : `${unit.name}, each of two trainers`,
+      ...Object.values(traffic).map((cell) => cell(unit)),
+      ...Object.values(costs).map((cell) => (isAlone ? cell(unit) : '')),
+    ];
   });
-  return tableOf([title, ...Object.keys(columns)], rows);
+  return tableOf(['work', ...Object.keys(traffic), ...Object.keys(costs)], [...rows, ...keras]);
 }

@@ -1,6 +1,5 @@
 // Tables of the quality benchmark.
 
-import path from 'node:path';
 import { datasets, largerDatasets } from '../../../bench/quality/datasets.ts';
 import type { QualityResult } from '../../../bench/quality/quality.ts';
 import type { UnfreezingResult } from '../../../bench/quality/unfreezing.ts';
@@ -14,41 +13,23 @@ function scoreText({ runs }: QualityResult): string {
     .join(' / ');
 }
 
-const tables = {
-  quality: {
-    header: ['dataset', 'Thaw 0.2.0', 'Thaw', 'seeds', 'recipe', 'CPU time (0.2.0, now)', 'recipe CPU time'],
-    rows: (results: readonly QualityResult[]) =>
-      datasets.map(({ name, title, repository, isHeldOut }) => {
-        const [before, now, recipe] = ['baseline', 'thaw', 'recipe'].map((wanted) =>
-          results.find(({ dataset, method }) => dataset === name && method === wanted),
-        );
-        const score = (result: QualityResult | undefined): string => (result ? scoreText(result) : 'not measured');
-        return [
-          `[${title}](https://github.com/${repository})${isHeldOut ? ', held out' : ''}`,
-          score(before),
-          score(now),
-          String(now?.runs.length ?? 0),
-          score(recipe),
-          [before, now].map((result) => (result ? `${result.cpuSeconds} s` : '–')).join(', '),
-          // A classification recipe's time covers only its feature extraction.
-          recipe?.cpuSeconds === undefined || recipe.model ? '–' : `${recipe.cpuSeconds} s`,
-        ];
-      }),
-  },
-  models: {
-    header: ['dataset', 'frozen model', 'accuracy', 'CPU time'],
-    rows: (results: readonly QualityResult[]) =>
-      datasets.flatMap(({ name, title }) =>
-        results
-          .filter(({ dataset, method, model }) => dataset === name && method === model)
-          .map((one) => [title, path.basename(one.method), scoreText(one), `${one.cpuSeconds} s`]),
-      ),
-  },
-};
-
-export function qualityTables(results: readonly QualityResult[]): string {
-  const [quality, models] = Object.values(tables).map(({ header, rows }) => tableOf(header, rows(results)));
-  return `${quality}\nThe default models were chosen by logistic regression on their features:\n\n${models}`;
+export function qualityTable(results: readonly QualityResult[]): string {
+  const rows = datasets.map(({ name, title, repository, isHeldOut }) => {
+    const [thaw, recipe] = ['thaw', 'recipe'].map((wanted) =>
+      results.find(({ dataset, method }) => dataset === name && method === wanted),
+    );
+    const score = (result: QualityResult | undefined): string => (result ? scoreText(result) : 'not measured');
+    return [
+      `[${title}](https://github.com/${repository})${isHeldOut ? ', held out' : ''}`,
+      score(thaw),
+      String(thaw?.runs.length ?? 0),
+      score(recipe),
+      thaw ? `${thaw.cpuSeconds} s` : '–',
+      // A classification recipe's time covers only its feature extraction.
+      recipe?.cpuSeconds === undefined || recipe.model ? '–' : `${recipe.cpuSeconds} s`,
+    ];
+  });
+  return tableOf(['dataset', 'Thaw', 'seeds', 'recipe', 'CPU time', 'recipe CPU time'], rows);
 }
 
 const unfreezingMethods = {

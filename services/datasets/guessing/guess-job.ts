@@ -168,7 +168,7 @@ const models: Partial<Record<TaskName, string>> = {
   instanceSegmentation: resnet50,
 };
 
-/** The default frozen models. docs/benchmarks.md compares their accuracy and CPU time with alternatives. */
+/** The default frozen models. ADRs 17 and 25 compare them with alternatives. */
 function modelFor(task: TaskName, arePairs = false): string {
   if (models[task]) return models[task];
   const modality = modalityOf(task);

@@ -50,7 +50,7 @@ export const vjepa2: ClipFamily = {
     preprocessing: { framesPerSecond: 4 },
     // This learning rate suits the patch embeddings, in which some dimensions are 15 times larger than the rest.
     usualRate: 1e-4,
-    // A coarser grid scored below all patches in float32 in four of five folds (docs/benchmarks.md).
+    // A coarser grid scored below all patches in float32 in four of five folds (ADR 17).
     usualFeatures: { grid: 2, precision: 'float16' },
     // Mean pooling over all patches loses motion information.
     usualHead: [{ attentivePooling: { heads: 16 } }],

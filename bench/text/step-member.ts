@@ -1,7 +1,7 @@
-// One trainer of the step benchmark: engine, collective and update rule of a real one, fed with random pixels or tokens. All members
-// begin each step together, as training does after an exchange.
+// One trainer of the `texts` benchmark: the engine, collective and update rule of a real one, fed with random tokens.
+// All members begin each step together, as training does after an exchange.
 
-import { randomFillSync, randomInt } from 'node:crypto';
+import { randomInt } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
@@ -22,11 +22,9 @@ export interface StepMemberOptions {
   readonly folder: string;
   readonly warmSteps: number;
   readonly steps: number;
-  /** CPU time of this process, which is more reliable on a busy machine. */
-  readonly time: 'wall' | 'processor';
 }
 
-/** Milliseconds of each step. The frozen prefix's time is prorated to one micro-batch. */
+/** CPU milliseconds of each step. The frozen prefix's time is prorated to one micro-batch. */
 export interface StepTimes {
   readonly prefix: number[];
   readonly rest: number[];
@@ -35,9 +33,7 @@ export interface StepTimes {
 /** Token IDs that are in every language model's vocabulary. */
 const tokensMax = 50_000;
 
-const { natsUrl, self, members, folder, warmSteps, steps, time } = JSON.parse(
-  process.argv[2] as string,
-) as StepMemberOptions;
+const { natsUrl, self, members, folder, warmSteps, steps } = JSON.parse(process.argv[2] as string) as StepMemberOptions;
 const jobText = await readFile(path.join(folder, 'job.yaml'), 'utf8');
 const cache = cacheDirectory(process.env);
 const prepared = await prepareJob({ jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: cache });
@@ -82,18 +78,14 @@ await collective.open({
 });
 
 const inputs = blockSize * modality.inputShape(settings).reduce((product, size) => product * size, 1);
-const rows =
-  modality.noun === 'text'
-    ? new Uint8Array(Int32Array.from({ length: inputs }, () => randomInt(tokensMax)).buffer)
-    : randomFillSync(new Uint8Array(inputs));
+const rows = new Uint8Array(Int32Array.from({ length: inputs }, () => randomInt(tokensMax)).buffer);
 const labels = Float32Array.from({ length: stage.microBatch }, (_, i) => i % classes);
 const present = new Float32Array(stage.microBatch).fill(1);
 const sampleIds = Array.from(labels, (_, i) => `sample-${self}-${i}`);
-const processorTime = (): number => {
+const now = (): number => {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
 };
-const now = time === 'wall' ? () => performance.now() : processorTime;
 const times: StepTimes = { prefix: [], rest: [] };
 for (let step = 1; step <= warmSteps + steps; step++) {
   const start = now();

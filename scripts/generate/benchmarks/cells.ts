@@ -1,0 +1,34 @@
+// Formats and groups the values of benchmark tables.
+
+import type { Row } from '../markdown-table.ts';
+
+export const twoDecimals = (value: number): string => value.toFixed(2);
+export const seconds = (value: number): string => `${value < 20 ? Number(value.toPrecision(2)) : Math.round(value)} s`;
+export const percent = (value: number): string => `${Math.round(100 * value)}%`;
+export const grouped = (value: number): string => Math.round(value).toLocaleString('en-US');
+export const span = (values: readonly number[]): string =>
+  `${twoDecimals(Math.min(...values))} to ${twoDecimals(Math.max(...values))}`;
+
+/** Returns one row for each group of results with the same name. */
+export function rowsByGroup<Result>(
+  results: readonly Result[],
+  nameOf: (result: Result) => string,
+  row: (name: string, group: readonly Result[]) => Row,
+): Row[] {
+  return [...new Set(results.map(nameOf))].map((name) =>
+    row(
+      name,
+      results.filter((result) => nameOf(result) === name),
+    ),
+  );
+}
+
+/** Display names for the case IDs in the result files. */
+const caseNames: Readonly<Record<string, string>> = {
+  full: 'full fine-tuning',
+  gradual: 'gradual unfreezing',
+  'the rule': 'gradual unfreezing with rollback',
+  'frozen for 10 s': 'paused for 10 s',
+};
+export const caseName = (id: string): string =>
+  caseNames[id] ?? id.replace(/frozen part/, 'frozen prefix').replace(/pictures/, 'images');
