@@ -159,7 +159,12 @@ export async function headlineTable(root: string): Promise<string> {
   const [faults] = (await readResults(root, 'goodput.json')).results as readonly GoodputResult[];
   const accuracies: readonly AccuracyResult[] = (await readResults(root, 'text-accuracy.json')).results;
   const accuracy = accuracies.find(({ title, samples }) => title.endsWith('DistilBERT') && samples === 2000);
-  if (!time || !faults || !accuracy) throw new Error(`README.md needs a benchmark that is missing from ${folder}`);
+  const links = ((await readResults(root, 'allreduce-links.json')).results as readonly LinkResult[]).filter(
+    ({ hosts, topology, bits }) => hosts === 4 && topology === 'mesh' && bits === 32,
+  );
+  const gloo = links[0]?.glooSeconds;
+  if (!time || !faults || !accuracy || !gloo)
+    throw new Error(`README.md needs a benchmark that is missing from ${folder}`);
   return tableOf(
     ['Benchmark', 'Thaw', 'Baseline'],
     [
@@ -177,6 +182,11 @@ export async function headlineTable(root: string): Promise<string> {
         'Time spent training, one trainer killed every 20 s',
         percent(faults.goodput),
         `${percent(faults.goodputUndisturbed)} (no failures)`,
+      ],
+      [
+        `All-reduce of 8 MB on 4 simulated hosts, with ${links.map((one) => one.trainersPerHost).join(' or ')} trainers each`,
+        links.map((one) => seconds(one.seconds)).join(' or '),
+        `${seconds(gloo)} (Gloo, one process each)`,
       ],
     ],
   );

@@ -152,7 +152,10 @@ export const outputSchema = z
       .describe("Which weights to export: those of the last stage's best epoch by `metric`, or the final ones."),
     metric: enumWithAliases(metricNames)
       .optional()
-      .describe("Validation metric that selects the best epoch. Default: the last stage's advanceOn.metric, or loss."),
+      .describe(
+        "Validation metric that selects the best epoch. Default: the last stage's advanceOn.metric, or loss. " +
+          'The cosine presets of object detection and semantic segmentation use map and meanIou.',
+      ),
     calibrate: z
       .enum(['none', 'temperature'])
       .default('none')

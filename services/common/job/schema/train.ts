@@ -92,8 +92,8 @@ export const scheduleSchema = z
   })
   .describe(
     'The unfreezing schedule: a preset or a list of stages. Default: train only the new head until the loss ' +
-      'stops improving. A language model trains its last two blocks for up to 3 epochs, and a chat model for ' +
-      'up to 10 if the dataset is small.',
+      'stops improving; object detection and semantic segmentation complete a cosine schedule instead. A language ' +
+      'model trains its last two blocks for up to 3 epochs, and a chat model for up to 10 if the dataset is small.',
   );
 export type Schedule = z.infer<typeof scheduleSchema>;
 
