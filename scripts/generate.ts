@@ -1,6 +1,6 @@
 // Regenerates all generated files or, with --check, lists the stale ones: the CRDs and job file reference (from the zod
-// schema), doc tables (from code and benchmark results), protobuf types, WebAssembly kernels, dashboards and Prometheus
-// Operator rules. Prints nothing if all files are up to date.
+// schema), the command reference, doc tables (from code, examples and benchmark results), protobuf types, WebAssembly
+// kernels, dashboards and Prometheus Operator rules. Prints nothing if all files are up to date.
 
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,6 +11,7 @@ import { jobDashboard } from '../grafana/source/job.ts';
 import { dashboardText } from '../grafana/source/panels.ts';
 import { sweepDashboard } from '../grafana/source/sweep.ts';
 import { repositoryRoot } from '../services/setup/locations.mjs';
+import { commandReference } from './generate/command-reference.ts';
 import { docTables } from './generate/doc-tables.ts';
 import { helmChart } from './generate/helm-chart.ts';
 import { kernelFolders, kernelModules } from './generate/kernels.ts';
@@ -42,6 +43,7 @@ async function generated(): Promise<GeneratedFiles> {
     texts: new Map([
       ...definitions,
       ['docs/job-file.md', referencePage()],
+      ['docs/commands.md', commandReference()],
       ...(await docTables(repositoryRoot)),
       ...dashboards(),
       ['deploy/k8s/components/prometheus-operator/rules.yaml', await prometheusRule()],

@@ -5,8 +5,10 @@ import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
 import { benchmarkTables, headlineTable } from './benchmarks/benchmark-tables.ts';
+import { exampleIndex } from './example-index.ts';
 import { tableOf } from './markdown-table.ts';
 import { modelTable } from './model-table.ts';
+import { outputTables } from './output-reference.ts';
 import { sweepFields } from './schemas/sweep-fields.ts';
 
 const marked = /<!-- generated: (.+?) -->\n[\s\S]*?<!-- end -->/g;
@@ -21,6 +23,8 @@ export async function docTables(root: string): Promise<[string, string][]> {
     ['error codes', errorTable()],
     ['fields of a sweep', tableOf(['field', 'default', 'meaning'], sweepFields())],
     ['networks', modelTable()],
+    ['examples', await exampleIndex(root)],
+    ...outputTables(root),
     ['headline benchmarks', await headlineTable(root)],
     ...(await benchmarkTables(root)),
   ]);

@@ -103,6 +103,6 @@ export interface Calibration {
 
 export interface BadSamples {
   readonly counts: PerSplit<number>;
-  /** The first bad samples, up to badSamplesListedMax. */
+  /** The first bad samples. A long list is truncated. */
   readonly listed: readonly { readonly split: SetName; readonly id: string; readonly reason: string }[];
 }

@@ -95,9 +95,9 @@ export interface CalibrationBin {
 }
 
 export interface Confusion {
-  /** Rows are the truth, columns the prediction, in the order of the classes; empty above matrixClassesMax classes. */
+  /** Rows are the truth, columns the prediction, in the order of the classes; empty with very many classes. */
   readonly confusion: readonly (readonly number[])[];
-  /** The pairs, most frequent first, then in the order of the classes; at most confusedPairsMax. */
+  /** The most frequently confused pairs of classes, in descending order. */
   readonly confusedPairs: readonly ConfusedPair[];
 }
 

@@ -50,6 +50,7 @@ function parsed(text: string): JobEvent {
 }
 
 export type LogEntry =
+  /** The job has started. */
   | {
       readonly kind: 'jobStarted';
       readonly uid: string;
@@ -64,6 +65,7 @@ export type LogEntry =
       /** Warnings for the user, one sentence each. */
       readonly warnings?: readonly string[];
     }
+  /** A stopped job resumes from its latest intact checkpoint. */
   | {
       readonly kind: 'jobResumed';
       readonly term: number;
@@ -86,7 +88,9 @@ export type LogEntry =
     }
   /** Another coordinator took over because the previous one exited or stalled. Trainers continue. */
   | { readonly kind: 'coordinatorReplaced'; readonly term: number }
+  /** A trainer has connected to the coordinator. */
   | { readonly kind: 'trainerJoined'; readonly trainer: string; readonly incarnation: string; readonly pid: number }
+  /** A trainer has loaded the model and run the determinism check. */
   | {
       readonly kind: 'trainerReady';
       readonly trainer: string;
@@ -99,17 +103,21 @@ export type LogEntry =
   | { readonly kind: 'engineChanged'; readonly step: number; readonly reason: string }
   /** A trainer disappeared or failed. */
   | { readonly kind: 'trainerLost'; readonly trainer: string; readonly pid: number; readonly reason: string }
-  /** A trainer has left, because it was asked to leave or is not wanted any more. */
+  /** A trainer has left, because it was asked to leave or is no longer needed. */
   | { readonly kind: 'trainerLeft'; readonly trainer: string; readonly pid: number; readonly reason: string }
+  /** The requested number of trainers has changed. */
   | { readonly kind: 'trainersScaled'; readonly from: number; readonly to: number }
   /** Too few trainers remain. Training resumes automatically when there are enough. */
   | { readonly kind: 'trainingPaused'; readonly reason: string; readonly step: number }
   /** The trainers are released. Training continues from this step when the job is resumed. */
   | { readonly kind: 'jobSuspended'; readonly reason: string; readonly step: number }
+  /** A suspended job continues. */
   | { readonly kind: 'jobUnsuspended'; readonly trainers: number; readonly step: number }
   /** A trainer has asked to leave, and keeps training until the others can continue without it. */
   | { readonly kind: 'trainerLeaving'; readonly trainer: string; readonly pid: number; readonly reason: string }
+  /** The coordinator has rejected a trainer. */
   | { readonly kind: 'trainerRefused'; readonly trainer: string; readonly code: string; readonly message: string }
+  /** A new trainer group starts to train. */
   | {
       readonly kind: 'generationStarted';
       readonly generation: number;
@@ -123,7 +131,9 @@ export type LogEntry =
   | { readonly kind: 'sourceTested'; readonly test: Metrics }
   /** A recurring job's currently served model was tested on this run's test set. */
   | { readonly kind: 'servedTested'; readonly run: string; readonly test: Metrics }
+  /** The pretrained model was evaluated on its previous task. Only in jobs with retention. */
   | { readonly kind: 'oldTaskMeasured'; readonly oldTask: ClassifierMetrics }
+  /** A stage has started. */
   | {
       readonly kind: 'stageStarted';
       readonly stage: number;
@@ -133,6 +143,7 @@ export type LogEntry =
       /** The validation metric that decides which epoch is best; absent in events of earlier versions. */
       readonly metric?: string;
     }
+  /** A stage was taken from the cache instead of being trained. */
   | {
       readonly kind: 'stageReused';
       readonly stage: number;
@@ -174,6 +185,7 @@ export type LogEntry =
       readonly validation: Metrics | null;
       readonly seconds: number;
     }
+  /** An epoch's training steps are complete. */
   | {
       readonly kind: 'epochTrained';
       readonly stage: number;
@@ -188,6 +200,7 @@ export type LogEntry =
       /** All-reduce bytes sent and received in the epoch, summed over the trainers. */
       readonly reducedBytes: number;
     }
+  /** An epoch was evaluated on the validation set. */
   | {
       readonly kind: 'epochEvaluated';
       readonly stage: number;
@@ -197,6 +210,7 @@ export type LogEntry =
       /** Metrics on the previous task; absent without retention. */
       readonly retention?: Retention;
     }
+  /** The training state at the end of an epoch was stored. */
   | {
       readonly kind: 'stateStored';
       readonly stage: number;
@@ -205,6 +219,7 @@ export type LogEntry =
       readonly bytes: number;
       readonly best: boolean;
     }
+  /** A checkpoint was stored. */
   | {
       readonly kind: 'snapshotStored';
       readonly stage: number;
@@ -216,6 +231,7 @@ export type LogEntry =
       /** How long training paused for the checkpoint. */
       readonly pauseSeconds: number;
     }
+  /** A stage has ended. */
   | {
       readonly kind: 'stageEnded';
       readonly stage: number;
@@ -227,6 +243,7 @@ export type LogEntry =
       /** Why the stage was rolled back; absent for one that was not. `bestEpoch` is still the stage's own best. */
       readonly rolledBack?: RolledBack;
     }
+  /** The blocks were ranked for unfreezing. */
   | {
       readonly kind: 'blocksRanked';
       /** The stage whose best weights were used for the ranking. */
@@ -235,13 +252,14 @@ export type LogEntry =
       /** Blocks in unfreezing order. */
       readonly blocks: readonly RankedBlock[];
     }
+  /** Samples could not be read, and are skipped. */
   | {
       readonly kind: 'badSamples';
       readonly samples: BadSamples['listed'];
       /** Number of additional bad samples that are not listed. */
       readonly more?: number;
     }
-  /** The exchange takes most of a step. Logged once per job. */
+  /** The gradient all-reduce takes most of a step. Logged once per job. */
   | {
       readonly kind: 'slowExchange';
       readonly stage: number;
@@ -252,10 +270,15 @@ export type LogEntry =
       readonly localSteps: number;
       readonly trainers: number;
     }
+  /** The calibration temperature was fitted on the validation set. */
   | { readonly kind: 'calibrated'; readonly temperature: number; readonly samples: number }
+  /** The selected weights were evaluated on the test set. */
   | { readonly kind: 'tested'; readonly test: Metrics; readonly epoch: number }
+  /** The job has succeeded. */
   | { readonly kind: 'jobSucceeded'; readonly weightsDigest: string; readonly steps: number }
+  /** The job has failed. */
   | ({ readonly kind: 'jobFailed' } & JobFailure)
+  /** The job was canceled. */
   | { readonly kind: 'jobCancelled'; readonly reason: string };
 
 export interface ResumedStage {

@@ -28,20 +28,30 @@ import type { TaskName } from '../task-names.ts';
 import type { ActivitySeconds } from './activities.ts';
 
 export interface Report {
+  /** The version of this format. */
   readonly version: 1;
-  /** The job's task; absent in reports of 0.1.0, which were of image classification. */
+  /** The job's task; absent in the oldest reports, which are all of image classification. */
   readonly task?: TaskName;
+  /** The job's name. */
   readonly name: string;
+  /** The unique ID of the run. */
   readonly uid: string;
+  /** A hash of the job's settings, model and dataset. */
   readonly jobDigest: string;
+  /** A hash of the dataset's manifest. */
   readonly dataDigest: string;
+  /** A hash of the model before training. */
   readonly modelDigest: string;
   /** The files downloaded from the Hugging Face Hub; absent for other sources. */
   readonly pretrained?: PretrainedFiles;
+  /** A hash of the trained weights. Runs with equal digests have bitwise identical weights. */
   readonly weightsDigest: string;
+  /** The job's `train.seed`. */
   readonly seed: number;
+  /** The loss function and its parameters. */
   readonly loss: Loss;
   readonly engineClass: EngineClass__Output;
+  /** A hash of the outputs of the determinism check. */
   readonly probeDigest: string;
   /** Set if the run was resumed on an engine with different results, so that its weights are not reproducible. */
   readonly engineChange?: EngineChange;
@@ -51,7 +61,9 @@ export interface Report {
   readonly reading?: DataReading;
   /** The job's `data.ignore`, which also applies to `thaw evaluate`. */
   readonly ignore?: readonly string[];
+  /** The names of the trainers in the last trainer group. */
   readonly trainers: readonly string[];
+  /** The job's `data.shards`. */
   readonly shards: number;
   /** The number of trainer groups formed during the job. */
   readonly generations: number;
@@ -68,9 +80,11 @@ export interface Report {
    * model and the dataset, and work that was repeated after a resume. Absent in older reports.
    */
   readonly secondsByActivity?: ActivitySeconds;
+  /** The stages in training order. */
   readonly stages: readonly StageReport[];
   /** The order in which blocks were unfrozen; absent in jobs without `ranked(n)`. */
   readonly ranking?: Ranking;
+  /** The trained model's results on the test set. */
   readonly test: TestReport;
   /** The views per sample whose predictions are averaged in the test and in inference; absent for a single view. */
   readonly testViews?: TestViews;
@@ -84,6 +98,7 @@ export interface Report {
   readonly oldTask?: PreviousTaskReport;
   /** The number of samples in each split. */
   readonly samples: Readonly<Record<string, number>>;
+  /** The samples that could not be read. */
   readonly badSamples: BadSamples;
   /**
    * The number of listed samples that were skipped because their files are missing, and the first few; absent if none.
@@ -120,7 +135,7 @@ export interface EngineChange {
 export interface Advice {
   /** The observation in the metrics that motivates the advice. */
   readonly reason: string;
-  /** Fields that would help, as `thaw run --set` takes them; absent where no field does. */
+  /** Suggested arguments for `thaw run --set`; absent if no field would help. */
   readonly set?: readonly string[];
 }
 
@@ -153,9 +168,11 @@ export interface StageReport {
    * `trainedAt` is in ISO 8601.
    */
   readonly reused: { readonly job: string; readonly uid: string; readonly trainedAt: string } | null;
+  /** The stage's best epoch, and the value of the metric that selected it. */
   readonly best: { readonly epoch: number; readonly metric: string; readonly value: number };
   /** Validation metrics at the stage's best epoch. */
   readonly validation: Metrics | null;
+  /** One record per epoch. */
   readonly history: readonly EpochRecord[];
 }
 
@@ -169,8 +186,9 @@ export interface TestReport extends TestDetails {
   readonly badSamples: number;
   /** Metrics after temperature scaling; absent in jobs without output.calibrate. */
   readonly calibrated?: CalibratedReport;
-  /** Absent in older reports, and if no test sample could be read. */
+  /** Confidence intervals of the metrics. Absent in older reports, and if no test sample could be read. */
   readonly uncertainty?: Uncertainty;
+  /** The test metric of a predictor that ignores its input. */
   readonly trivialBaseline?: TrivialBaseline;
   /** The loss of uniform probabilities; absent if the task or the loss has none. */
   readonly chanceLoss?: number;
@@ -213,14 +231,14 @@ export interface FeatureCacheReport {
   readonly computed: number;
   /** Cache hits beyond each entry's first use. Each one saved a computation. */
   readonly read: number;
-  /** Total cache hits, by tier. */
+  /** Cache hits in memory. `fromDisk` counts those on disk. */
   readonly fromMemory: number;
   readonly fromDisk: number;
   /** How often features were computed for a single use because no cache tier had room. */
   readonly misses: number;
   /** Damaged entries on disk, which were computed again. */
   readonly corrupt: number;
-  /** Most bytes that all members together held in memory. */
+  /** The peak number of bytes in the memory of all trainers together. */
   readonly memoryBytes: number;
   readonly writtenBytes: number;
   /** Estimated seconds saved over all trainers: `read` x (measured compute time - read time per sample). */
@@ -251,7 +269,7 @@ export interface SplitCheck {
   readonly compared: Readonly<Record<SplitName, number>>;
   /** Samples of each split that are near-duplicates of a sample in an earlier split (train, validation, test). */
   readonly found: { readonly validation: number; readonly test: number };
-  /** The near-duplicates, most similar first, at most nearDuplicatesListedMax. */
+  /** The near-duplicates, most similar first. A long list is truncated. */
   readonly listed: readonly NearDuplicate[];
 }
 

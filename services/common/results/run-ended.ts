@@ -14,7 +14,7 @@ export interface RunEnded {
   readonly jobDigest: string;
   /** Test metrics by name, such as `accuracy`. Metrics that were not measured are absent. */
   readonly test: Readonly<Record<string, number>> | null;
-  /** Samples that could not be read. */
+  /** The number of samples in each split that could not be read. */
   readonly badSamples: object;
   /** The outcome of each export check, for generative models. */
   readonly checks?: readonly ExportCheck[];
@@ -22,14 +22,14 @@ export interface RunEnded {
   readonly predictCommand: string;
 }
 
-/** The last line of a run that failed or was stopped. */
+/** The last event of a run that failed or was stopped. */
 export interface RunUnfinished {
   readonly kind: 'runEnded';
   readonly outcome: 'failed' | 'cancelled';
   /** One of the error codes in docs/runbook.md. */
   readonly code?: string;
   readonly message?: string;
-  /** The saved progress that `--resume` continues from. */
+  /** A sentence about the saved progress that `--resume` continues from. */
   readonly kept: unknown;
   readonly logLines?: readonly string[];
 }
