@@ -32,7 +32,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       accumulates: true,
     },
     unfreezing: {
-      summary: 'The linear probe and the default vs. full fine-tuning in PyTorch',
+      summary: 'Schedule presets vs. full fine-tuning in PyTorch',
       note: 'Takes two hours of CPU time. Results accumulate.',
       options: {
         datasets: 'solar,brains,characters,emotions,banking',

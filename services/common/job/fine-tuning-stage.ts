@@ -3,9 +3,20 @@
 
 import type { TaskName } from '../task-names.ts';
 import { hasThirdDefaults } from './defaults-version.ts';
-import type { PresetFit } from './fit-preset.ts';
 import type { StageInput } from './presets.ts';
 import type { JobSpec } from './schema/job.ts';
+
+export interface PresetFit {
+  readonly trainSamples: number;
+  readonly stepsPerEpoch: number;
+  /** Number of backbone blocks with trainable weights. */
+  readonly blocks: number;
+  /** The optimizer's learning rate. */
+  readonly learningRate: number;
+  /** Number of features, if the head is a linear probe. */
+  readonly probeWidth: number | undefined;
+  readonly isTransformer: boolean | undefined;
+}
 
 export const fineTuningSamplesMin = 2000;
 

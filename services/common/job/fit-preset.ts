@@ -4,23 +4,11 @@ import { allAdapters } from '../model/stages/select.ts';
 import { includesWarmup } from '../schedule/learning-rate.ts';
 import { objectiveOf } from '../tasks.ts';
 import { hasFirstDefaults } from './defaults-version.ts';
-import { fineTuningStage, hasFineTuningStage } from './fine-tuning-stage.ts';
+import { fineTuningStage, hasFineTuningStage, type PresetFit } from './fine-tuning-stage.ts';
 import { probeLearningRate, trainsHeadFirst } from './linear-probe.ts';
 import type { StageInput } from './presets.ts';
 import type { JobSpec } from './schema/job.ts';
 import { defaultEpochs } from './schema/train.ts';
-
-export interface PresetFit {
-  readonly trainSamples: number;
-  readonly stepsPerEpoch: number;
-  /** Number of backbone blocks with trainable weights. */
-  readonly blocks: number;
-  /** The optimizer's learning rate. */
-  readonly learningRate: number;
-  /** Number of features, if the head is a linear probe. */
-  readonly probeWidth: number | undefined;
-  readonly isTransformer: boolean | undefined;
-}
 
 /** Small datasets get a smaller default batch size, so that an epoch has this many steps. */
 export const epochStepsMin = 10;
