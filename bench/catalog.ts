@@ -33,10 +33,10 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     unfreezing: {
       summary: 'Schedule presets vs. full fine-tuning in PyTorch',
-      note: 'Takes two hours of CPU time. Results accumulate.',
+      note: 'Takes four hours of CPU time. Results accumulate.',
       options: {
         datasets: 'solar,brains,characters,emotions,banking',
-        methods: 'linear-probe,default,pytorch (also: any preset)',
+        methods: 'linear-probe,default,lp-ft,pytorch (also: any preset)',
       },
       load: async () => (await import('./quality/unfreezing.ts')).benchUnfreezing,
       accumulates: true,

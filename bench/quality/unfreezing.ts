@@ -28,7 +28,7 @@ export interface UnfreezingResult extends Measurement {
 }
 
 export async function benchUnfreezing(options: BenchmarkOptions, print: Print): Promise<UnfreezingResult[]> {
-  const { methods = ['linear-probe', 'default', 'pytorch'] } = options;
+  const { methods = ['linear-probe', 'default', 'lp-ft', 'pytorch'] } = options;
   const python = await requirePython(qualityPython());
   await inFolder(async (scratch) => {
     for (const [name, dataset] of namedCases(largerDatasets, options.datasets)) {

@@ -34,8 +34,8 @@ export function qualityTable(results: readonly QualityResult[]): string {
 
 const unfreezingMethods = {
   'linear-probe': 'linear probe',
-  default: 'default (`last-blocks`)',
-  'lp-ft': '`lp-ft`',
+  default: 'CPU default (`last-blocks`)',
+  'lp-ft': 'GPU default (`lp-ft`), on the CPU',
   pytorch: 'full fine-tuning in PyTorch',
 };
 

@@ -70,6 +70,12 @@ test('writes the last-blocks preset, with its reason, for a classifier with enou
   assert.equal(parse(await read('few.yaml')).train, undefined);
 });
 
+test('writes lp-ft instead for a GPU', async (context) => {
+  const { world, read } = await aFolder(context, { 'many.csv': reviews(2600) });
+  await initJob(world, 'many.csv', { gpus: 1 });
+  assert.deepEqual(parse(await read('many.yaml')).train, { schedule: { preset: 'lp-ft' } });
+});
+
 for (const field of ['model.adapters.rank=4', 'train.schedule.stages=[{name: a, epochs: 1}]', 'defaults=2']) {
   test(`writes no preset for a run with --set ${field}`, async (context) => {
     const { world, read } = await aFolder(context, { 'many.csv': reviews(2600) });

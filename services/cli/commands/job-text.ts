@@ -21,7 +21,15 @@ const schedules: Partial<Record<GuessedJob['task'], string>> = {
 };
 
 const lastBlocksLine = 'schedule: {preset: last-blocks}   # train the head, then unfreeze the last blocks';
-const unfreezingReason = `slower than linear-probe, but usually better with ${fineTuningSamplesMin}+ samples`;
+const withManySamples = `with ${fineTuningSamplesMin}+ samples`;
+/** The preset of a job that benefits from unfreezing, by device. */
+const unfreezing = {
+  cpu: {
+    preset: 'last-blocks',
+    reason: `usually beats linear-probe ${withManySamples}; lp-ft is better still, but slow on a CPU`,
+  },
+  gpu: { preset: 'lp-ft', reason: `trains all layers, which usually beats linear-probe ${withManySamples}` },
+};
 /** Fields that choose the trained layers themselves, or that change what the preset means. */
 const scheduleFields = /^(spec\.)?(train\.schedule|model\.adapters|(train|model|defaults)=)/;
 
@@ -49,7 +57,8 @@ export function jobText(guessed: GuessedJob, { dataPath, gpus, several, set = []
   };
   const isShort = Object.keys(data).length === 1;
   const unfreezes = benefitsFromUnfreezing(task, trainSamples) && !set.some((field) => scheduleFields.test(field));
-  const train = { ...(several && trainSettings(several)), ...(unfreezes && { schedule: { preset: 'last-blocks' } }) };
+  const { preset, reason: presetReason } = unfreezing[gpus ? 'gpu' : 'cpu'];
+  const train = { ...(several && trainSettings(several)), ...(unfreezes && { schedule: { preset } }) };
   const hasTrain = Object.keys(train).length > 0;
   const job = new Document({
     task,
@@ -58,7 +67,7 @@ export function jobText(guessed: GuessedJob, { dataPath, gpus, several, set = []
     ...(gpus !== undefined && { trainers: { gpus, ...(several && { replicas: several.replicas }) } }),
     ...(hasTrain && { train }),
   });
-  const reasons = { ...(several && gpuReasons(several)), 'train.schedule.preset': unfreezingReason };
+  const reasons = { ...(several && gpuReasons(several)), 'train.schedule.preset': presetReason };
   for (const [field, reason] of Object.entries(reasons)) {
     const value = job.getIn(field.split('.'), true) as Scalar | undefined;
     if (value) value.comment = ` ${reason}`;

@@ -1,5 +1,5 @@
-// The `last-blocks` preset of a classifier with thousands of training samples: after the probe, one short stage trains
-// the last third of the backbone with cosine decay. `thaw init` writes this preset where it applies (ADR 33).
+// The presets `last-blocks` and `lp-ft` of a classifier with thousands of training samples: after the probe, one short
+// stage with cosine decay trains the last third of the backbone, or all of it (ADR 33).
 
 import type { TaskName } from '../task-names.ts';
 import { hasThirdDefaults } from './defaults-version.ts';
@@ -26,7 +26,8 @@ export function benefitsFromUnfreezing(task: TaskName, trainSamples: number): bo
 }
 
 export function hasFineTuningStage(spec: JobSpec, trainSamples: number): boolean {
-  const isPreset = spec.train.schedule?.preset === 'last-blocks' && hasThirdDefaults(spec);
+  const preset = spec.train.schedule?.preset;
+  const isPreset = (preset === 'last-blocks' || preset === 'lp-ft') && hasThirdDefaults(spec);
   return isPreset && benefitsFromUnfreezing(spec.task, trainSamples);
 }
 
@@ -41,9 +42,12 @@ export function fineTuningStage({ train, model, output }: JobSpec, fit: PresetFi
   const epochs = train.schedule?.epochs ?? fittedEpochs;
   // Fine-tuning makes a model overconfident, so the loss would reject epochs that predict better.
   const metric = output.metric ?? (train.classWeights ? 'balancedAccuracy' : 'accuracy');
+  const layers =
+    train.schedule?.preset === 'lp-ft'
+      ? { name: 'all', trainable: ['head/**', 'backbone/**'], layerDecay: 0.9 }
+      : { name: 'last-blocks', trainable: ['head/**', `last(${Math.ceil(fit.blocks / 3)})`] };
   return {
-    name: 'last-blocks',
-    trainable: ['head/**', `last(${Math.ceil(fit.blocks / 3)})`],
+    ...layers,
     epochs,
     // The model usually gets worse at the peak learning rate, so the stage has over half its epochs to beat the probe.
     advanceOn: { metric, patience: Math.floor(epochs / 2) + 1, baseline: 'previousStage' },

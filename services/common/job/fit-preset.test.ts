@@ -88,6 +88,7 @@ test('last-blocks trains the last third of a classifier in one short stage, give
   const miniLm = { isTransformer: true, features: [384], blocks: 7 };
   const weighted = { ...preset('last-blocks'), classWeights: { balanced: {} } };
   assert.equal(summary({}), '2,last(6),5,4,0.001,accuracy,3');
+  assert.equal(summary({ train: preset('lp-ft') }), '2,backbone/**,5,4,0.001,accuracy,3');
   assert.equal(summary({ samples: 50_000 }), '2,last(6),3,16,0.001,accuracy,2');
   assert.equal(summary({ facts: miniLm }), '2,last(3),5,4,0.0002,accuracy,3');
   assert.equal(summary({ train: weighted }), '2,last(6),5,4,0.001,balancedAccuracy,3');

@@ -50,6 +50,7 @@ export interface Report {
   readonly seed: number;
   /** The loss function and its parameters. */
   readonly loss: Loss;
+  /** The compute engine, its versions and the hardware that the run started on, or was last allowed to change to. */
   readonly engineClass: EngineClass__Output;
   /** A hash of the outputs of the determinism check. */
   readonly probeDigest: string;
