@@ -26,13 +26,14 @@ async function aCoordinator(context: TestContext) {
   return { ...played, root, at, least, optionsWith, ways };
 }
 
-function choicesOf({ overwrite, stagesSince, resume, takeOver, pause, finish, brokerMilliseconds }: ServeOptions) {
-  return { overwrite, stagesSince, resume, takeOver, pause, finish, brokerMilliseconds };
+function choicesOf(options: ServeOptions) {
+  const { overwrite, stagesSince, resume, takeOver, pause, finish, allowEngineChange, brokerMilliseconds } = options;
+  return { overwrite, stagesSince, resume, takeOver, pause, finish, allowEngineChange, brokerMilliseconds };
 }
 
 const noChoices = {
   ...{ overwrite: false, stagesSince: 0, resume: false, takeOver: false },
-  ...{ pause: undefined, finish: undefined, brokerMilliseconds: undefined },
+  ...{ pause: undefined, finish: undefined, allowEngineChange: undefined, brokerMilliseconds: undefined },
 };
 
 test('the environment is passed on, with the text of the job file and no choices', async (context) => {
@@ -50,7 +51,8 @@ test('the environment is passed on, with the text of the job file and no choices
 test('each override makes its own choice', async (context) => {
   const { optionsWith } = await aCoordinator(context);
   const pause = { stage: 1, epochs: 2 };
-  for (const one of [{ overwrite: true }, { resume: true }, { takeOver: true }, { pause }, { finish: true }]) {
+  const flags = ['overwrite', 'resume', 'takeOver', 'finish', 'allowEngineChange'].map((name) => ({ [name]: true }));
+  for (const one of [...flags, { pause }]) {
     assert.deepEqual(choicesOf(await optionsWith(overriding(one))), { ...noChoices, ...one });
   }
   const since = async (fresh: boolean | number) => (await optionsWith(overriding({ fresh }))).stagesSince;
