@@ -35,7 +35,7 @@ export function qualityTable(results: readonly QualityResult[]): string {
 const unfreezingMethods = {
   'linear-probe': 'linear probe',
   default: 'CPU default (`last-blocks`)',
-  'lp-ft': 'GPU default (`lp-ft`), on the CPU',
+  'lp-ft': '`lp-ft`',
   pytorch: 'full fine-tuning in PyTorch',
 };
 

@@ -9,6 +9,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { initCommand, initJob } from './init.ts';
+import { jobText } from './job-text.ts';
 import { jobFileFor } from './job-to-run.ts';
 
 async function aFolder(context: TestContext, files: Readonly<Record<string, string | Uint8Array>>) {
@@ -70,10 +71,13 @@ test('writes the last-blocks preset, with its reason, for a classifier with enou
   assert.equal(parse(await read('few.yaml')).train, undefined);
 });
 
-test('writes lp-ft instead for a GPU', async (context) => {
+test('writes lp-ft for a GPU, but only for images', async (context) => {
   const { world, read } = await aFolder(context, { 'many.csv': reviews(2600) });
-  await initJob(world, 'many.csv', { gpus: 1 });
-  assert.deepEqual(parse(await read('many.yaml')).train, { schedule: { preset: 'lp-ft' } });
+  const { guessed } = await initJob(world, 'many.csv', { gpus: 1 });
+  assert.deepEqual(parse(await read('many.yaml')).train, { schedule: { preset: 'last-blocks' } });
+  assert.ok(guessed);
+  const ofImages = jobText({ ...guessed, task: 'imageClassification' }, { dataPath: 'many', gpus: 1 });
+  assert.deepEqual(parse(ofImages).train, { schedule: { preset: 'lp-ft' } });
 });
 
 for (const field of ['model.adapters.rank=4', 'train.schedule.stages=[{name: a, epochs: 1}]', 'defaults=2']) {
