@@ -181,7 +181,7 @@ export interface LargerDataset extends DatasetSource {
 }
 
 /** The datasets of the unfreezing benchmark. Each has over 2,000 training samples. */
-export const largerDatasets: Readonly<Record<string, LargerDataset>> = {
+export const largerDatasets = {
   solar: {
     name: 'all_solar',
     title: 'ELPV solar cells',
@@ -224,7 +224,7 @@ export const largerDatasets: Readonly<Record<string, LargerDataset>> = {
     paths: ['banking_data'],
     data: 'data.csv',
   },
-};
+} satisfies Record<string, LargerDataset>;
 
 /** Fetches and arranges a dataset unless it is cached. Returns the folder that contains its `data`. */
 export async function fetchDataset(dataset: DatasetSource, python: Python): Promise<string> {

@@ -16,7 +16,7 @@ import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harn
 import { requirePython } from '../harness/peer.ts';
 import { readResults, writeResults } from '../harness/result-file.ts';
 import { runCommand } from '../harness/thaw-run.ts';
-import { type DatasetSource, fetchDataset } from './datasets.ts';
+import { type DatasetSource, fetchDataset, largerDatasets } from './datasets.ts';
 
 interface Scores {
   readonly loss: number;
@@ -58,12 +58,8 @@ const cases: Readonly<Record<string, Case>> = {
     stage: { trainable: ['head/**', 'last(2)'], learningRate: 1e-3, batchNorm: 'train', epochs: 1, warmup: 51 },
   },
   emotions: {
-    name: 'emotions',
+    ...largerDatasets.emotions,
     title: 'TweetEval emotion, MiniLM',
-    repository: 'cardiffnlp/tweeteval',
-    commit: '4fbd22cd78421f05b1ecdb4fc5725bc7a7bd8f66',
-    paths: ['datasets/emotion'],
-    data: 'data.csv',
     task: 'textClassification',
     model: { source: 'hf:sentence-transformers/all-MiniLM-L6-v2', input: { tokens: 32 } },
     batch: 16,

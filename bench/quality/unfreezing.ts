@@ -11,7 +11,7 @@ import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harn
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { readResults, writeResults } from '../harness/result-file.ts';
 import { timedCommand } from '../harness/thaw-run.ts';
-import { fetchDataset, largerDatasets } from './datasets.ts';
+import { fetchDataset, type LargerDataset, largerDatasets } from './datasets.ts';
 
 interface Measurement {
   /** Accuracy on the validation set, if the method has one, and on the test set. */
@@ -31,11 +31,11 @@ export async function benchUnfreezing(options: BenchmarkOptions, print: Print): 
   const { methods = ['linear-probe', 'default', 'lp-ft', 'pytorch'] } = options;
   const python = await requirePython(qualityPython());
   await inFolder(async (scratch) => {
-    for (const [name, dataset] of namedCases(largerDatasets, options.datasets)) {
+    for (const [name, dataset] of namedCases<LargerDataset>(largerDatasets, options.datasets)) {
       const data = path.join(await fetchDataset(dataset, python), dataset.data);
+      const peer = { data, model: (await guessJob(data)).model, canFlip: !dataset.isHandwriting };
       for (const method of methods) {
         const cwd = await mkdtemp(path.join(scratch, `${name}-`));
-        const peer = { data, model: (await guessJob(data)).model, canFlip: !dataset.isHandwriting };
         const measured = await (method === 'pytorch'
           ? runPeer<Measurement>(python, 'quality/fine_tune.py', cwd, peer)
           : runThaw(data, method, cwd));

@@ -11,7 +11,7 @@ import { qualityPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { openFeatures } from '../harness/job-features.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
-import { type DatasetSource, fetchDataset } from '../quality/datasets.ts';
+import { type DatasetSource, fetchDataset, largerDatasets } from '../quality/datasets.ts';
 
 export interface FrozenPassResult {
   readonly title: string;
@@ -31,14 +31,7 @@ interface PeerPass {
 const model = 'sentence-transformers/all-MiniLM-L6-v2';
 
 const cases: Readonly<Record<string, DatasetSource & { readonly title: string }>> = {
-  banking: {
-    name: 'all_banking',
-    title: 'BANKING77',
-    repository: 'PolyAI-LDN/task-specific-datasets',
-    commit: '57ec275d8078af65b7731c2a98be812d844a6d6b',
-    paths: ['banking_data'],
-    data: 'data.csv',
-  },
+  banking: largerDatasets.banking,
   reviews: {
     name: 'reviews',
     title: 'IMDb reviews (Maas et al.)',

@@ -1,6 +1,6 @@
 // Tables of the quality benchmark.
 
-import { datasets, largerDatasets } from '../../../bench/quality/datasets.ts';
+import { datasets, type LargerDataset, largerDatasets } from '../../../bench/quality/datasets.ts';
 import type { QualityResult } from '../../../bench/quality/quality.ts';
 import type { UnfreezingResult } from '../../../bench/quality/unfreezing.ts';
 import { tableOf } from '../markdown-table.ts';
@@ -40,7 +40,7 @@ const unfreezingMethods = {
 };
 
 export function unfreezingTable(results: readonly UnfreezingResult[]): string {
-  const rows = Object.entries(largerDatasets).map(([name, { title, repository, isHeldOut }]) => [
+  const rows = Object.entries<LargerDataset>(largerDatasets).map(([name, { title, repository, isHeldOut }]) => [
     `[${title}](https://github.com/${repository})${isHeldOut ? ', held out' : ''}`,
     ...Object.keys(unfreezingMethods).map((wanted) => {
       const result = results.find(({ dataset, method }) => dataset === name && method === wanted);
