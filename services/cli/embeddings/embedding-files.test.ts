@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { mkdir, readdir, readFile, readlink, rm, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { parquetWriteFile } from 'hyparquet-writer';
 import { fc } from '../../../test/support/fast-check.ts';
+import { filesOpenIn } from '../../../test/support/files-open-in.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { replace } from '../testing/scripted-processes.ts';
 import { embeddingWriter, openEmbeddingSet, requireOutputPath } from './embedding-files.ts';
@@ -62,18 +63,13 @@ for (const name of ['set.npy', 'set.parquet']) {
     const folder = await temporaryFolder(context);
     await writeEmbeddings(path.join(folder, name), twoRows);
     const before = await readdir(folder);
-    await requireOutputPath(folder, name);
     const writer = await embeddingWriter(path.join(folder, name), about, ['id']);
     writer.add([{ id: 'c' }], [Float32Array.of(7, 8, 9)]);
     writer.discard();
+    // Checked before reading, because a reader's stream closes its file some time after the last byte.
+    assert.deepEqual(await filesOpenIn(folder), []);
     assert.deepEqual([await readdir(folder), await read(folder, name)], [before, twoRows]);
-    const open = await Promise.all(
-      (await readdir('/proc/self/fd')).map((one) => readlink(`/proc/self/fd/${one}`).catch(() => '')),
-    );
-    assert.deepEqual(
-      open.filter((file) => file.startsWith(folder)),
-      [],
-    );
+    await requireOutputPath(folder, name);
   });
 
   it(`${name}: refuses a later version, a torn file, and to replace a file of others`, async (context) => {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { appendFile, readdir, readlink, utimes } from 'node:fs/promises';
+import { appendFile, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
+import { filesOpenIn } from '../../../test/support/files-open-in.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { matchesProcess, openLogFiles, processesIn, requireLog } from './log-files.ts';
 
@@ -76,8 +77,7 @@ it('keeps no file open between two readings', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'trainer-0.jsonl': line('one') });
   await openLogFiles(folder, null).read();
-  const open = (await readdir('/proc/self/fd')).map((number) => readlink(`/proc/self/fd/${number}`).catch(() => ''));
-  assert.ok(!(await Promise.all(open)).includes(path.join(folder, 'trainer-0.jsonl')));
+  assert.deepEqual(await filesOpenIn(folder), []);
 });
 
 it('tracks a separate read offset for each file', async (context) => {

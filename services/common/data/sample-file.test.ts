@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdtemp, readdir, readlink, rm, stat, truncate, utimes, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, stat, truncate, utimes, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
+import { filesOpenIn } from '../../../test/support/files-open-in.ts';
 import { readConcurrency } from '../modalities/read-concurrency.ts';
 import {
   fileLocation,
@@ -95,8 +96,7 @@ test('no file stays open', async () => {
   const sample = { file, bytes: 3, content: undefined, offset: 4 };
   await readSampleFile(sample);
   await piecesOf(sample);
-  const open = (await readdir('/proc/self/fd')).map((one) => readlink(`/proc/self/fd/${one}`).catch(() => ''));
-  assert.ok(!(await Promise.all(open)).includes(file));
+  assert.deepEqual(await filesOpenIn(file), []);
 });
 
 test('a file that is too large is a bad sample, whether its length was listed or not', async () => {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
+import { filesOpenIn } from '../../../test/support/files-open-in.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { filesOpenIn } from '../testing/files-open-in.ts';
 import { type NamedSample, type SampleCacheOptions, sampleCache, sampleCacheFolder } from './sample-cache.ts';
 
 const sampleBytes = 1000;

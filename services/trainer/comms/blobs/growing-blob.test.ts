@@ -3,8 +3,8 @@ import { appendFile, readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { blobChunkBytes } from '@thaw/common/wire/client/blob-client.ts';
+import { filesOpenIn } from '../../../../test/support/files-open-in.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { filesOpenIn } from '../../testing/files-open-in.ts';
 import { growingBlob } from './growing-blob.ts';
 
 /** A blob in a folder that was not there before. */
