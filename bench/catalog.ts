@@ -260,11 +260,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       options: { members: '8,64,256', seconds: '15' },
       load: async () => (await import('./coordination/control-plane.ts')).benchControlPlane,
     },
-    broadcast: {
-      summary: 'Sending the initial weights to trainers',
-      options: { members: '1,4,8', megabytes: '500' },
-      load: async () => (await import('./coordination/broadcast.ts')).benchBroadcast,
-    },
   },
   Datasets: {
     'large-set': {

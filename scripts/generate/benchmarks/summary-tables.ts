@@ -5,7 +5,6 @@ import type { CpuResult } from '../../../bench/allreduce/allreduce-cpu.ts';
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
 import type { ScalingResult } from '../../../bench/allreduce/scaling.ts';
 import type { SftResult } from '../../../bench/chat/sft.ts';
-import type { BroadcastResult } from '../../../bench/coordination/broadcast.ts';
 import type { ControlPlaneResult } from '../../../bench/coordination/control-plane.ts';
 import type { GoodputResult } from '../../../bench/coordination/goodput.ts';
 import type { OutageResult } from '../../../bench/coordination/outage.ts';
@@ -199,16 +198,6 @@ const scale: Summary = {
         `${cpu.toFixed(1)} ms of coordinator CPU time and ${grouped(announceMilliseconds.median)} ms for announcements ` +
           `per step; ${twoDecimals(changeMilliseconds.median / 1000)} s to remove a trainer`,
       ]),
-    broadcast: (results: readonly BroadcastResult[]) =>
-      rowsByGroup(
-        results,
-        ({ way }) => (way === 'chain' ? 'forwarded by trainers' : 'all from the coordinator'),
-        (name, all) => [
-          `${all[0]?.megabytes} MB of weights to ${list(all, ({ trainers }) => trainers)} trainers, ${name}`,
-          `${list(all, (one) => seconds(one.seconds))}; the coordinator sends ` +
-            `${list(all, ({ coordinatorCopies }) => Number(twoDecimals(coordinatorCopies)))} copies`,
-        ],
-      ),
     'large-set': (results: readonly LargeSetResult[]) =>
       results.map(({ what, seconds: taken, processes }) => [
         `One million images: \`${what.replace(/,|$/, '`$&')}`,
