@@ -118,11 +118,11 @@ async function measure(one: Case, all: readonly Host[]): Promise<CpuResult> {
 }
 
 function startTeam({ programs, certificateFolder }: Case, brokerHost: Host, hosts: readonly Host[]): ChildProcess[] {
-  return hosts.map(({ through: [execPath, ...through] }, self) => {
+  return hosts.map(({ through: [execPath, ...through] }, rank) => {
     const options: MemberOptions = {
       natsUrl: `nats://${brokerHost.address}:4222`,
       uid: 'cpu',
-      self,
+      rank,
       members: hosts.length,
       isMemoryShared: false,
       bits: 32,

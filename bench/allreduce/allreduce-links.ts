@@ -80,11 +80,11 @@ async function measure(one: Case, all: readonly Host[], { program, megabytes, ro
   if (topology === 'cluster') await startCluster(hosts);
   else startServer(brokerHost);
   const placed = hosts.flatMap((host) => Array.from({ length: trainersPerHost }, () => host));
-  const team = placed.map(({ address, through: [execPath, ...through] }, self) => {
+  const team = placed.map(({ address, through: [execPath, ...through] }, rank) => {
     const options: MemberOptions = {
       natsUrl: `nats://${topology === 'cluster' ? address : brokerHost.address}:4222`,
       uid: 'links',
-      self,
+      rank,
       members: placed.length,
       isMemoryShared: false,
       bits,

@@ -10,7 +10,7 @@ import { startCollectiveThread } from '../../test/support/collective-thread.ts';
 export interface MemberOptions {
   readonly natsUrl: string;
   readonly uid: string;
-  readonly self: number;
+  readonly rank: number;
   readonly members: number;
   /** False simulates trainers on separate machines. */
   readonly isMemoryShared: boolean;
@@ -40,14 +40,14 @@ export interface Answer {
 const ready: Answer = { milliseconds: [], digest: '' };
 
 const options = JSON.parse(process.argv[2] as string) as MemberOptions;
-const { natsUrl, uid, self, members, isMemoryShared, bits, nodes, certificateFolder = null } = options;
+const { natsUrl, uid, rank, members, isMemoryShared, bits, nodes, certificateFolder = null } = options;
 const incarnationOf = (member: number): string => (member + 1).toString(16).padStart(16, '0');
 const thread = startCollectiveThread({
   natsUrl,
   uid,
   runToken: '00000000000000b0',
-  incarnation: incarnationOf(self),
-  name: `member-${self}`,
+  incarnation: incarnationOf(rank),
+  name: `member-${rank}`,
   isMemoryShared,
   certificates: await readCertificates(certificateFolder, 'trainer'),
   mesh: { port: 0, certificateFolder, isWithinNode: false, isPlaintextAllowed: true, env: { ...process.env } },
@@ -80,7 +80,7 @@ async function open(generation: number, elements: number): Promise<void> {
       })),
       shardOwners: Array.from({ length: members }, (_, shard) => shard),
     },
-    self,
+    rank,
     layout,
     tensorSet: generation.toString(16).padStart(64, '0'),
     shards: members,
@@ -88,7 +88,7 @@ async function open(generation: number, elements: number): Promise<void> {
   });
   gradient = collective.gradientAt(0);
   floats = collective.gradientAt(1);
-  for (let i = 0; i < elements; i++) gradient[i] = Math.sin(i) / (self + 1);
+  for (let i = 0; i < elements; i++) gradient[i] = Math.sin(i) / (rank + 1);
 }
 
 /** Gradients are written once: filling them belongs to the backward pass, not to the reduction. */
@@ -98,8 +98,8 @@ async function rounds(firstStep: number, count: number): Promise<Answer> {
     const start = performance.now();
     const result = await collective.exchange({
       step,
-      acknowledgedPlan: 0,
-      shards: [{ shard: self, gradient, count: 1, weight: 1, loss: 1 }],
+      acknowledgedSyncPoint: 0,
+      shards: [{ shard: rank, gradient, count: 1, weight: 1, loss: 1 }],
     });
     sums = options.keepsIntegers ? result.sums : floats;
     if (!options.keepsIntegers) dequantize(layout, result.exponents, result.sums, floats);

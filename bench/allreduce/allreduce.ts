@@ -106,11 +106,11 @@ interface Group {
 
 /** Starts processes that persist across passes, like trainers. */
 function startTeam(program: string, natsUrl: string, { way, members }: Group): ChildProcess[] {
-  return Array.from({ length: members }, (_, self) => {
+  return Array.from({ length: members }, (_, rank) => {
     const options: MemberOptions = {
       natsUrl,
       uid: `${way}-${members}`,
-      self,
+      rank,
       members,
       isMemoryShared: way === 'memory',
       bits: way === 'int16' ? 16 : 32,

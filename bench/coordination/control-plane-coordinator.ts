@@ -31,7 +31,7 @@ await runJob(
       stageBytes: 0,
     },
     ...{ stagesSince: Date.now(), resume: false, takeOver: false, taken: async () => undefined },
-    ...{ uid: '01BENCH', runToken: 'ab'.repeat(8), reign: 'cd'.repeat(8), listen: '127.0.0.1:0' },
+    ...{ uid: '01BENCH', runToken: 'ab'.repeat(8), coordinatorId: 'cd'.repeat(8), listen: '127.0.0.1:0' },
     ...{ metricsListen: '127.0.0.1:0', secured: null, token: null },
     log: createLogger({ name: 'coordinator', file: `${out}/coordinator.jsonl` }),
     ready: (announcement: Announcement) => process.send?.(announcement),

@@ -8,7 +8,7 @@ import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
 import { collectiveClient } from '@thaw/trainer/collective/client.ts';
 import type { Collective, Generation } from '@thaw/trainer/collective/collective.ts';
-import { startCollectiveHost } from '@thaw/trainer/collective/host.ts';
+import { startCollectiveServer } from '@thaw/trainer/collective/server.ts';
 import { ScriptedTrainer } from '../../test/support/scripted-trainer.ts';
 
 export interface ControlPlaneDevices {
@@ -46,8 +46,8 @@ function startDevice(index: number): void {
       const own = train || halt || finish ? ++newest : newest;
       if (halt) return { halted: { appliedStep, sums: appliedStep === 0 ? null : sums() } };
       if (store) {
-        const self = placeIn(directive, trainer.incarnation);
-        return { stored: self === store.member ? await trainer.store(Buffer.from(`${appliedStep}`)) : noBlob };
+        const rank = placeIn(directive, trainer.incarnation);
+        return { stored: rank === store.member ? await trainer.store(Buffer.from(`${appliedStep}`)) : noBlob };
       }
       if (finish) {
         await collective?.close();
@@ -57,7 +57,7 @@ function startDevice(index: number): void {
       collective ??= await openCollective(trainer);
       await trainSteps(
         collective,
-        { train, generation, self: placeIn(directive, trainer.incarnation) },
+        { train, generation, rank: placeIn(directive, trainer.incarnation) },
         {
           isNewest: () => own === newest,
           applied: (step) => {
@@ -81,30 +81,30 @@ async function openCollective({ welcome, incarnation, name }: ScriptedTrainer): 
   const { natsUrl, uid, runToken } = welcome;
   const { port1, port2 } = new MessageChannel();
   const quiet = { onWaiting: () => undefined, onRefused: () => undefined };
-  await startCollectiveHost([port2], { natsUrl, uid, runToken, incarnation, name, isMemoryShared: false, ...quiet });
+  await startCollectiveServer([port2], { natsUrl, uid, runToken, incarnation, name, isMemoryShared: false, ...quiet });
   return collectiveClient(port1);
 }
 
 interface Work {
   readonly train: Train__Output;
   readonly generation: Generation;
-  readonly self: number;
+  readonly rank: number;
 }
 
 /** Runs until the next directive, which aborts any exchange in progress. */
 async function trainSteps(
   collective: Collective,
-  { train, generation, self }: Work,
+  { train, generation, rank }: Work,
   { isNewest, applied }: { isNewest(): boolean; applied(step: number): void },
 ): Promise<void> {
-  const hosted = [...generation.shardOwners.keys()].filter((shard) => generation.shardOwners[shard] === self);
+  const hosted = [...generation.shardOwners.keys()].filter((shard) => generation.shardOwners[shard] === rank);
   try {
-    await collective.open({ generation, stage: 0, self, layout, tensorSet, shards: options.shards });
+    await collective.open({ generation, stage: 0, rank, layout, tensorSet, shards: options.shards });
     for (let step = train.firstStep; step <= train.lastStep; step++) {
       await delay(options.stepMilliseconds);
       if (!isNewest()) return;
       const shards = hosted.map((shard) => ({ shard, gradient: null, count: 1, weight: 1, loss: 1 }));
-      const { seconds } = await collective.exchange({ step, acknowledgedPlan: 0, shards });
+      const { seconds } = await collective.exchange({ step, acknowledgedSyncPoint: 0, shards });
       applied(step);
       announced.set(step, Math.max(announced.get(step) ?? 0, seconds.announce * 1000));
       if (step === train.firstStep) noteFirstStep(generation.number);

@@ -29,7 +29,7 @@ export async function openFeatures(prepared: PreparedJob, cacheDirectory: string
   const { engineClass } = engine;
   const { source } = stageFeatures({ ...network, context, engineClass, store, counts, board, log }).open(
     { index: 0, stages: job.stages },
-    { program, oldTask: null },
+    { program, previousTask: null },
     { checkCanceled: async () => undefined, onFull: () => undefined },
   );
   return { source, engine, options };

@@ -16,7 +16,7 @@ import { startCollectiveThread } from '../../test/support/collective-thread.ts';
 
 export interface StepMemberOptions {
   readonly natsUrl: string;
-  readonly self: number;
+  readonly rank: number;
   readonly members: number;
   /** Holds job.yaml. */
   readonly folder: string;
@@ -33,7 +33,7 @@ export interface StepTimes {
 /** Token IDs that are in every language model's vocabulary. */
 const tokensMax = 50_000;
 
-const { natsUrl, self, members, folder, warmSteps, steps } = JSON.parse(process.argv[2] as string) as StepMemberOptions;
+const { natsUrl, rank, members, folder, warmSteps, steps } = JSON.parse(process.argv[2] as string) as StepMemberOptions;
 const jobText = await readFile(path.join(folder, 'job.yaml'), 'utf8');
 const cache = cacheDirectory(process.env);
 const prepared = await prepareJob({ jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: cache });
@@ -64,7 +64,7 @@ const rule: UpdateRule = {
 
 const incarnationOf = (member: number): string => (member + 1).toString(16).padStart(16, '0');
 const thread = startCollectiveThread({
-  ...{ natsUrl, uid: 'bench', runToken: '00000000000000b1', incarnation: incarnationOf(self), name: `member-${self}` },
+  ...{ natsUrl, uid: 'bench', runToken: '00000000000000b1', incarnation: incarnationOf(rank), name: `member-${rank}` },
 });
 const { collective } = thread;
 await collective.open({
@@ -74,14 +74,14 @@ await collective.open({
     members: Array.from({ length: members }, (_, i) => ({ incarnation: incarnationOf(i), name: `member-${i}` })),
     shardOwners: Array.from({ length: members }, (_, shard) => shard),
   },
-  ...{ stage: 0, self, layout, tensorSet: '1'.padStart(64, '0'), shards: members },
+  ...{ stage: 0, rank, layout, tensorSet: '1'.padStart(64, '0'), shards: members },
 });
 
 const inputs = blockSize * modality.inputShape(settings).reduce((product, size) => product * size, 1);
 const rows = new Uint8Array(Int32Array.from({ length: inputs }, () => randomInt(tokensMax)).buffer);
 const labels = Float32Array.from({ length: stage.microBatch }, (_, i) => i % classes);
 const present = new Float32Array(stage.microBatch).fill(1);
-const sampleIds = Array.from(labels, (_, i) => `sample-${self}-${i}`);
+const sampleIds = Array.from(labels, (_, i) => `sample-${rank}-${i}`);
 const now = (): number => {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
@@ -93,8 +93,8 @@ for (let step = 1; step <= warmSteps + steps; step++) {
   const middle = now();
   const batch = { features, labels, weights: present, sampleIds, epoch: 0 };
   const sums = program.gradients(batch, collective.gradientAt(0));
-  const contribution = { shard: self, count: stage.microBatch, weight: stage.microBatch, ...sums };
-  const reduced = await collective.exchange({ step, acknowledgedPlan: 0, shards: [contribution] });
+  const contribution = { shard: rank, count: stage.microBatch, weight: stage.microBatch, ...sums };
+  const reduced = await collective.exchange({ step, acknowledgedSyncPoint: 0, shards: [contribution] });
   applyUpdate(state, layout, { rule, reduced, learningRate: stage.learningRate });
   model.writeWeights(new Map([...state].map(([name, { shape, value }]) => [name, { shape, data: value }])));
   if (step <= warmSteps) continue;

@@ -17,8 +17,8 @@ export async function thawSteps(
   const server = await startNatsServer(file);
   const children: ChildProcess[] = [];
   try {
-    for (let self = 0; self < processes; self++) {
-      const options: StepMemberOptions = { natsUrl: server.url, self, members: processes, folder, ...how };
+    for (let rank = 0; rank < processes; rank++) {
+      const options: StepMemberOptions = { natsUrl: server.url, rank, members: processes, folder, ...how };
       const member = fileURLToPath(new URL('./step-member.ts', import.meta.url));
       children.push(fork(member, [JSON.stringify(options)], { execArgv: ['--import', 'tsx'] }));
     }

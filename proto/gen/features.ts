@@ -5,7 +5,7 @@ import type { FeatureAddress as _thaw_v1_FeatureAddress, FeatureAddress__Output 
 import type { FeatureFile as _thaw_v1_FeatureFile, FeatureFile__Output as _thaw_v1_FeatureFile__Output } from './thaw/v1/FeatureFile.ts';
 import type { FeatureFiles as _thaw_v1_FeatureFiles, FeatureFiles__Output as _thaw_v1_FeatureFiles__Output } from './thaw/v1/FeatureFiles.ts';
 import type { FeatureLevel as _thaw_v1_FeatureLevel, FeatureLevel__Output as _thaw_v1_FeatureLevel__Output } from './thaw/v1/FeatureLevel.ts';
-import type { FeaturePlace as _thaw_v1_FeaturePlace, FeaturePlace__Output as _thaw_v1_FeaturePlace__Output } from './thaw/v1/FeaturePlace.ts';
+import type { FeatureRequest as _thaw_v1_FeatureRequest, FeatureRequest__Output as _thaw_v1_FeatureRequest__Output } from './thaw/v1/FeatureRequest.ts';
 import type { FeaturesClient as _thaw_v1_FeaturesClient, FeaturesDefinition as _thaw_v1_FeaturesDefinition } from './thaw/v1/Features.ts';
 
 type SubtypeConstructor<Constructor extends new (...args: any) => any, Subtype> = {
@@ -19,7 +19,7 @@ export interface ProtoGrpcType {
       FeatureFile: MessageTypeDefinition<_thaw_v1_FeatureFile, _thaw_v1_FeatureFile__Output>
       FeatureFiles: MessageTypeDefinition<_thaw_v1_FeatureFiles, _thaw_v1_FeatureFiles__Output>
       FeatureLevel: MessageTypeDefinition<_thaw_v1_FeatureLevel, _thaw_v1_FeatureLevel__Output>
-      FeaturePlace: MessageTypeDefinition<_thaw_v1_FeaturePlace, _thaw_v1_FeaturePlace__Output>
+      FeatureRequest: MessageTypeDefinition<_thaw_v1_FeatureRequest, _thaw_v1_FeatureRequest__Output>
       Features: SubtypeConstructor<typeof grpc.Client, _thaw_v1_FeaturesClient> & { service: _thaw_v1_FeaturesDefinition }
     }
   }

@@ -5,6 +5,7 @@ import type { BadSamples as _thaw_v1_BadSamples, BadSamples__Output as _thaw_v1_
 import type { BestEpoch as _thaw_v1_BestEpoch, BestEpoch__Output as _thaw_v1_BestEpoch__Output } from './thaw/v1/BestEpoch.ts';
 import type { BestStored as _thaw_v1_BestStored, BestStored__Output as _thaw_v1_BestStored__Output } from './thaw/v1/BestStored.ts';
 import type { BlockNorms as _thaw_v1_BlockNorms, BlockNorms__Output as _thaw_v1_BlockNorms__Output } from './thaw/v1/BlockNorms.ts';
+import type { CheckpointTaken as _thaw_v1_CheckpointTaken, CheckpointTaken__Output as _thaw_v1_CheckpointTaken__Output } from './thaw/v1/CheckpointTaken.ts';
 import type { Completion as _thaw_v1_Completion, Completion__Output as _thaw_v1_Completion__Output } from './thaw/v1/Completion.ts';
 import type { CoordinatorMessage as _thaw_v1_CoordinatorMessage, CoordinatorMessage__Output as _thaw_v1_CoordinatorMessage__Output } from './thaw/v1/CoordinatorMessage.ts';
 import type { Directive as _thaw_v1_Directive, Directive__Output as _thaw_v1_Directive__Output } from './thaw/v1/Directive.ts';
@@ -24,8 +25,6 @@ import type { Goodbye as _thaw_v1_Goodbye, Goodbye__Output as _thaw_v1_Goodbye__
 import type { Halt as _thaw_v1_Halt, Halt__Output as _thaw_v1_Halt__Output } from './thaw/v1/Halt.ts';
 import type { HaltTraining as _thaw_v1_HaltTraining, HaltTraining__Output as _thaw_v1_HaltTraining__Output } from './thaw/v1/HaltTraining.ts';
 import type { Halted as _thaw_v1_Halted, Halted__Output as _thaw_v1_Halted__Output } from './thaw/v1/Halted.ts';
-import type { HandOver as _thaw_v1_HandOver, HandOver__Output as _thaw_v1_HandOver__Output } from './thaw/v1/HandOver.ts';
-import type { HandedOver as _thaw_v1_HandedOver, HandedOver__Output as _thaw_v1_HandedOver__Output } from './thaw/v1/HandedOver.ts';
 import type { Heartbeat as _thaw_v1_Heartbeat, Heartbeat__Output as _thaw_v1_Heartbeat__Output } from './thaw/v1/Heartbeat.ts';
 import type { Hello as _thaw_v1_Hello, Hello__Output as _thaw_v1_Hello__Output } from './thaw/v1/Hello.ts';
 import type { Jackknife as _thaw_v1_Jackknife, Jackknife__Output as _thaw_v1_Jackknife__Output } from './thaw/v1/Jackknife.ts';
@@ -33,7 +32,6 @@ import type { KeptSample as _thaw_v1_KeptSample, KeptSample__Output as _thaw_v1_
 import type { KeptSamples as _thaw_v1_KeptSamples, KeptSamples__Output as _thaw_v1_KeptSamples__Output } from './thaw/v1/KeptSamples.ts';
 import type { Leaving as _thaw_v1_Leaving, Leaving__Output as _thaw_v1_Leaving__Output } from './thaw/v1/Leaving.ts';
 import type { MemberInfo as _thaw_v1_MemberInfo, MemberInfo__Output as _thaw_v1_MemberInfo__Output } from './thaw/v1/MemberInfo.ts';
-import type { Plan as _thaw_v1_Plan, Plan__Output as _thaw_v1_Plan__Output } from './thaw/v1/Plan.ts';
 import type { Prepare as _thaw_v1_Prepare, Prepare__Output as _thaw_v1_Prepare__Output } from './thaw/v1/Prepare.ts';
 import type { Prepared as _thaw_v1_Prepared, Prepared__Output as _thaw_v1_Prepared__Output } from './thaw/v1/Prepared.ts';
 import type { RankBlocks as _thaw_v1_RankBlocks, RankBlocks__Output as _thaw_v1_RankBlocks__Output } from './thaw/v1/RankBlocks.ts';
@@ -42,12 +40,14 @@ import type { Ready as _thaw_v1_Ready, Ready__Output as _thaw_v1_Ready__Output }
 import type { Refusal as _thaw_v1_Refusal, Refusal__Output as _thaw_v1_Refusal__Output } from './thaw/v1/Refusal.ts';
 import type { Report as _thaw_v1_Report, Report__Output as _thaw_v1_Report__Output } from './thaw/v1/Report.ts';
 import type { SessionClient as _thaw_v1_SessionClient, SessionDefinition as _thaw_v1_SessionDefinition } from './thaw/v1/Session.ts';
-import type { SnapshotTaken as _thaw_v1_SnapshotTaken, SnapshotTaken__Output as _thaw_v1_SnapshotTaken__Output } from './thaw/v1/SnapshotTaken.ts';
 import type { SparseCounts as _thaw_v1_SparseCounts, SparseCounts__Output as _thaw_v1_SparseCounts__Output } from './thaw/v1/SparseCounts.ts';
+import type { StateReceived as _thaw_v1_StateReceived, StateReceived__Output as _thaw_v1_StateReceived__Output } from './thaw/v1/StateReceived.ts';
+import type { StateTransfer as _thaw_v1_StateTransfer, StateTransfer__Output as _thaw_v1_StateTransfer__Output } from './thaw/v1/StateTransfer.ts';
 import type { StepSeconds as _thaw_v1_StepSeconds, StepSeconds__Output as _thaw_v1_StepSeconds__Output } from './thaw/v1/StepSeconds.ts';
 import type { StoreState as _thaw_v1_StoreState, StoreState__Output as _thaw_v1_StoreState__Output } from './thaw/v1/StoreState.ts';
 import type { Stored as _thaw_v1_Stored, Stored__Output as _thaw_v1_Stored__Output } from './thaw/v1/Stored.ts';
-import type { TakeSnapshot as _thaw_v1_TakeSnapshot, TakeSnapshot__Output as _thaw_v1_TakeSnapshot__Output } from './thaw/v1/TakeSnapshot.ts';
+import type { SyncPoint as _thaw_v1_SyncPoint, SyncPoint__Output as _thaw_v1_SyncPoint__Output } from './thaw/v1/SyncPoint.ts';
+import type { TakeCheckpoint as _thaw_v1_TakeCheckpoint, TakeCheckpoint__Output as _thaw_v1_TakeCheckpoint__Output } from './thaw/v1/TakeCheckpoint.ts';
 import type { Tokens as _thaw_v1_Tokens, Tokens__Output as _thaw_v1_Tokens__Output } from './thaw/v1/Tokens.ts';
 import type { Train as _thaw_v1_Train, Train__Output as _thaw_v1_Train__Output } from './thaw/v1/Train.ts';
 import type { Trained as _thaw_v1_Trained, Trained__Output as _thaw_v1_Trained__Output } from './thaw/v1/Trained.ts';
@@ -66,6 +66,7 @@ export interface ProtoGrpcType {
       BestEpoch: MessageTypeDefinition<_thaw_v1_BestEpoch, _thaw_v1_BestEpoch__Output>
       BestStored: MessageTypeDefinition<_thaw_v1_BestStored, _thaw_v1_BestStored__Output>
       BlockNorms: MessageTypeDefinition<_thaw_v1_BlockNorms, _thaw_v1_BlockNorms__Output>
+      CheckpointTaken: MessageTypeDefinition<_thaw_v1_CheckpointTaken, _thaw_v1_CheckpointTaken__Output>
       Completion: MessageTypeDefinition<_thaw_v1_Completion, _thaw_v1_Completion__Output>
       CoordinatorMessage: MessageTypeDefinition<_thaw_v1_CoordinatorMessage, _thaw_v1_CoordinatorMessage__Output>
       Directive: MessageTypeDefinition<_thaw_v1_Directive, _thaw_v1_Directive__Output>
@@ -85,8 +86,6 @@ export interface ProtoGrpcType {
       Halt: MessageTypeDefinition<_thaw_v1_Halt, _thaw_v1_Halt__Output>
       HaltTraining: MessageTypeDefinition<_thaw_v1_HaltTraining, _thaw_v1_HaltTraining__Output>
       Halted: MessageTypeDefinition<_thaw_v1_Halted, _thaw_v1_Halted__Output>
-      HandOver: MessageTypeDefinition<_thaw_v1_HandOver, _thaw_v1_HandOver__Output>
-      HandedOver: MessageTypeDefinition<_thaw_v1_HandedOver, _thaw_v1_HandedOver__Output>
       Heartbeat: MessageTypeDefinition<_thaw_v1_Heartbeat, _thaw_v1_Heartbeat__Output>
       Hello: MessageTypeDefinition<_thaw_v1_Hello, _thaw_v1_Hello__Output>
       Jackknife: MessageTypeDefinition<_thaw_v1_Jackknife, _thaw_v1_Jackknife__Output>
@@ -94,7 +93,6 @@ export interface ProtoGrpcType {
       KeptSamples: MessageTypeDefinition<_thaw_v1_KeptSamples, _thaw_v1_KeptSamples__Output>
       Leaving: MessageTypeDefinition<_thaw_v1_Leaving, _thaw_v1_Leaving__Output>
       MemberInfo: MessageTypeDefinition<_thaw_v1_MemberInfo, _thaw_v1_MemberInfo__Output>
-      Plan: MessageTypeDefinition<_thaw_v1_Plan, _thaw_v1_Plan__Output>
       Prepare: MessageTypeDefinition<_thaw_v1_Prepare, _thaw_v1_Prepare__Output>
       Prepared: MessageTypeDefinition<_thaw_v1_Prepared, _thaw_v1_Prepared__Output>
       RankBlocks: MessageTypeDefinition<_thaw_v1_RankBlocks, _thaw_v1_RankBlocks__Output>
@@ -103,12 +101,14 @@ export interface ProtoGrpcType {
       Refusal: MessageTypeDefinition<_thaw_v1_Refusal, _thaw_v1_Refusal__Output>
       Report: MessageTypeDefinition<_thaw_v1_Report, _thaw_v1_Report__Output>
       Session: SubtypeConstructor<typeof grpc.Client, _thaw_v1_SessionClient> & { service: _thaw_v1_SessionDefinition }
-      SnapshotTaken: MessageTypeDefinition<_thaw_v1_SnapshotTaken, _thaw_v1_SnapshotTaken__Output>
       SparseCounts: MessageTypeDefinition<_thaw_v1_SparseCounts, _thaw_v1_SparseCounts__Output>
+      StateReceived: MessageTypeDefinition<_thaw_v1_StateReceived, _thaw_v1_StateReceived__Output>
+      StateTransfer: MessageTypeDefinition<_thaw_v1_StateTransfer, _thaw_v1_StateTransfer__Output>
       StepSeconds: MessageTypeDefinition<_thaw_v1_StepSeconds, _thaw_v1_StepSeconds__Output>
       StoreState: MessageTypeDefinition<_thaw_v1_StoreState, _thaw_v1_StoreState__Output>
       Stored: MessageTypeDefinition<_thaw_v1_Stored, _thaw_v1_Stored__Output>
-      TakeSnapshot: MessageTypeDefinition<_thaw_v1_TakeSnapshot, _thaw_v1_TakeSnapshot__Output>
+      SyncPoint: MessageTypeDefinition<_thaw_v1_SyncPoint, _thaw_v1_SyncPoint__Output>
+      TakeCheckpoint: MessageTypeDefinition<_thaw_v1_TakeCheckpoint, _thaw_v1_TakeCheckpoint__Output>
       Tokens: MessageTypeDefinition<_thaw_v1_Tokens, _thaw_v1_Tokens__Output>
       Train: MessageTypeDefinition<_thaw_v1_Train, _thaw_v1_Train__Output>
       Trained: MessageTypeDefinition<_thaw_v1_Trained, _thaw_v1_Trained__Output>

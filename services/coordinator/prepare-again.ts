@@ -54,6 +54,6 @@ export async function prepareAgain(given: ResumeOptions, saved: SavedJob): Promi
 function sampleChanged({ resolved, jobDigest }: SavedJob, sample: ChangedSample, current: PreparedJob): ThawError {
   const found = `the dataset ${resolved.data.source} has changed: ${sample.file} ${sample.change}`;
   return new ThawError('OutputConflict', `${found}; restore the file to resume the run, or start a new run`, {
-    data: { held: jobDigest, wanted: current.jobDigest },
+    data: { found: jobDigest, wanted: current.jobDigest },
   });
 }

@@ -82,7 +82,7 @@ export interface RunOptions {
   /** 16 hex digits that differ in every run. */
   readonly runToken: string;
   /** 16 hex digits that differ in every process. */
-  readonly reign: string;
+  readonly coordinatorId: string;
   /** When true, resumes the run that the output folder and its broker hold, with new trainers. */
   readonly resume: boolean;
   /** When true, takes over a run and its trainers from a dead or stalled coordinator. */
@@ -163,13 +163,13 @@ export async function runJob(prepared: PreparedJob, options: RunOptions): Promis
   });
   try {
     await options.waiting?.over();
-    const { uid, runToken, reign, launched } = options;
+    const { uid, runToken, coordinatorId, launched } = options;
     const monotonic = (): number => systemClock.monotonic();
     const store = await openJobKey(broker, {
       ...{ uid, monotonic, isAlone: launched, patienceMilliseconds },
       isFull: () => isDiskFull(options.out),
     });
-    const stored = await store.take(initialState(plan, { uid, runToken, reign, term: 1 }));
+    const stored = await store.take(initialState(plan, { uid, runToken, coordinatorId, term: 1 }));
     await options.taken();
     const stream = await openEventStream(broker, uid, resultFiles(options.out).events);
     if (stored.eventSequence === 0 && stream.written > 0) throw stateLost(options.out, stream.written);
@@ -236,12 +236,12 @@ function stateLost(out: string, written: number): ThawError {
 async function resumed(
   taken: JobState,
   { plan, runToken, blobs }: { readonly plan: JobPlan; readonly runToken: string; readonly blobs: BlobStore },
-): Promise<Extract<FirstEvent, { readonly kind: 'resumed' }>> {
+): Promise<Extract<FirstEvent, { readonly kind: 'restored' }>> {
   const found = await loadCheckpoint({ plan, restorePoints: taken.restorePoints }, blobs);
   // Some of these samples were encountered after the checkpoint and will be encountered again.
-  const knownBadSamples = found.snapshot ? [...found.badSamples, ...taken.badSamples.listed] : [];
+  const knownBadSamples = found.checkpoint ? [...found.badSamples, ...taken.badSamples.listed] : [];
   const badSamples = createSeenSamples(knownBadSamples).all();
-  return { kind: 'resumed', plan, runToken, isSameReign: false, ...found, badSamples };
+  return { kind: 'restored', plan, runToken, isSameProcess: false, ...found, badSamples };
 }
 
 /** Finds the checkpoint to resume from and removes all leftover blobs. */
@@ -250,9 +250,9 @@ async function loadCheckpoint(
   blobs: BlobStore,
 ): Promise<LoadedCheckpoint> {
   const found = await findCheckpoint(blobs, before);
-  const { job, graph, oldGraph, manifest, weights, served } = plan.artifacts;
+  const { job, graph, previousGraph, manifest, weights, served } = plan.artifacts;
   const points = found.restorePoints.flatMap(({ digest, states }) => [digest, ...states]);
-  const artifacts = [job, graph, manifest, oldGraph, served, ...weights].filter((digest) => digest !== undefined);
+  const artifacts = [job, graph, manifest, previousGraph, served, ...weights].filter((digest) => digest !== undefined);
   await blobs.removeOthers(new Set([...artifacts, ...points]));
   return found;
 }
@@ -312,7 +312,7 @@ async function coordinate({
     exporter: resultExporter({ out, prepared, blobs, clock: systemClock, ...(lookalikes && { lookalikes }) }),
     withdraw: () => removeExport(out),
     stages: createStageCache({ cacheDirectory, bytesMax: stageBytes, since: stagesSince, blobs, log, wall }),
-    snapshots: checkpointStore(blobs),
+    checkpoints: checkpointStore(blobs),
     discard: (digest) => blobs.remover(digest),
     loadCheckpoint: (state) => loadCheckpoint(state, blobs),
   };

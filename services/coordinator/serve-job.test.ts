@@ -42,7 +42,7 @@ function start(run: string, changes: Partial<ServeOptions> = {}) {
     ...{ listen: '127.0.0.1:0', metricsListen: '127.0.0.1:0', secured: null, token: access.token },
     ...{ launched: true, overwrite: false, resume: false, takeOver: false, stageBytes: 0, stagesSince: 0 },
     // A run with a pause point starts no near-duplicate search.
-    ...{ pause: { stage: 0, epochs: 1 }, runToken: own, reign: own, newUid: () => run },
+    ...{ pause: { stage: 0, epochs: 1 }, runToken: own, coordinatorId: own, newUid: () => run },
     openLog: () => createLogger({ name: 'test', level: 'silent' }),
     openNats: async () => ({ coordinator: natsUrl, trainer: `${natsUrl}#trainer` }),
     onShutdownHandle: (ways) => news.emit('endable', ways),

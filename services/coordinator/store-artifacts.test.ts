@@ -20,11 +20,11 @@ it('the plan names what trainers fetch, and of the rest only what the job has', 
   const { artifacts: plain } = await storeArtifacts(prepared, { blobs });
   assert.deepEqual(Object.keys(plain).sort(), ['dataRoot', 'graph', 'job', 'manifest', 'weights']);
   assert.deepEqual([plain.dataRoot, plain.manifest], ['/data', digestOf(writeManifest(prepared.manifest))]);
-  const [oldGraph, servedState] = [{ ...prepared.graph, output: 'backbone/scale' }, Buffer.from('served')];
-  const { artifacts } = await storeArtifacts({ ...prepared, oldGraph, servedState }, { blobs });
+  const [previousGraph, servedState] = [{ ...prepared.graph, output: 'backbone/scale' }, Buffer.from('served')];
+  const { artifacts } = await storeArtifacts({ ...prepared, previousGraph, servedState }, { blobs });
   const read = async (digest = '') => JSON.parse(Buffer.from(await blobs.read(digest)).toString());
-  const stored = await Promise.all([artifacts.job, artifacts.graph, artifacts.oldGraph].map(read));
-  assert.deepEqual([...stored, artifacts.served], [prepared.job, prepared.graph, oldGraph, digestOf('served')]);
+  const stored = await Promise.all([artifacts.job, artifacts.graph, artifacts.previousGraph].map(read));
+  assert.deepEqual([...stored, artifacts.served], [prepared.job, prepared.graph, previousGraph, digestOf('served')]);
 });
 
 it('a shared folder is made, unless it is in a bucket', async (context) => {

@@ -25,7 +25,7 @@ export interface StoreOptions {
 
 export async function storeArtifacts(prepared: PreparedJob, storing: StoreOptions): Promise<JobPlan> {
   const { blobs } = storing;
-  const { job, graph, oldGraph, manifest, weights, dataRoot, sharedFolder, sharedBucket, plan } = prepared;
+  const { job, graph, previousGraph, manifest, weights, dataRoot, sharedFolder, sharedBucket, plan } = prepared;
   const weightsDigests: Digest[] = [];
   for (const values of weightBlobs(graph, weights)) weightsDigests.push(await storeWeights(values, storing));
   return {
@@ -35,7 +35,7 @@ export async function storeArtifacts(prepared: PreparedJob, storing: StoreOption
       job: await blobs.put(canonicalJson(job)),
       graph: await blobs.put(canonicalJson(graph)),
       manifest: await blobs.put(writeManifest(manifest)),
-      ...(oldGraph && { oldGraph: await blobs.put(canonicalJson(oldGraph)) }),
+      ...(previousGraph && { previousGraph: await blobs.put(canonicalJson(previousGraph)) }),
       weights: weightsDigests,
       ...(prepared.servedState && { served: await blobs.put(prepared.servedState) }),
       dataRoot,

@@ -42,13 +42,13 @@ test("the previous task is evaluated with the job's adapters", async (context) =
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   await writeImages(path.join(folder, 'old'), { classes: ['0', '4'], perClass: 1 });
-  const { graph, oldGraph } = await prepare(folder, {
+  const { graph, previousGraph } = await prepare(folder, {
     retention: { source: 'file:old' },
     model: { adapters: { rank: 2 } },
     train: { schedule: { stages: [{ name: 'adapters', trainable: ['head/**', 'adapters'], epochs: 1 }] } },
   });
   assert.ok(graph.adapters);
-  assert.deepEqual(oldGraph?.adapters, graph.adapters);
+  assert.deepEqual(previousGraph?.adapters, graph.adapters);
 });
 
 test('a detector without an input size derives it from its training images', async (context) => {

@@ -68,7 +68,7 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
     reading: planned.reading,
     weights: job.output.weights,
     snapshotSeconds: job.snapshot.everySeconds,
-    handOverBytes,
+    transferPartBytes,
     ...(job.output.calibrate !== 'none' && { calibrate: job.output.calibrate }),
     ...(hasThresholds(job) && { calibrate: 'thresholds' }),
     ...(warnings.length > 0 && { warnings: warnings.map(boundedText) }),
@@ -76,7 +76,7 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
 }
 
 /** Size of one part of a state transfer, which bounds the memory that it needs. */
-export const handOverBytes = 4 * 1024 * 1024;
+export const transferPartBytes = 4 * 1024 * 1024;
 
 /** Counts the parts, the units of work for trainers, into which each split's evaluation is divided. */
 function partCounts(

@@ -355,12 +355,12 @@ test('a previous task becomes an extra split, labeled by index, with the origina
   assert.deepEqual(others, plain.manifest.sets);
   assert.deepEqual([...(retention?.labels ?? [])], [0, 0, 0, 4, 4, 4]);
   assert.notEqual(watched.manifest.digest, plain.manifest.digest);
-  assert.equal(watched.oldGraph?.output, 'backbone/predictions');
+  assert.equal(watched.previousGraph?.output, 'backbone/predictions');
   const added = [...watched.weights.keys()].filter((name) => !plain.weights.has(name));
   assert.deepEqual(added, ['backbone/predictions/kernel', 'backbone/predictions/bias']);
   assert.deepEqual(watched.plan.retention, { classes: 5, maxDrop: null, onExceed: 'stop' });
   assert.deepEqual([watched.plan.samples.retention, watched.plan.parts.retention], [6, 1]);
-  assert.ok(!('retention' in plain.plan) && !('oldGraph' in plain));
+  assert.ok(!('retention' in plain.plan) && !('previousGraph' in plain));
 });
 
 test('more trainers than shards are refused', async () => {

@@ -215,7 +215,7 @@ async function assemble(
     ...(pretrained && { pretrained }),
     graph,
     ...(previousTask && {
-      oldGraph: graph.adapters ? withAdapters(previousTask.graph, graph.adapters) : previousTask.graph,
+      previousGraph: graph.adapters ? withAdapters(previousTask.graph, graph.adapters) : previousTask.graph,
     }),
     weights: new Map([...model.weights, ...(previousTask?.weights ?? [])]),
     manifest,

@@ -38,7 +38,7 @@ export interface PreparedJob {
   /** PyTorch module names of an image model's layers, unless the model was inflated to 3D. */
   readonly torchModules?: ReadonlyMap<string, OriginModule>;
   /** The source model with its original classifier; absent without retention. */
-  readonly oldGraph?: Graph;
+  readonly previousGraph?: Graph;
   /** Values of all weights: the source's, seeded ones of the head, and those of the old classifier if it is kept. */
   readonly weights: Weights;
   /** Names of weights that came with adapters of an earlier run, in place of the source's. */

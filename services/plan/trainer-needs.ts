@@ -113,12 +113,12 @@ export function stageBytes(
     const sizes = { gradientBytes, featureBytes, sampleBytes, isStreamed };
     return { memoryBytes: gpuHostBytes(prepared, planned, sizes), featureBytes };
   }
-  const hostedShards = Math.ceil(job.data.shards / job.trainers.min);
+  const ownedShards = Math.ceil(job.data.shards / job.trainers.min);
   const optimizerSlots = 2;
   const emaCopies = stage.emaDecay === null ? 0 : 1;
   const state = gradientBytes * (1 + optimizerSlots + emaCopies);
   // With local steps, the shards take turns on one working copy of the state, one gradient and one int32 vector.
-  const shardVectors = localStepsOf(stage) > 1 ? 1 + optimizerSlots + 2 : hostedShards;
+  const shardVectors = localStepsOf(stage) > 1 ? 1 + optimizerSlots + 2 : ownedShards;
   const exchange = gradientBytes * (exchangeVectors + shardVectors);
   const block = blockSizeOf(graph) * floatBytes;
   const prefix = block * largestLive(graph, partition.prefix);

@@ -16,7 +16,7 @@ test('each metric counts the right observations', async () => {
   const metrics = trainerMetrics(registry, board);
   const seconds = { data: 1, features: 2, compute: 3, exchange: 4, apply: 5 };
   metrics.observe({ kind: 'round', steps: 2, stepsNonFinite: 1, samples: 32, reducedBytes: 200, seconds });
-  metrics.observe({ kind: 'snapshot', pauseSeconds: 0.5, bytes: 7 } as never);
+  metrics.observe({ kind: 'checkpoint', pauseSeconds: 0.5, bytes: 7 } as never);
   metrics.observe({ kind: 'engine', tensors: 11, bytes: 12 });
   metrics.observe({ kind: 'badSample', set: 'test' });
   metrics.observe({
@@ -106,7 +106,7 @@ test('sizes are those of the last observation, and counts add up', async () => {
   const registry = new Registry();
   const { observe } = trainerMetrics(registry, progressBoard(newBoardBuffer()));
   for (const n of [5, 3]) {
-    observe({ kind: 'snapshot', pauseSeconds: n, bytes: n });
+    observe({ kind: 'checkpoint', pauseSeconds: n, bytes: n });
     observe({ kind: 'engine', tensors: n, bytes: n });
     const counts = { hits: { memory: n, disk: 0, pixels: 0 }, misses: n, decoded: n, corrupt: n };
     observe({ kind: 'features', computed: [], ...counts, bytes: { memory: n, written: n } });

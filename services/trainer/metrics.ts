@@ -67,7 +67,7 @@ export function trainerMetrics(
         case 'badSample':
           features.bad.inc({ set: observation.set });
           return;
-        case 'snapshot':
+        case 'checkpoint':
           checkpoints.seconds.inc(observation.pauseSeconds);
           checkpoints.taken.inc();
           checkpoints.bytes.set(observation.bytes);

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { handOverBytes } from '@thaw/plan/plan-job.ts';
+import { transferPartBytes } from '@thaw/plan/plan-job.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { slowSteps } from '../support/pacing.ts';
@@ -62,7 +62,7 @@ describe('a run with a large state', { skip: await skipWithoutEngine() }, () => 
     test.diagnostic(`joined at step ${Math.min(...joined.map(({ step }) => step))} of ${log.newest}`);
     assert.ok(joined.length > 6, `the new trainers ran ${joined.length} steps`);
     const stored = eventsOf(scaled.stdout).find(({ kind }) => kind === 'stateStored');
-    assert.ok(Number(stored?.bytes) > handOverBytes, `a state of ${stored?.bytes} bytes is sent in one part`);
+    assert.ok(Number(stored?.bytes) > transferPartBytes, `a state of ${stored?.bytes} bytes is sent in one part`);
     const baseline = await runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'baseline', '--fresh'], {
       cwd: folder,
     });

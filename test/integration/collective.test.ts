@@ -56,8 +56,8 @@ async function aCluster(context: TestContext, isMemoryShared = true, bits: 16 | 
   });
   const collectives = threads.map(({ collective }) => collective);
   await Promise.all(
-    collectives.map((collective, self) =>
-      collective.open({ generation, stage: 0, self, layout, tensorSet, shards, bits }),
+    collectives.map((collective, rank) =>
+      collective.open({ generation, stage: 0, rank, layout, tensorSet, shards, bits }),
     ),
   );
   return { server, collectives, notices };
@@ -77,8 +77,8 @@ function gradientOf(step: number, shard: number): Float32Array {
 
 function exchange({ collectives }: Cluster, step: number): Promise<StepResult[]> {
   return Promise.all(
-    collectives.map((collective, self) => {
-      const hosted = [...generation.shardOwners.keys()].filter((shard) => generation.shardOwners[shard] === self);
+    collectives.map((collective, rank) => {
+      const hosted = [...generation.shardOwners.keys()].filter((shard) => generation.shardOwners[shard] === rank);
       const contributions = hosted.map((shard) => ({
         shard,
         gradient: gradientOf(step, shard),
@@ -87,7 +87,7 @@ function exchange({ collectives }: Cluster, step: number): Promise<StepResult[]>
         loss: 0.5 + shard,
         statistics: BigInt64Array.of(BigInt(shard)),
       }));
-      return collective.exchange({ step, acknowledgedPlan: 0, shards: contributions });
+      return collective.exchange({ step, acknowledgedSyncPoint: 0, shards: contributions });
     }),
   );
 }
@@ -177,11 +177,11 @@ test('a state of several parts reaches those who have none, from memory and thro
   };
   for (const isMemoryShared of [true, false]) {
     const { collectives } = await aCluster(t, isMemoryShared);
-    await Promise.all(collectives.map((collective, self) => collective.open({ ...opening, self })));
+    await Promise.all(collectives.map((collective, rank) => collective.open({ ...opening, rank })));
     const start = performance.now();
     for (const [i, part] of parts.entries()) {
-      const held = collectives.map((_, self) => (self === sender ? part : new Int32Array(part.length)));
-      await Promise.all(collectives.map((collective, self) => collective.broadcast(i + 1, held[self] as Int32Array)));
+      const held = collectives.map((_, rank) => (rank === sender ? part : new Int32Array(part.length)));
+      await Promise.all(collectives.map((collective, rank) => collective.broadcast(i + 1, held[rank] as Int32Array)));
       for (const one of held) assert.equal(Buffer.compare(bytesOf(one), bytesOf(part)), 0);
     }
     t.diagnostic(`${(32_000 / (performance.now() - start)).toFixed(0)} MB/s`);
@@ -238,7 +238,7 @@ test('a killed broker ends every exchange with BrokerLost', { skip }, async (t) 
   await lost;
   t.diagnostic(`lost after ${((performance.now() - start) / 1000).toFixed(1)} s`);
   await assert.rejects(
-    cluster.collectives[0]?.open({ generation, stage: 0, self: 0, layout, tensorSet, shards }) as Promise<void>,
+    cluster.collectives[0]?.open({ generation, stage: 0, rank: 0, layout, tensorSet, shards }) as Promise<void>,
   );
   await Promise.all(cluster.collectives.map((collective) => collective.close()));
 });

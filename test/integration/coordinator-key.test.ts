@@ -33,8 +33,8 @@ describe('the job key', { skip: natsFile ? false : 'nats-server is missing: run 
     await rm(folder, { recursive: true, force: true });
   });
 
-  const stateOf = (uid: string, reign = 'a'.repeat(16)) =>
-    initialState(aPlan(), { uid, runToken: 'c'.repeat(16), reign, term: 1 });
+  const stateOf = (uid: string, coordinatorId = 'a'.repeat(16)) =>
+    initialState(aPlan(), { uid, runToken: 'c'.repeat(16), coordinatorId, term: 1 });
 
   it('is taken with term 1 when nobody has it, and written again and again', async () => {
     const key = await openJobKey(broker, { uid: 'FIRST', monotonic });
@@ -76,28 +76,31 @@ describe('the job key', { skip: natsFile ? false : 'nats-server is missing: run 
       const clock = (): number => (now += pollMilliseconds);
       const names = order === 'first' ? ['1'.repeat(16), '2'.repeat(16)] : ['2'.repeat(16), '1'.repeat(16)];
       const contenders = await Promise.all(
-        names.map(async (reign) => ({ reign, key: await openJobKey(broker, { uid, monotonic: clock }) })),
+        names.map(async (coordinatorId) => ({
+          coordinatorId,
+          key: await openJobKey(broker, { uid, monotonic: clock }),
+        })),
       );
-      const takes = contenders.map(async ({ reign, key }) => ({
-        reign,
+      const takes = contenders.map(async ({ coordinatorId, key }) => ({
+        coordinatorId,
         key,
-        state: await key.take(stateOf(uid, reign)),
+        state: await key.take(stateOf(uid, coordinatorId)),
       }));
       const winner = await Promise.race(takes);
       pollMilliseconds = 0;
-      assert.deepEqual([winner.state.term, winner.state.reign], [2, winner.reign]);
+      assert.deepEqual([winner.state.term, winner.state.coordinatorId], [2, winner.coordinatorId]);
       const taken: string[] = [];
-      for (const take of takes) void take.then(({ reign }) => taken.push(reign));
+      for (const take of takes) void take.then(({ coordinatorId }) => taken.push(coordinatorId));
       for (let write = 2; write < 12; write++) {
         await winner.key.save({ ...winner.state, write });
         now += 500;
         await delay(100);
       }
-      assert.deepEqual(taken, [winner.reign], 'nobody else has it while its holder renews');
+      assert.deepEqual(taken, [winner.coordinatorId], 'nobody else has it while its holder renews');
 
       pollMilliseconds = 500;
-      const heir = (await Promise.all(takes)).find(({ reign }) => reign !== winner.reign);
-      assert.deepEqual([heir?.state.term, heir?.state.reign, heir?.state.write], [3, heir?.reign, 1]);
+      const heir = (await Promise.all(takes)).find(({ coordinatorId }) => coordinatorId !== winner.coordinatorId);
+      assert.deepEqual([heir?.state.term, heir?.state.coordinatorId, heir?.state.write], [3, heir?.coordinatorId, 1]);
       await assert.rejects(winner.key.save({ ...winner.state, write: 12 }), { code: 'TermSuperseded' });
     });
   }

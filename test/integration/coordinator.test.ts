@@ -81,7 +81,7 @@ async function startRun(
       token: null,
       uid: `01TEST${runs}`,
       runToken: 'ab'.repeat(8),
-      reign: 'cd'.repeat(8),
+      coordinatorId: 'cd'.repeat(8),
       cacheDirectory: path.join(folder, 'cache'),
       stageBytes,
       stagesSince: 0,
@@ -135,7 +135,7 @@ function goodTrainer(): TrainerScript {
     stateAfter: stateOf,
     async answer(directive: Directive__Output, trainer) {
       const { train, evaluate, store, finish, halt, generation } = directive;
-      const self = generation?.members.findIndex(({ incarnation }) => incarnation === trainer.incarnation) ?? -1;
+      const rank = generation?.members.findIndex(({ incarnation }) => incarnation === trainer.incarnation) ?? -1;
       if (train) {
         epoch = train.epoch;
         appliedStep = train.lastStep;
@@ -143,10 +143,10 @@ function goodTrainer(): TrainerScript {
       }
       if (evaluate) {
         if (evaluate.restoreDigest !== '') await trainer.fetch(evaluate.restoreDigest);
-        return { evaluated: someEvaluated(evaluate.partOwners, self, correctInEpoch[evaluate.epoch] ?? 0) };
+        return { evaluated: someEvaluated(evaluate.partOwners, rank, correctInEpoch[evaluate.epoch] ?? 0) };
       }
       if (store)
-        return { stored: self === store.member ? await trainer.store(stateOf(epoch)) : { digest: '', bytes: 0 } };
+        return { stored: rank === store.member ? await trainer.store(stateOf(epoch)) : { digest: '', bytes: 0 } };
       if (halt) return { halted: { appliedStep, sums: null } };
       return finish ? { finished: {} } : null;
     },

@@ -60,7 +60,7 @@ const identity = { runToken: 1n, generation: 2, stage: 1 };
 const incarnations = [10n, 11n, 12n];
 const step = 5;
 const announced = encodeAnnouncement({
-  ...{ acknowledgedPlan: 0, count: 3n, weight: 3n, loss: 1n, machine: 0n },
+  ...{ acknowledgedSyncPoint: 0, count: 3n, weight: 3n, loss: 1n, machine: 0n },
   ...{ tensorSet, maxima: new Uint32Array([7, 5]), statistics: new BigInt64Array(0) },
 });
 const asked = encodeNack([{ phase: phases.part, slice: 0, chunk: 0 }]);
@@ -73,8 +73,8 @@ const payloads: readonly (readonly [Phase, Uint8Array])[] = [
 
 function anExchange(): Exchange {
   const geometry = geometryOf(elements, incarnations.length, geometryDefaults);
-  const exchange = createExchange({ geometry, self: 0, tensors: 2, tensorSet, shards: 4 });
-  const own = { acknowledgedPlan: 0, count: 3n, weight: 3n, loss: 1n, machine: 0n, tensorSet };
+  const exchange = createExchange({ geometry, rank: 0, tensors: 2, tensorSet, shards: 4 });
+  const own = { acknowledgedSyncPoint: 0, count: 3n, weight: 3n, loss: 1n, machine: 0n, tensorSet };
   const announcement = { ...own, maxima: new Uint32Array([7, 5]), statistics: new BigInt64Array(0) };
   exchange.begin(step, announcement, { parts: new Int32Array(elements), sums: new Int32Array(elements) });
   return exchange;
@@ -139,7 +139,7 @@ function aJob(): Heard {
   };
   note();
   play.gather(2);
-  said.push({ snapshotTaken: aCheckpointReport(play.state, { step: 2, member: 0, plan: 1 }) });
+  said.push({ checkpointTaken: aCheckpointReport(play.state, { step: 2, member: 0, syncPoint: 1 }) });
   for (let turn = 0; turn < 8; turn++) {
     note();
     play.reportAll();

@@ -10,7 +10,7 @@ import { writeCertificates } from '@thaw/cli/certificates/write-certificates.ts'
 import { readCertificates } from '@thaw/common/certificates/read-certificates.ts';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { collectiveClient } from '@thaw/trainer/collective/client.ts';
-import { startCollectiveHost } from '@thaw/trainer/collective/host.ts';
+import { startCollectiveServer } from '@thaw/trainer/collective/server.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { natsServerFile, startNatsServer } from '../support/nats-server.ts';
 import { reduce } from '../support/production-step.ts';
@@ -59,9 +59,9 @@ async function aJob(
   const sent = { direct: 0, broker: 0 };
   const warnings: string[] = [];
   const started = await Promise.all(
-    members.map(async (member, self) => {
+    members.map(async (member, rank) => {
       const { port1, port2 } = new MessageChannel();
-      const host = await startCollectiveHost([port2], {
+      const host = await startCollectiveServer([port2], {
         ...member,
         natsUrl: broker.url,
         uid,
@@ -69,9 +69,9 @@ async function aJob(
         certificates,
         isMemoryShared: false,
         mesh: {
-          port: self === blocked ? Number(new URL(broker.url).port) : 0,
+          port: rank === blocked ? Number(new URL(broker.url).port) : 0,
           certificateFolder: folder,
-          isWithinNode: self === blocked,
+          isWithinNode: rank === blocked,
           ...secure,
         },
         onWaiting: () => {},
@@ -82,7 +82,7 @@ async function aJob(
         },
       });
       const collective = collectiveClient(port1);
-      await collective.open({ generation, stage: 0, self, layout, tensorSet: 'cd'.repeat(32), shards: nodes.length });
+      await collective.open({ generation, stage: 0, rank, layout, tensorSet: 'cd'.repeat(32), shards: nodes.length });
       return { host, collective };
     }),
   );
@@ -100,7 +100,7 @@ async function aJob(
     steps += 1;
     const results = started.map(({ collective }, shard) => {
       const shards = [{ shard, gradient: gradients[shard] ?? null, count: 1, weight: 1, loss: 1 }];
-      return collective.exchange({ step: steps, acknowledgedPlan: 0, shards });
+      return collective.exchange({ step: steps, acknowledgedSyncPoint: 0, shards });
     });
     for (const result of await Promise.all(results)) assert.ok(result.sums.every((sum, i) => sum === sums[i]));
     return [sent.direct, sent.broker].map((count) => Number(count.toFixed(1)));

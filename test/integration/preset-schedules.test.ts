@@ -92,12 +92,12 @@ async function trainedStages({ job, graph, weights, manifest, dataRoot, plan }: 
   const trainStep = async (train: TrainWork, step: number): Promise<Moves> => {
     stages.restore(nothingTrained, 'the state without training');
     const runtime = stages.enter(train.stage, { resetOptimizer: train.resetOptimizer, revision: step });
-    const directive = { ...train, restoring: [], handOver: null, firstStep: step, lastStep: step };
+    const directive = { ...train, restoring: [], transfer: null, firstStep: step, lastStep: step };
     const work = {
       term: 1,
       revision: step,
       generation,
-      self: 0,
+      rank: 0,
       context,
       link,
       checkpoints: noCheckpoints,
@@ -114,9 +114,9 @@ async function trainedStages({ job, graph, weights, manifest, dataRoot, plan }: 
   // The first epoch of every stage is its best one.
   const play = new JobDriver(aPlan({ shards: shards.length, replicas: 1, stages: plan.stages })).gather(1);
   for (; play.kind() !== 'finish'; play.reportAll([9, 8, 7, 6, 5, 4, 3, 2])) {
-    if (play.kind() === 'rank') answerRanked(play, graph);
+    if (play.kind() === 'rankBlocks') answerRanked(play, graph);
     if (play.kind() !== 'train') continue;
-    stages.rank(directiveMessage(play.state)?.rankedBlocks ?? []);
+    stages.setBlockOrder(directiveMessage(play.state)?.rankedBlocks ?? []);
     const { train } = play.work('train');
     if (trained.length === train.stage)
       trained.push({ name: job.stages[train.stage]?.name ?? '', entry: train, steps: [] });
@@ -187,7 +187,7 @@ function unitGradients({ layout }: StageRuntime): Pick<EpochWork, 'collective' |
       loss: 1,
       statistics: new BigInt64Array(0),
       nonFinite: [],
-      acknowledgedPlan: 0,
+      acknowledgedSyncPoint: 0,
       seconds: { announce: 0, reduce: 0 },
       bytes: { sent: 0, received: 0 },
     }),

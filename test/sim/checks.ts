@@ -19,7 +19,7 @@ export class Checks {
   /** The state digest after each step, from the fault-free run if there is one. */
   readonly states = new Map<number, string>();
   readonly #expected: ReadonlyMap<number, string> | null;
-  #reign = '';
+  #coordinatorId = '';
   #restoreStep = 0;
 
   constructor(world: World, expected: ReadonlyMap<number, string> | null) {
@@ -27,11 +27,11 @@ export class Checks {
     this.#expected = expected;
   }
 
-  applied(self: TrainerProcess, { generation, step }: Applied): void {
-    const where = `${self.name} applied step ${step} of generation ${generation}`;
-    this.#world.journal.note(self.name, `applied step ${step} of generation ${generation}`);
-    expect(generation >= self.haltedIn, `${where} after it halted for generation ${self.haltedIn}`);
-    const digest = self.state.digest();
+  applied(rank: TrainerProcess, { generation, step }: Applied): void {
+    const where = `${rank.name} applied step ${step} of generation ${generation}`;
+    this.#world.journal.note(rank.name, `applied step ${step} of generation ${generation}`);
+    expect(generation >= rank.haltedIn, `${where} after it halted for generation ${rank.haltedIn}`);
+    const digest = rank.state.digest();
     const expected = this.#expected?.get(step) ?? this.states.get(step) ?? digest;
     expect(digest === expected, `${where} and holds ${digest}; expected ${expected}`);
     this.states.set(step, digest);
@@ -56,12 +56,12 @@ export class Checks {
   }
 
   /** The state that a directive refers to must exist while the directive is current. */
-  fetching(self: TrainerProcess, digest: string): void {
-    const { term, revision } = self.directive ?? {};
+  fetching(rank: TrainerProcess, digest: string): void {
+    const { term, revision } = rank.directive ?? {};
     const { coordinator, disk } = this.#world;
     const { state, isUp } = coordinator;
     const isCurrent = isUp && state.term === term && state.directive?.revision === revision;
-    const what = `${self.name} restores ${digest} for directive ${revision}, but it is missing`;
+    const what = `${rank.name} restores ${digest} for directive ${revision}, but it is missing`;
     expect(!isCurrent || disk.read(digest) !== null, what);
   }
 
@@ -70,9 +70,9 @@ export class Checks {
     const { disk } = this.#world;
     const [newest] = state.restorePoints;
     const step = newest?.step ?? 0;
-    if (state.reign !== this.#reign || disk.damaged.size > 0) this.#restoreStep = 0;
+    if (state.coordinatorId !== this.#coordinatorId || disk.damaged.size > 0) this.#restoreStep = 0;
     expect(step >= this.#restoreStep, `the restore point went back from step ${this.#restoreStep} to ${step}`);
-    this.#reign = state.reign;
+    this.#coordinatorId = state.coordinatorId;
     this.#restoreStep = step;
     for (const point of state.restorePoints) {
       // The remains of a corrupt restore point are removed before the decision to continue without it.

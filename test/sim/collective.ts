@@ -5,7 +5,7 @@ import { identity64, stateTransferStage } from '@thaw/common/wire/frames/frame.t
 import { type ClientSystem, collectiveClient } from '@thaw/trainer/collective/client.ts';
 import type { Collective } from '@thaw/trainer/collective/collective.ts';
 import type { GeometryOptions } from '@thaw/trainer/collective/core/geometry.ts';
-import type { FromHost, Opening, ToHost } from '@thaw/trainer/collective/messages.ts';
+import type { FromServer, Opening, ToServer } from '@thaw/trainer/collective/messages.ts';
 import { type OpenExchange, openExchange } from '@thaw/trainer/collective/open-exchange.ts';
 import { allocate } from '@thaw/trainer/collective/shared-buffers.ts';
 import type { TrainerProcess } from './trainer-process.ts';
@@ -21,15 +21,15 @@ export class SimulatedCollective {
   waitingFor = '';
   readonly #owner: TrainerProcess;
   #exchange: OpenExchange | null = null;
-  #onMessage: (message: FromHost) => void = () => undefined;
+  #onMessage: (message: FromServer) => void = () => undefined;
 
   constructor(owner: TrainerProcess) {
     this.#owner = owner;
     const port = {
-      on: (_: 'message', listener: (message: FromHost) => void) => {
+      on: (_: 'message', listener: (message: FromServer) => void) => {
         this.#onMessage = listener;
       },
-      postMessage: (message: ToHost) => owner.unlessClosing(0, () => this.#received(message)),
+      postMessage: (message: ToServer) => owner.unlessClosing(0, () => this.#received(message)),
       ref: () => undefined,
       unref: () => undefined,
     };
@@ -54,21 +54,21 @@ export class SimulatedCollective {
     };
   }
 
-  #received(message: ToHost): void {
+  #received(message: ToServer): void {
     if (message.kind === 'open') {
       this.leave();
       this.#exchange = this.#open(message.opening);
-      this.#tell(
+      this.#post(
         { kind: 'opened', opening: message.opening.opening, machine: this.#exchange.machine },
         openMilliseconds,
       );
     } else if (message.kind === 'close') {
       this.leave();
-      this.#tell({ kind: 'closed' });
+      this.#post({ kind: 'closed' });
     } else this.#exchange?.receive(message);
   }
 
-  #tell(message: FromHost, milliseconds = 0): void {
+  #post(message: FromServer, milliseconds = 0): void {
     this.#owner.unlessClosing(milliseconds, () => this.#onMessage(message));
   }
 
@@ -81,7 +81,7 @@ export class SimulatedCollective {
       incarnation: identity64(incarnation, 'incarnation'),
       opening,
       machineMemory: world.machines.machineOf(owner),
-      tell: (message) => this.#tell(message),
+      post: (message) => this.#post(message),
       fail: (thrown) => owner.fail(thrown),
       onWaiting: (who) => {
         this.waitingFor = who;

@@ -2,7 +2,7 @@
 // the real one: decide, persist the state, then run the effects. It can crash and recover from disk.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
-import { planMessage } from '@thaw/coordinator/core/checkpoints/checkpoints.ts';
+import { syncPointMessage } from '@thaw/coordinator/core/checkpoints/checkpoints.ts';
 import { isLostWithProcess } from '@thaw/coordinator/core/checkpoints/take-over.ts';
 import { decide } from '@thaw/coordinator/core/decide.ts';
 import { directiveFor } from '@thaw/coordinator/core/membership/directive.ts';
@@ -48,7 +48,7 @@ export class CoordinatorProcess {
     this.#world = world;
     this.clock = new ProcessClock(world.time, world.clockRate());
     const names = world.chance('names');
-    const identity = { uid: '01SIM', runToken: names.hex(16), reign: names.hex(16), term: 1 };
+    const identity = { uid: '01SIM', runToken: names.hex(16), coordinatorId: names.hex(16), term: 1 };
     this.state = initialState(world.scenario.plan, identity);
     this.sessions = this.#newSessions();
     this.#directives = createDirectives(this.sessions);
@@ -80,7 +80,7 @@ export class CoordinatorProcess {
   /** The messages that this process resends to a trainer, even after another has taken over. */
   lastWords(): (incarnation: string) => readonly CoordinatorMessage[] {
     const { state } = this;
-    const plan = planMessage(state);
+    const plan = syncPointMessage(state);
     return (incarnation) => {
       const directive = directiveFor(state, incarnation);
       return [...(directive ? [{ directive }] : []), ...(directive && plan ? [{ plan }] : [])];
@@ -102,7 +102,7 @@ export class CoordinatorProcess {
     const stored = decodeState(encodeState(disk.state as JobState));
     const names = this.#world.chance('names');
     const runToken = names.hex(16);
-    this.state = { ...stored, term: stored.term + 1, reign: names.hex(16) };
+    this.state = { ...stored, term: stored.term + 1, coordinatorId: names.hex(16) };
     if (takesOver && stored.eventSequence > 0) {
       this.#takeOver(stored);
       return;
@@ -113,14 +113,14 @@ export class CoordinatorProcess {
       return;
     }
     const found = this.#housekeeping.takeUp(stored);
-    this.start({ kind: 'resumed', plan: scenario.plan, runToken, isSameReign: false, ...found });
+    this.start({ kind: 'restored', plan: scenario.plan, runToken, isSameProcess: false, ...found });
   }
 
   #takeOver(stored: JobState): void {
     if (isLostWithProcess(stored)) {
       const plan = { ...stored.plan, replicas: stored.wanted };
       const found = this.#housekeeping.takeUp(stored);
-      this.start({ kind: 'resumed', plan, runToken: stored.runToken, isSameReign: false, ...found });
+      this.start({ kind: 'restored', plan, runToken: stored.runToken, isSameProcess: false, ...found });
       return;
     }
     this.start({ kind: 'tookOver' });
@@ -227,16 +227,16 @@ export class CoordinatorProcess {
       case 'direct':
         for (const to of effect.to) this.#directives.send(this.state, to);
         return;
-      case 'plan':
+      case 'syncPoint':
         this.#snapshotAt = this.clock.monotonic();
-        for (const to of effect.to) this.#directives.sendPlan(this.state, to);
+        for (const to of effect.to) this.#directives.sendSyncPoint(this.state, to);
         return;
       case 'findStages':
         this.after(this.#world.draw('disk', this.#world.scenario.write), () =>
           this.post({ kind: 'stagesFound', results: [], badSamples: [] }),
         );
         return;
-      case 'keepSnapshot':
+      case 'storeCheckpoint':
         this.#snapshotAt = this.clock.monotonic();
         this.#housekeeping.perform(effect);
         return;
@@ -279,13 +279,13 @@ export class CoordinatorProcess {
     const isTraining = this.state.directive?.work.kind === 'train';
     if (!isTraining || now - this.#snapshotAt < this.state.plan.snapshotSeconds * 1000) return;
     this.#snapshotAt = now;
-    this.post({ kind: 'snapshotDue' });
+    this.post({ kind: 'checkpointDue' });
   }
 
   #newSessions(): ModelSessions {
     return new ModelSessions({
       message: (from, message) => {
-        this.#liveness.heard(from, this.clock.monotonic(), message.heartbeat);
+        this.#liveness.observe(from, this.clock.monotonic(), message.heartbeat);
         if (message.heartbeat) this.#heartbeatStep = Math.max(this.#heartbeatStep, message.heartbeat.step);
         if (message.ack) this.#directives.acknowledged(from, message.ack.revision);
         const event = coreEvent(from, message, (samples) => samples);
@@ -318,7 +318,7 @@ function described(event: CoreEvent): string {
       return `hello of ${event.hello.name} (${event.hello.incarnation.slice(0, 4)})`;
     case 'report':
       return `report ${event.report.revision} ${event.report.result}${from}`;
-    case 'snapshotTaken':
+    case 'checkpointTaken':
       return `checkpoint after step ${event.taken.step}${from}`;
     case 'failure':
       return `failure${from}: ${event.failure.message}`;

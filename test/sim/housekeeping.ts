@@ -12,7 +12,7 @@ import { InvariantViolation } from './journal.ts';
 import { digestOfStored } from './model-state.ts';
 import type { World } from './world.ts';
 
-type DiskEffect = Extract<Effect, { kind: 'keepSnapshot' | 'takeUp' | 'export' | 'discard' | 'keepStage' }>;
+type DiskEffect = Extract<Effect, { kind: 'storeCheckpoint' | 'takeUp' | 'export' | 'discard' | 'keepStage' }>;
 
 export class Housekeeping {
   readonly #world: World;
@@ -28,8 +28,8 @@ export class Housekeeping {
   perform(effect: DiskEffect): void {
     const { disk } = this.#world;
     switch (effect.kind) {
-      case 'keepSnapshot':
-        this.#owner.after(this.#delay(), () => this.#keep(effect.snapshot));
+      case 'storeCheckpoint':
+        this.#owner.after(this.#delay(), () => this.#keep(effect.checkpoint));
         return;
       case 'takeUp':
         this.#takeUp();
@@ -66,8 +66,8 @@ export class Housekeeping {
     disk.keepOnly(new Set(whole.flatMap(({ digest, states }) => [digest, ...states])));
     const [newest] = whole;
     const file = newest && this.#read(newest.digest, 'the newest restore point');
-    const snapshot = file ? decodeCheckpoint(Buffer.from(file).toString(), 'simulated').snapshot : null;
-    return { snapshot, restorePoints: whole, badSamples: [], damaged };
+    const checkpoint = file ? decodeCheckpoint(Buffer.from(file).toString(), 'simulated').checkpoint : null;
+    return { checkpoint, restorePoints: whole, badSamples: [], damaged };
   }
 
   /** Waits for pending checkpoint writes, then resumes from the newest restore point. */
@@ -79,14 +79,14 @@ export class Housekeeping {
     }
     this.#inTurn(() => {
       const { plan, runToken } = this.#owner.state;
-      this.#owner.post({ kind: 'resumed', plan, runToken, isSameReign: true, ...this.takeUp(state) });
+      this.#owner.post({ kind: 'restored', plan, runToken, isSameProcess: true, ...this.takeUp(state) });
     });
   }
 
-  #keep(snapshot: Checkpoint): void {
-    this.#read(snapshot.state.digest, `the checkpoint after step ${snapshot.step}`);
-    const digest = this.#world.disk.put(Buffer.from(encodeCheckpoint(snapshot, [])));
-    this.#owner.post({ kind: 'snapshotKept', digest, snapshot });
+  #keep(checkpoint: Checkpoint): void {
+    this.#read(checkpoint.state.digest, `the checkpoint after step ${checkpoint.step}`);
+    const digest = this.#world.disk.put(Buffer.from(encodeCheckpoint(checkpoint, [])));
+    this.#owner.post({ kind: 'checkpointStored', digest, checkpoint });
   }
 
   #export(): void {

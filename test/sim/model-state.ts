@@ -8,7 +8,7 @@ import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { MicroBatch, MicroBatchGradient, WeightsSnapshot } from '@thaw/trainer/engine/engine.ts';
 import type { Replica } from '@thaw/trainer/train/rounds/replica.ts';
 import type { TrainedStages, TrainingStage } from '@thaw/trainer/train/stage/training-stage.ts';
-import { outlinedState } from '@thaw/trainer/train/state/state-parts.ts';
+import { allocateState } from '@thaw/trainer/train/state/state-parts.ts';
 import {
   decodeState,
   encodedLength,
@@ -20,7 +20,7 @@ import {
   valuesOf,
 } from '@thaw/trainer/train/state/train-state.ts';
 import type { UpdateRule } from '@thaw/trainer/train/state/update-rule.ts';
-import { hostStep } from '@thaw/trainer/train/step/host-step.ts';
+import { cpuStep } from '@thaw/trainer/train/step/cpu-step.ts';
 import type { Scenario } from './scenario.ts';
 import { computeGradient, type ShardStep, type StageTensors, source, stageTensors, wholeModel } from './small-model.ts';
 
@@ -39,9 +39,9 @@ export class ModelState implements TrainedStages {
     this.#replace(new Map());
   }
 
-  rank = (): void => undefined;
+  setBlockOrder = (): void => undefined;
   current = (): TrainState => this.#state;
-  takeOver = (outline: Uint8Array): TrainState => this.#replace(outlinedState(outline, this.#state));
+  takeOver = (outline: Uint8Array): TrainState => this.#replace(allocateState(outline, this.#state));
   arrived = (): void => void this.#replace(this.#state);
   restore = (bytes: Uint8Array, what: string): void => void this.#replace(decodeState(bytes, what));
   restoreSource = (): void => void this.#replace(new Map());
@@ -62,7 +62,7 @@ export class ModelState implements TrainedStages {
       apply: () => {
         for (const [name, values] of weights) this.#weights.set(name, values);
       },
-      moveToHost: () => undefined,
+      moveToCpu: () => undefined,
       dispose: () => weights.clear(),
     };
   }
@@ -107,7 +107,7 @@ export class ModelState implements TrainedStages {
     };
     this.#changes += 1;
     enterStage(this.#state, specs, { optimizer: rule.optimizer, reset, source });
-    const step = hostStep({
+    const step = cpuStep({
       model: { writeWeights: (values) => this.#write(values), adoptWeights: noDevice },
       program: {
         layout,

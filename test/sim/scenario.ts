@@ -200,7 +200,7 @@ function planOf(chance: SeededRandom): JobPlan {
     weights: chance.pick(['best', 'last']),
     snapshotSeconds: chance.pick([1, 3, 60]),
     // The first part fits little more than the state's layout.
-    handOverBytes: chance.pick([216, 216, 1_000_000]),
+    transferPartBytes: chance.pick([216, 216, 1_000_000]),
     ...(chance.happens(0.2) && { calibrate: 'temperature' }),
     ...(chance.happens(0.2) && retentionOf(chance)),
   });

@@ -121,10 +121,10 @@ function workOf(scenario: Scenario): number {
 }
 
 /** Everything that determines the job's output, excluding times and names. */
-function outcomeOf({ phase, failure, stages, test, held, cursor, result, calibration, oldTask }: JobState) {
+function outcomeOf({ phase, failure, stages, test, latestState, cursor, result, calibration, previousTask }: JobState) {
   const { step, epoch } = cursor;
   return {
-    ...{ phase, failure, test, held, step, epoch, result, calibration, oldTask },
+    ...{ phase, failure, test, latestState, step, epoch, result, calibration, previousTask },
     stages: stages.map(
       ({ stage, ended, firstStep, steps, epochsDone, epochs, best, plateau, ranking, rolledBack }) => ({
         ...{ stage, ended, firstStep, steps, epochsDone, best, plateau, ranking, rolledBack },

@@ -10,54 +10,54 @@ import type { TrainerProcess } from './trainer-process.ts';
 const attemptsMax = 5;
 const retryMilliseconds = 200;
 
-export function simulatedLink(self: TrainerProcess, inbox: Inbox): TrainerLink {
-  const { world } = self;
+export function simulatedLink(rank: TrainerProcess, inbox: Inbox): TrainerLink {
+  const { world } = rank;
   const { disk, checks, scenario } = world;
   const board = progressBoard(newBoardBuffer());
   return {
     board,
     async nextDirective() {
-      self.directive = await inbox.nextDirective();
-      if (self.directive.halt) self.haltedIn = self.directive.generation?.number ?? 0;
-      return self.directive;
+      rank.directive = await inbox.nextDirective();
+      if (rank.directive.halt) rank.haltedIn = rank.directive.generation?.number ?? 0;
+      return rank.directive;
     },
-    plan: () => inbox.plan(),
+    syncPoint: () => inbox.syncPoint(),
     check(revision) {
-      if (self.newestRevision > revision) throw new Superseded();
+      if (rank.newestRevision > revision) throw new Superseded();
     },
     async interruptible(work) {
       const result = await inbox.interruptible(work);
       // The update takes time, in which a newer directive may arrive without canceling it.
-      if (board.phase() === 'exchange') await self.work(scenario.apply);
+      if (board.phase() === 'exchange') await rank.work(scenario.apply);
       return result;
     },
-    fail: (error) => self.fail(error),
-    send: (message) => self.send(message),
+    fail: (error) => rank.fail(error),
+    send: (message) => rank.send(message),
     observe: () => undefined,
     async fetch(digest) {
-      const content = await transfer(self, `fetching ${digest}`, () => {
-        checks.fetching(self, digest);
+      const content = await transfer(rank, `fetching ${digest}`, () => {
+        checks.fetching(rank, digest);
         return disk.read(digest);
       });
       if (content === null) throw new ThawError('BlobNotFound', `${digest} is missing`);
       return content.slice();
     },
     store: async (bytes) => ({
-      digest: await transfer(self, 'storing a state', () => disk.put(bytes)),
+      digest: await transfer(rank, 'storing a state', () => disk.put(bytes)),
       bytes: bytes.length,
     }),
-    keep: (digest) => transfer(self, 'keeping a state', () => disk.keep(digest)),
+    keep: (digest) => transfer(rank, 'keeping a state', () => disk.keep(digest)),
   };
 }
 
 /** Moves a blob from or to the coordinator, trying as often as the real client does. Throws CoordinatorLost. */
-async function transfer<T>(self: TrainerProcess, what: string, move: () => T): Promise<T> {
-  const { coordinator, scenario } = self.world;
+async function transfer<T>(rank: TrainerProcess, what: string, move: () => T): Promise<T> {
+  const { coordinator, scenario } = rank.world;
   for (let attempt = 1; ; attempt++) {
-    await self.work(scenario.transfer);
-    while (coordinator.isStopped) await self.sleep(retryMilliseconds);
-    if (coordinator.isUp && !self.isCutOff('session')) return move();
+    await rank.work(scenario.transfer);
+    while (coordinator.isStopped) await rank.sleep(retryMilliseconds);
+    if (coordinator.isUp && !rank.isCutOff('session')) return move();
     if (attempt >= attemptsMax) throw new ThawError('CoordinatorLost', `${what}: no connection`);
-    await self.sleep(retryMilliseconds);
+    await rank.sleep(retryMilliseconds);
   }
 }

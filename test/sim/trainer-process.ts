@@ -88,7 +88,7 @@ export class TrainerProcess implements Identity {
           this.newestRevision = directive.revision;
           if (!this.#isClosing) this.#inbox.receive({ kind: 'directive', directive });
         },
-        plan: (plan) => this.#inbox.receive({ kind: 'plan', plan }),
+        syncPoint: (syncPoint) => this.#inbox.receive({ kind: 'syncPoint', syncPoint }),
         fatal: (error) => this.fail(error),
       },
     );

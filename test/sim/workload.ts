@@ -6,7 +6,7 @@ import { someEvaluated } from '@thaw/coordinator/testing/builders.ts';
 import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EpochBatches } from '@thaw/trainer/train/step/epoch-batches.ts';
-import { type Assignment, hostedShards, type Membership } from '@thaw/trainer/train/step/epoch-work.ts';
+import { type Assignment, type Membership, ownedShards } from '@thaw/trainer/train/step/epoch-work.ts';
 import type { Workload } from '@thaw/trainer/train/trainer.ts';
 import { microBatchAt } from './model-state.ts';
 import { samplesOf, wholeModel } from './small-model.ts';
@@ -15,43 +15,43 @@ import type { TrainerProcess } from './trainer-process.ts';
 /** The first pass has this many timed parts. */
 export const passParts = 12;
 
-export function simulatedWorkload(self: TrainerProcess): Workload {
-  const { world, link } = self;
+export function simulatedWorkload(rank: TrainerProcess): Workload {
+  const { world, link } = rank;
   const batchesOf = ({ directive }: Assignment): EpochBatches => ({
     cached: () => [],
     prepare: async () => undefined,
     async make(step, shard) {
-      await self.work(world.scenario.compute);
+      await rank.work(world.scenario.compute);
       const at = { step, shard, startsEpoch: step === directive.epochFirstStep };
       return { shard, batch: microBatchAt(at), count: samplesOf(at) };
     },
   });
   return {
-    dataOf: (assignment) => ({ fill: async () => world.checks.training(self), batchesOf: () => batchesOf(assignment) }),
+    dataOf: (assignment) => ({ fill: async () => world.checks.training(rank), batchesOf: () => batchesOf(assignment) }),
     beginStage: async () => undefined,
     warmUp() {
       link.board.enter('features');
-      return link.interruptible(self.work(world.scenario.preparing));
+      return link.interruptible(rank.work(world.scenario.preparing));
     },
-    shareFeatures: (assignment) => passOver(self, assignment),
-    evaluate: async (work, membership) => ({ evaluated: await evaluateParts(self, work, membership) }),
-    async rank(membership, open) {
+    shareFeatures: (assignment) => passOver(rank, assignment),
+    evaluate: async (work, membership) => ({ evaluated: await evaluateParts(rank, work, membership) }),
+    async rankBlocks(membership, open) {
       await open(wholeModel.layout);
-      return rank(self, membership);
+      return rankBlocks(rank, membership);
     },
     featureWork: () => ({}),
   };
 }
 
 /** A trainer's features reach the shared cache when it finishes or gets other work. A killed trainer leaves nothing. */
-async function passOver(self: TrainerProcess, { generation, self: member }: Membership): Promise<void> {
-  const { world, link } = self;
+async function passOver(rank: TrainerProcess, { generation, rank: member }: Membership): Promise<void> {
+  const { world, link } = rank;
   const computed: number[] = [];
   link.board.enter('features');
   try {
     for (let part = member; part < passParts; part += generation.members.length) {
       if (world.disk.features.has(part)) continue;
-      await link.interruptible(self.work(world.scenario.preparing));
+      await link.interruptible(rank.work(world.scenario.preparing));
       link.board.tick();
       computed.push(part);
     }
@@ -61,19 +61,19 @@ async function passOver(self: TrainerProcess, { generation, self: member }: Memb
 }
 
 async function evaluateParts(
-  self: TrainerProcess,
+  rank: TrainerProcess,
   work: Evaluate__Output,
-  { self: member, revision }: Membership,
+  { rank: member, revision }: Membership,
 ): Promise<Evaluated__Output> {
-  const { link, world } = self;
+  const { link, world } = rank;
   link.board.enter('evaluate');
   const found: Evaluated__Output[] = [];
   for (const [part, owner] of work.partOwners.entries()) {
     if (owner !== member) continue;
     link.check(revision);
-    await self.work(world.scenario.compute);
+    await rank.work(world.scenario.compute);
     link.board.tick();
-    found.push(evaluatedPart(self, work, part));
+    found.push(evaluatedPart(rank, work, part));
   }
   return {
     parts: found.flatMap(({ parts }) => parts),
@@ -91,21 +91,21 @@ function evaluatedPart({ state }: TrainerProcess, work: Evaluate__Output, part: 
 }
 
 /** Runs one exchange without an update, and computes norms from its sum and the weights. */
-async function rank(self: TrainerProcess, membership: Membership) {
-  const { link, state, world } = self;
-  const { client } = self.collective;
+async function rankBlocks(rank: TrainerProcess, membership: Membership) {
+  const { link, state, world } = rank;
+  const { client } = rank.collective;
   const shards = [];
-  for (const [number, shard] of hostedShards(membership).entries()) {
+  for (const [number, shard] of ownedShards(membership).entries()) {
     link.check(membership.revision);
     link.board.enter('compute');
-    await self.work(world.scenario.compute);
+    await rank.work(world.scenario.compute);
     link.board.tick();
     const { gradient, loss } = state.gradients(wholeModel, { step: 1, shard }, client.gradientAt(number));
     const count = samplesOf({ step: 1, shard });
     shards.push({ shard, gradient, count, weight: count, loss });
   }
   link.board.enter('exchange');
-  const { sums, exponents } = await link.interruptible(client.exchange({ step: 1, acknowledgedPlan: 0, shards }));
+  const { sums, exponents } = await link.interruptible(client.exchange({ step: 1, acknowledgedSyncPoint: 0, shards }));
   const norm = (what: string): number => 1 + state.hash(1000, what, ...sums, ...exponents);
   const norms = (block: string) => ({ block, gradient: norm(`${block} gradient`), weights: norm(block) });
   return { count: 64, blocks: ['last', 'middle', 'first'].map(norms) };

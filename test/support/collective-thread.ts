@@ -5,9 +5,9 @@ import { MessageChannel, type MessagePort, parentPort, workerData } from 'node:w
 import { startThread } from '@thaw/common/system/start-thread.ts';
 import { collectiveClient } from '@thaw/trainer/collective/client.ts';
 import type { Collective } from '@thaw/trainer/collective/collective.ts';
-import { type CollectiveHostOptions, startCollectiveHost } from '@thaw/trainer/collective/host.ts';
+import { type CollectiveServerOptions, startCollectiveServer } from '@thaw/trainer/collective/server.ts';
 
-type PlainOptions = Omit<CollectiveHostOptions, 'onWaiting' | 'onRefused' | 'onFallback' | 'onSent'>;
+type PlainOptions = Omit<CollectiveServerOptions, 'onWaiting' | 'onRefused' | 'onFallback' | 'onSent'>;
 
 interface CollectiveThreadData {
   readonly collectiveThread: PlainOptions;
@@ -51,7 +51,7 @@ export function startCollectiveThread(
 
 async function serve({ collectiveThread, port }: CollectiveThreadData): Promise<void> {
   const tell = (notice: CollectiveNotice): void => parentPort?.postMessage(notice);
-  const host = startCollectiveHost([port], {
+  const host = startCollectiveServer([port], {
     ...collectiveThread,
     onWaiting: (who) => tell({ kind: 'waiting', who }),
     onFallback: (peer, reason) => tell({ kind: 'fallback', peer, reason }),

@@ -76,11 +76,11 @@ export function runNetwork(options: NetworkOptions): NetworkResult {
   let stalled = 0;
   let sentBytes = 0;
   const chunks: NetworkResult['chunks'][number][] = [];
-  const members = Array.from({ length: count }, (_, self): Member => {
+  const members = Array.from({ length: count }, (_, rank): Member => {
     const vectors = (): StepBuffers => ({ parts: new Int32Array(layout.length), sums: new Int32Array(layout.length) });
     const { tensors, shards } = { tensors: tensorLengths.length, shards: options.shardOwners.length };
     return {
-      exchange: createExchange({ geometry, self, tensors, tensorSet: 'ab'.repeat(32), shards }),
+      exchange: createExchange({ geometry, rank, tensors, tensorSet: 'ab'.repeat(32), shards }),
       buffers: [vectors(), vectors()],
       sums: [],
       outcomes: [],
@@ -88,72 +88,72 @@ export function runNetwork(options: NetworkOptions): NetworkResult {
     };
   });
 
-  const begin = (self: number, step: number): void => {
-    const member = members[self] as Member;
-    const hosted = hostedGradients(options, self, step);
+  const begin = (rank: number, step: number): void => {
+    const member = members[rank] as Member;
+    const owned = hostedGradients(options, rank, step);
     // Leftovers of the step before the last must not show.
     const buffers = member.buffers[step % 2] as StepBuffers;
     buffers.sums.fill(-1);
-    const fixed = hosted.reduce((total, _, i) => addFixedPoint(total, toFixedPoint(i + self + 0.1)), 0n);
-    const sums = { count: BigInt(hosted.length), weight: toFixedPoint(hosted.length), loss: fixed };
+    const fixed = owned.reduce((total, _, i) => addFixedPoint(total, toFixedPoint(i + rank + 0.1)), 0n);
+    const sums = { count: BigInt(owned.length), weight: toFixedPoint(owned.length), loss: fixed };
     const announcement = {
-      acknowledgedPlan: 0,
+      acknowledgedSyncPoint: 0,
       ...sums,
       tensorSet: 'ab'.repeat(32),
-      maxima: maximaOf(layout, hosted),
-      statistics: hostedStatistics(options, self),
+      maxima: maximaOf(layout, owned),
+      statistics: hostedStatistics(options, rank),
       machine: options.machine ?? 0n,
     };
-    carryOut(self, member.exchange.begin(step, announcement, buffers));
+    carryOut(rank, member.exchange.begin(step, announcement, buffers));
   };
-  const carryOut = (self: number, effects: readonly Effect[]): void => {
-    const member = members[self] as Member;
+  const carryOut = (rank: number, effects: readonly Effect[]): void => {
+    const member = members[rank] as Member;
     for (const effect of effects) {
       switch (effect.kind) {
         case 'send':
-          transmit(self, effect);
+          transmit(rank, effect);
           break;
         case 'refused':
           note(member, effect.refusal.refused);
           break;
         case 'scaled':
-          make(self, effect.step, effect.exponents);
+          make(rank, effect.step, effect.exponents);
           break;
         case 'done':
           member.outcomes.push(effect.outcome);
           member.sums.push((member.buffers[effect.outcome.step % 2] as StepBuffers).sums.slice());
-          if (effect.outcome.step < options.steps) begin(self, effect.outcome.step + 1);
+          if (effect.outcome.step < options.steps) begin(rank, effect.outcome.step + 1);
           break;
       }
     }
   };
-  const make = (self: number, step: number, exponents: Int32Array): void => {
-    const { exchange, buffers } = members[self] as Member;
+  const make = (rank: number, step: number, exponents: Int32Array): void => {
+    const { exchange, buffers } = members[rank] as Member;
     const target = (buffers[step % 2] as StepBuffers).parts;
-    const order = sendOrder(geometry, self);
-    const gradients = hostedGradients(options, self, step);
+    const order = sendOrder(geometry, rank);
+    const gradients = hostedGradients(options, rank, step);
     for (const { start, end } of order) quantizeRange({ layout, exponents, gradients, keys: null, target }, start, end);
     for (let made = 0; made < order.length; ) {
       made = Math.min(order.length, made + 1 + Math.floor(random() * 3));
-      carryOut(self, exchange.quantized(step, made));
+      carryOut(rank, exchange.quantized(step, made));
     }
   };
-  const transmit = (self: number, { to: receiver, frame, isRetransmission }: Sending): void => {
+  const transmit = (rank: number, { to: receiver, frame, isRetransmission }: Sending): void => {
     const header: FrameHeader = {
       ...frame,
       runToken,
-      incarnation: incarnationOf(self),
+      incarnation: incarnationOf(rank),
       generation,
-      source: self,
+      source: rank,
       stage,
     };
     const bytes = Buffer.concat([encodeHeader(header, frame.payload), frame.payload]);
     const targets = receiver === 'everyone' ? members.keys() : [receiver];
     for (const to of targets) {
-      if (to === self) continue;
+      if (to === rank) continue;
       sentBytes += bytes.length;
       if (frame.phase === phases.part || frame.phase === phases.sum)
-        chunks.push({ from: self, to, count: frame.count, isRetransmission });
+        chunks.push({ from: rank, to, count: frame.count, isRetransmission });
       wire.push({ to, bytes });
       if (isFaulty() && random() < options.faults.forge)
         wire.push({ to, bytes: forged(header, frame.payload, random) });
@@ -178,7 +178,7 @@ export function runNetwork(options: NetworkOptions): NetworkResult {
     carryOut(to, effects);
   };
 
-  for (const self of members.keys()) begin(self, 1);
+  for (const rank of members.keys()) begin(rank, 1);
   let now = 0;
   while (members.some(({ outcomes }) => outcomes.length < options.steps)) {
     if (wire.length > 0) deliver();
@@ -186,25 +186,25 @@ export function runNetwork(options: NetworkOptions): NetworkResult {
     if (stalled > stallTicksMax) throw new Error(`no end after ${now} ms: ${members.map((m) => m.outcomes.length)}`);
     if (wire.length > 0 && random() < 0.9) continue;
     now += options.tickMilliseconds ?? tickMilliseconds;
-    for (const [self, { exchange }] of members.entries()) carryOut(self, exchange.tick(now));
+    for (const [rank, { exchange }] of members.entries()) carryOut(rank, exchange.tick(now));
   }
   return { members, deliveries, milliseconds: now, sentBytes, chunks };
 }
 
 /** One integer per shard that no float can represent, and one that grows beyond 2^53. */
-function hostedStatistics({ shardOwners, measures = () => 2 }: NetworkOptions, self: number): BigInt64Array {
-  const hosted = shardOwners.flatMap((owner, shard) =>
-    owner === self ? [statisticsOf(shard).subarray(0, measures(shard))] : [],
+function hostedStatistics({ shardOwners, measures = () => 2 }: NetworkOptions, rank: number): BigInt64Array {
+  const owned = shardOwners.flatMap((owner, shard) =>
+    owner === rank ? [statisticsOf(shard).subarray(0, measures(shard))] : [],
   );
-  return sumVectors(hosted);
+  return sumVectors(owned);
 }
 
 function statisticsOf(shard: number): BigInt64Array {
   return BigInt64Array.of(2n ** 55n + BigInt(shard), -3n * BigInt(shard));
 }
 
-function hostedGradients(options: NetworkOptions, self: number, step: number): Float32Array[] {
-  return (options.gradients[step - 1] ?? []).filter((_, shard) => options.shardOwners[shard] === self);
+function hostedGradients(options: NetworkOptions, rank: number, step: number): Float32Array[] {
+  return (options.gradients[step - 1] ?? []).filter((_, shard) => options.shardOwners[shard] === rank);
 }
 
 function note({ refused }: Member, reason: string): void {

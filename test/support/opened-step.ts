@@ -18,7 +18,7 @@ import {
 import { deviceStep } from '@thaw/trainer/train/device/device-step.ts';
 import { enterStage, holdStatistics, stateDigest, type TrainState } from '@thaw/trainer/train/state/train-state.ts';
 import type { UpdateRule } from '@thaw/trainer/train/state/update-rule.ts';
-import { hostStep } from '@thaw/trainer/train/step/host-step.ts';
+import { cpuStep } from '@thaw/trainer/train/step/cpu-step.ts';
 import type { TrainingStep } from '@thaw/trainer/train/step/training-step.ts';
 import { relativeDistance } from './tensor-distance.ts';
 import { tensorflowOn } from './tensorflow.ts';
@@ -88,13 +88,13 @@ async function open(path: 'host' | 'device', options: Case) {
         microBatch,
         partitioning: { chunkRows: isSplit ? 11 : 1024, pieceRows: 4 },
       })
-    : hostStep(stepOptions);
+    : cpuStep(stepOptions);
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(shards.length, 'alone');
   await collective.open({
     generation,
     stage: 0,
-    self: 0,
+    rank: 0,
     layout,
     tensorSet: 'ab'.repeat(32),
     shards: shards.length,
@@ -121,7 +121,7 @@ async function open(path: 'host' | 'device', options: Case) {
       step.backward(batchAt(steps, shard, features), () => collective.gradientAt(shard)),
     );
     const local = step.collect(steps, computed);
-    const result = await collective.exchange({ step: steps, acknowledgedPlan: 0, ...local });
+    const result = await collective.exchange({ step: steps, acknowledgedSyncPoint: 0, ...local });
     return { ...result, ...unpackMetrics(result.statistics), local, computed };
   };
   const train = async (count: number) => {

@@ -56,9 +56,9 @@ async function fill(): Promise<void> {
     .cachedStages()
     .entries()) {
     const digest = await blobs.put(`state ${i}`.padEnd(5000));
-    const held = { ...result.held, digest };
-    const best = result.record.best && { ...result.record.best, stored: held };
-    await kept.keep({ ...result, held, record: { ...result.record, best } }, []);
+    const latestState = { ...result.latestState, digest };
+    const best = result.record.best && { ...result.record.best, stored: latestState };
+    await kept.keep({ ...result, latestState, record: { ...result.record, best } }, []);
     const used = now - (i === 0 ? 10 : 1) * day;
     await utimes(resultFile(stageFolder(cacheDirectory), result.key), used, used);
   }

@@ -19,8 +19,8 @@ import type { Difference, ExportCheck } from '@thaw/common/results/export-check.
 import { readGraph } from '@thaw/common/results/read-graph.ts';
 import { readVersionedFile } from '@thaw/common/results/read-json-file.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import type { TopLogprobs } from '@thaw/trainer/generation/top-logprobs.ts';
 import { withInference } from '@thaw/trainer/inference/inference-process.ts';
+import type { TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
 import { chosenEngine, type EngineChoice } from '../inference/engine-choice.ts';
 import { openTrainedModel, type TrainedModel } from '../inference/open-trained-model.ts';
 import { engineComponents, ensureComponents } from '../processes/ensure-components.ts';

@@ -6,7 +6,7 @@
 
 import type { HeldOutQuestion } from '@thaw/common/modalities/texts/held-out-questions.ts';
 import type { Difference } from '@thaw/common/results/export-check.ts';
-import type { TopLogprobs } from '@thaw/trainer/generation/top-logprobs.ts';
+import type { TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
 import type { RuntimeOutput } from './export-runtime.ts';
 
 /** Rounding tolerance for a log-probability: about 2% of the probability. */

@@ -4,7 +4,7 @@
 import type { HeldOutQuestion } from '@thaw/common/modalities/texts/held-out-questions.ts';
 import type { Format } from '@thaw/common/model/export-formats.ts';
 import type { ResultFiles } from '@thaw/common/results/result-files.ts';
-import type { TopLogprobs } from '@thaw/trainer/generation/top-logprobs.ts';
+import type { TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
 
 export interface ExportRuntime {
   readonly format: Format;

@@ -4,7 +4,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
-import { defaultSampling } from '@thaw/trainer/generation/sample-token.ts';
+import { defaultSampling } from '@thaw/trainer/text-generation/sample-token.ts';
 import { z } from 'zod';
 import { type GenerationQueue, requireCapacity } from './generation-queue.ts';
 import { createBodies, errorResponse, type HttpResponse, openEvents, sendJson } from './http-responses.ts';

@@ -57,7 +57,7 @@ export interface JobPlan extends BadSampleLimit {
   /** Seconds between checkpoints within an epoch. */
   readonly snapshotSeconds: number;
   /** Maximum bytes per chunk when the training state is transferred to a trainer that lacks it. */
-  readonly handOverBytes: number;
+  readonly transferPartBytes: number;
   /**
    * The calibration fitted on the validation set after training: temperature scaling or thresholds.
    * Absent if the job needs neither.
@@ -147,7 +147,7 @@ export interface PlanArtifacts {
   readonly job: string;
   readonly graph: string;
   /** The source model with its original classifier; absent in jobs that do not evaluate the previous task. */
-  readonly oldGraph?: string;
+  readonly previousGraph?: string;
   readonly manifest: string;
   readonly weights: readonly string[];
   /** The trained tensors of the served model, as a state; absent where there is none to test. */

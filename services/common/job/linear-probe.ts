@@ -62,6 +62,6 @@ export function probeLearningRate(width: number, stepsPerEpoch: number): number 
 }
 
 /** Factor on the bias's learning rate. Centered features cannot shift the logit of a rare class; only the bias can. */
-export function probeBiasRate(width: number): number {
+export function linearProbeBiasRate(width: number): number {
   return 2 * Math.sqrt(width);
 }

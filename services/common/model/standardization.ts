@@ -27,13 +27,13 @@ export function withoutStandardization(graph: Graph): Graph {
 }
 
 /** Names of the kernel and the bias that follow the standardization; empty without one. */
-export function probeWeights({ layers }: Graph): string[] {
+export function linearProbeWeights({ layers }: Graph): string[] {
   return layers.find(({ inputs }) => inputs[0] === standardizationPath)?.weights.map(({ name }) => name) ?? [];
 }
 
 /** Returns the weights of withoutStandardization(graph): W' = W / σ and b' = b − μ·W'. */
 export function foldStandardization(graph: Graph, weights: Weights): Weights {
-  const [kernelName, biasName] = probeWeights(graph);
+  const [kernelName, biasName] = linearProbeWeights(graph);
   if (kernelName === undefined || biasName === undefined) return weights;
   const [kernel, bias, mean, variance] = [kernelName, biasName, ...standardizationWeights].map((name) =>
     weights.get(name),

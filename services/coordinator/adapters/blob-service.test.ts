@@ -88,7 +88,7 @@ it('a storage failure is reported, whether a blob is uploaded or pulled', async 
   assert.deepEqual(traffic, ['failed', 'failed']);
 });
 
-for (const [said, from, asker, address] of [
+for (const [said, from, caller, address] of [
   [':7002', 'ipv4:192.0.2.1:5', '192.0.2.9:5', '192.0.2.1:7002'],
   [':7002', '[::ffff:192.0.2.1]:5', '192.0.2.9:5', '192.0.2.1:7002'],
   [':7002', 'ipv6:[2001:db8::1]:5', '192.0.2.9:5', '[2001:db8::1]:7002'],
@@ -96,11 +96,11 @@ for (const [said, from, asker, address] of [
   [':7002', '127.0.0.1:5', '127.0.0.1:6', '127.0.0.1:7002'],
   [':7002', '127.0.0.1:5', '192.0.2.9:5', undefined],
 ] as const) {
-  it(`a holder that advertises ${said} from ${from} resolves for ${asker} to ${address ?? 'no peer'}`, async (context) => {
+  it(`a holder that advertises ${said} from ${from} resolves for ${caller} to ${address ?? 'no peer'}`, async (context) => {
     const { store, ask } = await aService(context);
     await store.put('hello blob');
-    await ask('Hold', { holder: peer('a', said), held: [digest], fetching: [] }, from);
-    const { source } = await ask<LocateReply>('Locate', { digest, asker: peer('b', ':7003'), failed: [] }, asker);
+    await ask('Hold', { holder: peer('a', said), stored: [digest], fetching: [] }, from);
+    const { source } = await ask<LocateReply>('Locate', { digest, caller: peer('b', ':7003'), failed: [] }, caller);
     assert.equal(source?.address, address);
   });
 }
@@ -108,8 +108,8 @@ for (const [said, from, asker, address] of [
 it('a holder counts only for blobs of this store, and reports at most 64 at once', async (context) => {
   const { store, ask } = await aService(context);
   const hold = (fetching: number, holder: object | null = peer('a', ':7002')) =>
-    ask('Hold', { holder, held: [digest], fetching: new Array(fetching).fill(digestOf('other')) });
-  const locate = () => ask<LocateReply>('Locate', { digest, asker: peer('b', ':7003'), failed: [] });
+    ask('Hold', { holder, stored: [digest], fetching: new Array(fetching).fill(digestOf('other')) });
+  const locate = () => ask<LocateReply>('Locate', { digest, caller: peer('b', ':7003'), failed: [] });
   await hold(63);
   await assert.rejects(hold(64), { details: /^found 65 digests .*; expected at most 64$/ });
   await assert.rejects(hold(0, null), { details: /calling trainer/ });
@@ -171,7 +171,7 @@ it('the pieces of a blob are hashed once for all who ask, and again after a fail
   await store.put('hello blob');
   const reading = context.mock.method(store, 'stream');
   reading.mock.mockImplementationOnce(() => Readable.from([0]).map(() => assert.fail('the disk is busy')));
-  const locate = () => ask<LocateReply>('Locate', { digest, asker: peer('b', ':7003'), failed: [] });
+  const locate = () => ask<LocateReply>('Locate', { digest, caller: peer('b', ':7003'), failed: [] });
   await assert.rejects(locate(), { details: /the disk is busy/ });
   assert.deepEqual([await locate(), reading.mock.callCount()], [await locate(), 2]);
 });
@@ -179,8 +179,8 @@ it('the pieces of a blob are hashed once for all who ask, and again after a fail
 it('a holder that has failed an asker is not named to it again', async (context) => {
   const { store, ask } = await aService(context);
   await store.put('hello blob');
-  await ask('Hold', { holder: peer('a', ':7002'), held: [digest], fetching: [] });
-  const { source } = await ask<LocateReply>('Locate', { digest, asker: peer('b', ':7003'), failed: ['a'] });
+  await ask('Hold', { holder: peer('a', ':7002'), stored: [digest], fetching: [] });
+  const { source } = await ask<LocateReply>('Locate', { digest, caller: peer('b', ':7003'), failed: ['a'] });
   assert.equal(source, null);
 });
 
@@ -189,9 +189,9 @@ it('a holder that has been silent for too long is named no more', async (context
   const { store, ask } = await aService(context, () => now);
   await store.put('hello blob');
   const sourceAfter = async (milliseconds: number) => {
-    await ask('Hold', { holder: peer('a', ':7002'), held: [digest], fetching: [] });
+    await ask('Hold', { holder: peer('a', ':7002'), stored: [digest], fetching: [] });
     now += milliseconds;
-    return (await ask<LocateReply>('Locate', { digest, asker: peer('b', ':7003'), failed: [] })).source?.name;
+    return (await ask<LocateReply>('Locate', { digest, caller: peer('b', ':7003'), failed: [] })).source?.name;
   };
   assert.deepEqual([await sourceAfter(holdMilliseconds), await sourceAfter(holdMilliseconds + 1)], ['a', undefined]);
 });

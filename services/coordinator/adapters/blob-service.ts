@@ -38,7 +38,7 @@ export interface BlobServiceOptions {
 }
 
 /** Maximum number of digests in a Hold request. */
-const heldDigestsMax = 64;
+const storedDigestsMax = 64;
 
 export function createBlobService(
   store: BlobStore,
@@ -55,10 +55,10 @@ export function createBlobService(
       return { isThere: await store.keep(call.request.digest) };
     }),
     Locate: unaryHandler(async (call: ServerUnaryCall<LocateRequest__Output, LocateReply>) => {
-      const { digest, asker, failed } = call.request;
+      const { digest, caller, failed } = call.request;
       const totalBytes = await store.verify(digest);
       const digests = await digestsOfPieces(digest);
-      const { holder, isLocal } = resolvePeer(call, asker);
+      const { holder, isLocal } = resolvePeer(call, caller);
       const source = holders.locate(digest, holder, { failed, now: monotonic(), isLocal });
       return { totalBytes, pieceDigests: digests, source };
     }),
@@ -93,14 +93,14 @@ async function hold(
   call: ServerUnaryCall<HoldRequest__Output, HoldReply>,
   { store, holders, monotonic }: HoldContext,
 ): Promise<void> {
-  const { holder, held, fetching } = call.request;
-  if (held.length + fetching.length > heldDigestsMax) {
-    const found = `found ${held.length + fetching.length} digests`;
-    throw new ThawError('ProtocolViolation', `${found} in a Hold request; expected at most ${heldDigestsMax}`);
+  const { holder, stored, fetching } = call.request;
+  if (stored.length + fetching.length > storedDigestsMax) {
+    const found = `found ${stored.length + fetching.length} digests`;
+    throw new ThawError('ProtocolViolation', `${found} in a Hold request; expected at most ${storedDigestsMax}`);
   }
   const known: string[] = [];
-  for (const digest of held) if (await store.has(digest)) known.push(digest);
-  holders.hold(resolvePeer(call, holder).holder, { held: known, fetching, now: monotonic() });
+  for (const digest of stored) if (await store.has(digest)) known.push(digest);
+  holders.hold(resolvePeer(call, holder).holder, { stored: known, fetching, now: monotonic() });
 }
 
 /** Resolves the address at which other trainers can reach a trainer. The host defaults to the source of the call. */

@@ -15,8 +15,8 @@ import { connectBroker } from './broker.ts';
 import { openEventStream } from './event-stream.ts';
 import { openJobKey } from './job-key.ts';
 
-const stateOf = (uid: string, reign: string) =>
-  initialState(aPlan(), { uid, runToken: 'c'.repeat(16), reign, term: 1 });
+const stateOf = (uid: string, coordinatorId: string) =>
+  initialState(aPlan(), { uid, runToken: 'c'.repeat(16), coordinatorId, term: 1 });
 const event = (sequence: number, term = 1) =>
   ({ id: `${term}.${sequence}`, sequence, at: 0, entry: { kind: 'jobCancelled', reason: 'x' } }) as const;
 
@@ -107,7 +107,7 @@ describe("the coordinator's data in the broker", () => {
     await key.take(stateOf('SILENT', 'a'));
     // The last write is seen at 1000, and the new coordinator starts its own at 4001.
     times.push(0, 1000, 3999, 4000, 4001, 9999);
-    const { term, reign } = await key.take(stateOf('SILENT', 'b'));
-    assert.deepEqual([term, reign, times], [2, 'b', [9999]]);
+    const { term, coordinatorId } = await key.take(stateOf('SILENT', 'b'));
+    assert.deepEqual([term, coordinatorId, times], [2, 'b', [9999]]);
   });
 });

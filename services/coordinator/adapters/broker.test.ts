@@ -6,7 +6,7 @@ import path from 'node:path';
 import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { NatsConnection, Status } from '@nats-io/transport-node';
-import { startCollectiveHost } from '@thaw/trainer/collective/host.ts';
+import { startCollectiveServer } from '@thaw/trainer/collective/server.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type NatsServer, natsServerFile, startNatsServer } from '../../../test/support/nats-server.ts';
@@ -66,7 +66,7 @@ it('rejects a broker whose max_payload is too small, and names the required size
   const trainer = { uid: '01TEST', runToken: 'ab'.repeat(8), incarnation: 'cd'.repeat(8), name: 'trainer-0' };
   const ignore = (): void => undefined;
   await assert.rejects(
-    startCollectiveHost([], { ...trainer, natsUrl: small, onWaiting: ignore, onRefused: ignore }),
+    startCollectiveServer([], { ...trainer, natsUrl: small, onWaiting: ignore, onRefused: ignore }),
     refused,
   );
   await (await connectTo(await withLimit(524_336))).close();

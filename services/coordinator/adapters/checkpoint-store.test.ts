@@ -27,10 +27,10 @@ async function store(step: number): Promise<RestorePoint> {
   const blobs = diskBlobStore(folder);
   const state = { digest: await blobs.put(`state of step ${step}`), bytes: 20 };
   const sums = { count: step, stepsSkipped: 0, learningRate: 0.1, totals: { loss: step } };
-  const schedule = scheduleOf(initialState(aPlan(), { uid: '01', runToken: 'a', reign: 'b', term: 1 }));
-  const snapshot: Checkpoint = { jobDigest: 'sha256:a', state, step, sums, schedule, pauseSeconds: 0, at: 5 };
-  const digest = await checkpointStore(blobs).keep(snapshot, seen);
-  return { digest, stage: 0, epoch: 0, step, states: statesIn(snapshot) };
+  const schedule = scheduleOf(initialState(aPlan(), { uid: '01', runToken: 'a', coordinatorId: 'b', term: 1 }));
+  const checkpoint: Checkpoint = { jobDigest: 'sha256:a', state, step, sums, schedule, pauseSeconds: 0, at: 5 };
+  const digest = await checkpointStore(blobs).keep(checkpoint, seen);
+  return { digest, stage: 0, epoch: 0, step, states: statesIn(checkpoint) };
 }
 
 const fileOf = (digest: string): string => path.join(folder, fileNameOf(digest));
@@ -38,26 +38,26 @@ const fileOf = (digest: string): string => path.join(folder, fileNameOf(digest))
 it('finds a stored checkpoint', async () => {
   const point = await store(7);
   const found = await findCheckpoint(diskBlobStore(folder), [point]);
-  assert.deepEqual([found.snapshot?.step, found.snapshot?.sums.totals.loss, found.badSamples], [7, 7, seen]);
+  assert.deepEqual([found.checkpoint?.step, found.checkpoint?.sums.totals.loss, found.badSamples], [7, 7, seen]);
   assert.deepEqual([found.restorePoints, found.damaged], [[point], []]);
   assert.deepEqual(
     Object.keys(found).sort(),
-    ['badSamples', 'damaged', 'restorePoints', 'snapshot'],
+    ['badSamples', 'checkpoint', 'damaged', 'restorePoints'],
     'nothing of the form of the file, which would spread into what is made of it',
   );
 });
 
 it('returns no checkpoint if none was stored', async () => {
-  assert.equal((await findCheckpoint(diskBlobStore(folder), [])).snapshot, null);
+  assert.equal((await findCheckpoint(diskBlobStore(folder), [])).checkpoint, null);
 });
 
 it('rejects a checkpoint whose state is missing', async () => {
   const point = await store(7);
   const blobs = diskBlobStore(folder);
-  const { snapshot } = await findCheckpoint(blobs, [point]);
-  assert.ok(snapshot);
-  await blobs.remover(snapshot.state.digest)();
-  await assert.rejects(checkpointStore(blobs).keep(snapshot, []), { code: 'BlobNotFound' });
+  const { checkpoint } = await findCheckpoint(blobs, [point]);
+  assert.ok(checkpoint);
+  await blobs.remover(checkpoint.state.digest)();
+  await assert.rejects(checkpointStore(blobs).keep(checkpoint, []), { code: 'BlobNotFound' });
 });
 
 for (const { what, damage, said } of [
@@ -81,7 +81,7 @@ for (const { what, damage, said } of [
     const [older, newest] = [await store(4), await store(9)];
     await damage(newest);
     const found = await findCheckpoint(diskBlobStore(folder), [newest, older]);
-    assert.deepEqual([found.snapshot?.step, found.restorePoints], [4, [older]]);
+    assert.deepEqual([found.checkpoint?.step, found.restorePoints], [4, [older]]);
     assert.match(found.damaged.join(), said);
     await assert.rejects(findCheckpoint(diskBlobStore(folder), [newest]), (error: Error) => {
       assert.match(error.message, /step 9 .*--overwrite/);
@@ -93,8 +93,8 @@ for (const { what, damage, said } of [
 it('rejects a file with another format or numerics version', () => {
   const file = { kind: 'thaw-snapshot', version: 1, numericsVersion: 0 };
   assert.throws(
-    () => decodeCheckpoint(JSON.stringify({ ...file, version: 3 }), 'it'),
-    /it: found thaw-snapshot version 3; expected thaw-snapshot version 1 or 2/,
+    () => decodeCheckpoint(JSON.stringify({ ...file, version: 4 }), 'it'),
+    /it: found thaw-snapshot version 4; expected thaw-snapshot version 1 to 3/,
   );
   assert.throws(() => decodeCheckpoint(JSON.stringify(file), 'it'), /it: .*numerics version 0\b/);
 });

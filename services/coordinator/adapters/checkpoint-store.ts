@@ -8,7 +8,7 @@ import type { CheckpointStore } from '../runtime/ports.ts';
 import type { BlobStore } from './blob-store.ts';
 
 export interface FoundCheckpoint {
-  readonly snapshot: Checkpoint | null;
+  readonly checkpoint: Checkpoint | null;
   readonly badSamples: SeenBadSamples;
   /** The restore point that is used, followed by older ones, which were not checked. */
   readonly restorePoints: readonly RestorePoint[];
@@ -18,9 +18,9 @@ export interface FoundCheckpoint {
 
 export function checkpointStore(blobs: BlobStore): CheckpointStore {
   return {
-    async keep(snapshot, badSamples) {
-      await blobs.verify(snapshot.state.digest);
-      return blobs.put(encodeCheckpoint(snapshot, badSamples));
+    async keep(checkpoint, badSamples) {
+      await blobs.verify(checkpoint.state.digest);
+      return blobs.put(encodeCheckpoint(checkpoint, badSamples));
     },
   };
 }
@@ -35,15 +35,15 @@ export async function findCheckpoint(blobs: BlobStore, points: readonly RestoreP
     try {
       for (const digest of point.states) await blobs.verify(digest);
       const text = new TextDecoder().decode(await blobs.read(point.digest));
-      const { snapshot, badSamples } = decodeCheckpoint(text, `the checkpoint at step ${point.step}`);
-      return { snapshot, badSamples, restorePoints: points.slice(i), damaged };
+      const { checkpoint, badSamples } = decodeCheckpoint(text, `the checkpoint at step ${point.step}`);
+      return { checkpoint, badSamples, restorePoints: points.slice(i), damaged };
     } catch (thrown) {
       const { code, message } = toThawError(thrown);
       if (code !== 'BlobCorrupt' && code !== 'BlobNotFound') throw thrown;
       damaged.push(`the checkpoint at step ${point.step} cannot be used: ${message}`);
     }
   }
-  if (points.length === 0) return { snapshot: null, badSamples: [], restorePoints: [], damaged };
+  if (points.length === 0) return { checkpoint: null, badSamples: [], restorePoints: [], damaged };
   throw new ThawError(
     'BlobCorrupt',
     `${damaged.join('; ')}. No other checkpoint exists; use --overwrite to restart (cached stages are reused)`,

@@ -7,7 +7,7 @@ import { errorStatus } from '@thaw/common/wire/server/error-status.ts';
 import { drained } from '@thaw/common/wire/server/send-chunks.ts';
 import { listObjects } from '@thaw/fetching/list-objects.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
-import type { FeaturePlace__Output } from '@thaw/proto/gen/thaw/v1/FeaturePlace.ts';
+import type { FeatureRequest__Output } from '@thaw/proto/gen/thaw/v1/FeatureRequest.ts';
 import type { FeaturesHandlers } from '@thaw/proto/gen/thaw/v1/Features.ts';
 
 const field = 'spec.trainers.cache.shared';
@@ -39,7 +39,7 @@ export function createFeatureService(bucket: BucketRoot | undefined): FeaturesHa
 
 async function presignedUrl(
   bucket: BucketRoot | undefined,
-  { level, name, isWritten }: FeaturePlace__Output,
+  { level, name, isWritten }: FeatureRequest__Output,
 ): Promise<string> {
   const root = requireBucket(bucket);
   if (!/^[0-9a-f]{64}\.pack$/.test(name)) throw unknown(`a file "${name}"`, `DIGEST${packEnding}`);

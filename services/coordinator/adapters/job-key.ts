@@ -78,8 +78,10 @@ export async function openJobKey(broker: NatsConnection, options: JobKeyOptions)
     async take(initial) {
       for (;;) {
         const incumbent = await waitUntilUnchanged(kv, monotonic, isAlone ? 0 : incumbentMilliseconds);
-        const { reign } = initial;
-        const state = incumbent ? { ...incumbent.state, reign, term: incumbent.state.term + 1, write: 1 } : initial;
+        const { coordinatorId } = initial;
+        const state = incumbent
+          ? { ...incumbent.state, coordinatorId, term: incumbent.state.term + 1, write: 1 }
+          : initial;
         revision = incumbent?.revision ?? 0;
         try {
           await write(state);
@@ -100,9 +102,12 @@ async function findOwnRevision(kv: KV, state: JobState, before: number): Promise
   const entry = await kv.get(key).catch(() => null);
   if (!isStored(entry) || entry.revision === before) return null;
   const found = decodeState(entry.value);
-  if (found.reign === state.reign) return found.write === state.write ? entry.revision : null;
-  const holder = `term ${found.term} of coordinator ${found.reign}`;
-  throw new ThawError('TermSuperseded', `${holder} holds the job; this is term ${state.term} of ${state.reign}`);
+  if (found.coordinatorId === state.coordinatorId) return found.write === state.write ? entry.revision : null;
+  const holder = `term ${found.term} of coordinator ${found.coordinatorId}`;
+  throw new ThawError(
+    'TermSuperseded',
+    `${holder} holds the job; this is term ${state.term} of ${state.coordinatorId}`,
+  );
 }
 
 /** The stored state, once it has not changed for `milliseconds`; null when there is none. */

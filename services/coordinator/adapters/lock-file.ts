@@ -16,7 +16,7 @@ const writeMilliseconds = 20;
 const takeAttemptsMax = 10;
 
 /** Owners of this process's locks. After a restart in a container, a dead owner may have had the same process id. */
-const held = new Set<string>();
+const locked = new Set<string>();
 
 /** Runs `work` under the lock. Throws OutputConflict if a running process holds it. */
 export function withLockFile<T>(file: string, work: () => Promise<T>): Promise<T> {
@@ -33,11 +33,11 @@ export function withLockFile<T>(file: string, work: () => Promise<T>): Promise<T
 /** Runs `work` with a unique owner string that identifies this process. */
 async function asOwner<T>(work: (owner: string) => Promise<T>): Promise<T> {
   const owner = [process.pid, randomBytes(8).toString('hex'), processIdentity(process.pid) ?? ''].join(' ').trim();
-  held.add(owner);
+  locked.add(owner);
   try {
     return await work(owner);
   } finally {
-    held.delete(owner);
+    locked.delete(owner);
   }
 }
 
@@ -102,7 +102,7 @@ async function ownerOf(file: string): Promise<string | null> {
 
 function isAlive(owner: string): boolean {
   const pid = Number.parseInt(owner, 10);
-  if (pid === process.pid) return held.has(owner);
+  if (pid === process.pid) return locked.has(owner);
   const identity = owner.split(' ').slice(2).join(' ');
   return Number.isInteger(pid) && isRunning(pid, identity || undefined);
 }

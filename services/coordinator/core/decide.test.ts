@@ -110,9 +110,9 @@ describe('an epoch', () => {
       restoreDigest: 'source',
       resetOptimizer: false,
       epochFirstStep: 1,
-      soFar: null,
-      snapshotMember: 0,
-      handOver: null,
+      priorSums: null,
+      checkpointMember: 0,
+      transfer: null,
       restoring: [],
     });
     play.reportAll();

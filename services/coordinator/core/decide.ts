@@ -4,14 +4,14 @@
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import { onBestStored } from './checkpoints/best-stored.ts';
-import { onCheckpointStored, onCheckpointTaken, openCheckpointPlan } from './checkpoints/checkpoints.ts';
+import { onCheckpointStored, onCheckpointTaken, requestCheckpoint } from './checkpoints/checkpoints.ts';
 import { isAllStored, onStop } from './checkpoints/stopping.ts';
 import { onTookOver } from './checkpoints/take-over.ts';
 import { cancel, failWith } from './membership/failing.ts';
 import { onExited, onFailure, onGoodbye, onHello, onLeaving, onLost, onReady, onScale } from './membership/members.ts';
 import { onSlowExchange } from './membership/slow-exchange.ts';
 import { reconcileMembers } from './pauses/regroup.ts';
-import { onResumed } from './pauses/resume.ts';
+import { onRestored } from './pauses/resume.ts';
 import { onSuspend, onTrainingStopped, onUnsuspend } from './pauses/suspending.ts';
 import { onReport } from './reports.ts';
 import { countBadSamples } from './stages/bad-samples.ts';
@@ -25,7 +25,7 @@ import { isTerminal, type JobState } from './state/state.ts';
 export function decide(state: JobState, event: CoreEvent, now: number): Decision {
   const decision = reconcileMembers(state, dispatch(state, event, now), now);
   // Blobs that a resumed job does not need were deleted before it started.
-  if (event.kind === 'resumed') return decision;
+  if (event.kind === 'restored') return decision;
   return { ...decision, effects: [...decision.effects, ...discards(state, decision.state)] };
 }
 
@@ -33,8 +33,8 @@ function dispatch(state: JobState, event: CoreEvent, now: number): Decision {
   switch (event.kind) {
     case 'started':
       return onStarted(state, now);
-    case 'resumed':
-      return onResumed(state, now, event);
+    case 'restored':
+      return onRestored(state, now, event);
     case 'tookOver':
       return onTookOver(state, now);
     case 'scale':
@@ -49,13 +49,13 @@ function dispatch(state: JobState, event: CoreEvent, now: number): Decision {
       return countBadSamples(state, now, event.samples);
     case 'stagesFound':
       return onStagesFound(state, now, event);
-    case 'snapshotDue':
-      return openCheckpointPlan(state);
-    case 'snapshotTaken':
+    case 'checkpointDue':
+      return requestCheckpoint(state);
+    case 'checkpointTaken':
       return onCheckpointTaken(state, now, event.from, event.taken);
     case 'bestStored':
       return onBestStored(state, now, event.stored);
-    case 'snapshotKept':
+    case 'checkpointStored':
       return followedBy(onCheckpointStored(state, now, event), (given) => onRestorePointAdvanced(state, given, now));
     case 'reached':
       return noEffects(event.step > state.reachedStep ? { ...state, reachedStep: event.step } : state);

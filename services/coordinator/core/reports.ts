@@ -69,7 +69,7 @@ export function onReport(state: JobState, now: number, from: string, report: Rep
   const index = generation?.members.findIndex(({ incarnation }) => incarnation === from) ?? -1;
   if (!current || index < 0) return { state, effects: [] };
   const { work } = directive;
-  if (work.kind === 'train' && report.handedOver) return onStateTransferred(state, work.train, from);
+  if (work.kind === 'train' && report.stateReceived) return onStateTransferred(state, work.train, from);
   const problem = reportProblem(state, work, index, report);
   if (problem) {
     const trainer = generation.members[index]?.name ?? from;
@@ -91,7 +91,7 @@ function withFeatureWork(state: JobState): JobState {
 function reportProblem(state: JobState, work: Work, member: number, report: Report__Output): string | null {
   switch (work.kind) {
     case 'train':
-      if (report.halted && state.openPlan?.kind === 'halt') return null;
+      if (report.halted && state.syncPoint?.kind === 'halt') return null;
       if (!report.trained) return `reported ${report.result}; expected trained`;
       if (!report.trained.sums) return 'reported the end of an epoch without its sums';
       if (report.trained.appliedStep === work.train.lastStep) return null;
@@ -114,7 +114,7 @@ function reportProblem(state: JobState, work: Work, member: number, report: Repo
     case 'storeHalted':
       if (!report.stored) return `reported ${report.result}; expected stored`;
       return member === work.member && report.stored.digest === '' ? 'stored no state when asked to' : null;
-    case 'rank':
+    case 'rankBlocks':
       return report.ranked ? normsProblem(report.ranked) : `reported ${report.result}; expected ranked`;
     case 'finish':
       return null;
@@ -149,7 +149,7 @@ function onAllReported(state: JobState, now: number, work: Work, results: readon
         : onEvaluated(state, now, results);
     case 'store':
       return onStored(state, now, work, results[work.member] as Result);
-    case 'rank':
+    case 'rankBlocks':
       return onRanked(state, now, results);
     case 'finish':
       return { state, effects: [] };
@@ -258,12 +258,15 @@ function summed(results: readonly Result[]): EvaluationSums {
 
 function onPreviousTaskEvaluated(state: JobState, now: number, results: readonly Result[]): Decision {
   const found = measured(state, 'retention', results) as ClassifierMetrics;
-  const { oldTask } = state;
-  if (!oldTask)
-    return measureSource(record({ ...state, oldTask: found }, now, { kind: 'oldTaskMeasured', oldTask: found }), now);
+  const { previousTask } = state;
+  if (!previousTask)
+    return measureSource(
+      record({ ...state, previousTask: found }, now, { kind: 'oldTaskMeasured', oldTask: found }),
+      now,
+    );
   const { epochs } = currentStage(state);
   const last = epochs.at(-1) as EpochRecord;
-  const retention = retentionOf(oldTask, found);
+  const retention = retentionOf(previousTask, found);
   return onMeasured(withStage(state, { epochs: [...epochs.slice(0, -1), { ...last, retention }] }), now);
 }
 
@@ -299,13 +302,14 @@ function onStored(state: JobState, now: number, work: Extract<Work, { kind: 'sto
   const { digest, bytes } = result.stored ?? { digest: '', bytes: 0 };
   const { stage, epoch } = state.cursor;
   const stored: StoredState = { digest: digest as Digest, bytes, epoch };
-  if (state.stages.length === 0) return enterNextStage({ ...state, held: { ...stored, epoch: sourceEpoch } }, now);
+  if (state.stages.length === 0)
+    return enterNextStage({ ...state, latestState: { ...stored, epoch: sourceEpoch } }, now);
   const best = unstoredBestEpoch(state) === epoch;
-  const { storesAfterTest, ...held } = { ...withStoredBest(state, stored), held: stored };
+  const { storesAfterTest, ...latestState } = { ...withStoredBest(state, stored), latestState: stored };
   // The report of an earlier best epoch was lost with a connection. A new directive makes its member repeat it.
-  if (unstoredBestEpoch(held) !== null) return issueDirective(state, work);
-  const isLogged = state.held?.epoch === epoch;
-  const noted = isLogged ? held : record(held, now, { kind: 'stateStored', stage, ...stored, best });
+  if (unstoredBestEpoch(latestState) !== null) return issueDirective(state, work);
+  const isLogged = state.latestState?.epoch === epoch;
+  const noted = isLogged ? latestState : record(latestState, now, { kind: 'stateStored', stage, ...stored, best });
   if (!storesAfterTest) return continueAfterEpoch(noted, now);
   return followedBy({ state: noted, effects: cacheStage(noted) }, exportResult);
 }

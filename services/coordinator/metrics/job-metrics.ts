@@ -85,12 +85,12 @@ function checkpointMetrics(registry: Registry, coordinator: Coordinator): void {
     return state().resumed.stepsRedone;
   });
   counter('thaw_coordinator_snapshots_stored_total', 'Checkpoints saved by this process.', () => {
-    return coordinator.snapshotsStored;
+    return coordinator.checkpointsStored;
   });
   gauge(
     'thaw_coordinator_snapshot_age_seconds',
     'Time since the last checkpoint or the coordinator start. Absent unless the job is training or evaluating.',
-    () => (['Training', 'Evaluating', 'Storing'].includes(state().phase) ? coordinator.snapshotAgeSeconds : null),
+    () => (['Training', 'Evaluating', 'Storing'].includes(state().phase) ? coordinator.checkpointAgeSeconds : null),
   );
   gauge(
     'thaw_coordinator_snapshot_interval_seconds',

@@ -36,8 +36,8 @@ function metricsOf(play: JobDriver, given: object = {}) {
     status: () => ({ progress }),
     metrics: () => ({ train: { loss: 0.5 }, validation: { loss: 0.25, accuracy: 0.75 }, test: {}, retention: {} }),
     ...{
-      snapshotsStored: 3,
-      snapshotAgeSeconds: 4,
+      checkpointsStored: 3,
+      checkpointAgeSeconds: 4,
       inboxDepth: 5,
       directivesResent: 6,
       stateWrites: 7,

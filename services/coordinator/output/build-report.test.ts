@@ -67,7 +67,7 @@ test('retention is reported for the exported epoch', () => {
   const { state, now } = new JobDriver(plan).gather(2).runToEnd([6, 8, 5]);
   const { test: tested, oldTask } = buildReport(state, { ...facts, endedAt: now });
   assert.deepEqual([tested.epoch, oldTask?.after?.accuracy], [1, 0.8]);
-  assert.deepEqual([oldTask?.before, oldTask?.maxDrop, oldTask?.onExceed], [state.oldTask, null, 'stop']);
+  assert.deepEqual([oldTask?.before, oldTask?.maxDrop, oldTask?.onExceed], [state.previousTask, null, 'stop']);
 });
 
 test('a calibrated run has the cross-entropy of the test before and after, and a resumed one what that cost', () => {

@@ -99,11 +99,11 @@ function resumesOf({ resumed: { times, stepsRedone } }: JobState): Pick<Report, 
   return times > 0 ? { resumes: { times, stepsRedone } } : {};
 }
 
-function previousTaskReport({ oldTask, plan, stages, test }: JobState): { readonly oldTask?: PreviousTaskReport } {
-  if (!oldTask || !plan.retention) return {};
+function previousTaskReport({ previousTask, plan, stages, test }: JobState): { readonly oldTask?: PreviousTaskReport } {
+  if (!previousTask || !plan.retention) return {};
   const tested = stages.flatMap(({ epochs }) => epochs).find(({ epoch }) => epoch === test?.epoch);
   const { maxDrop, onExceed } = plan.retention;
-  return { oldTask: { before: oldTask, after: tested?.retention ?? null, maxDrop, onExceed } };
+  return { oldTask: { before: previousTask, after: tested?.retention ?? null, maxDrop, onExceed } };
 }
 
 function stageReport({ plan }: JobState, stage: StageRecord): StageReport {

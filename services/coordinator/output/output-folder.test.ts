@@ -37,7 +37,7 @@ it('refuses one that holds another job, unless it may be overwritten', async () 
 it('reports a changed job file as such', async () => {
   await claimOutput(out, claim);
   await assert.rejects(claimOutput(out, { ...claim, jobDigest: 'sha256:b' }), {
-    data: { out, held: 'sha256:a', wanted: 'sha256:b' },
+    data: { out, found: 'sha256:a', wanted: 'sha256:b' },
     message: /"digits" .*job file.*\(sha256:a, now sha256:b\).*--out/,
   });
 });

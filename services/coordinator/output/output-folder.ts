@@ -192,7 +192,7 @@ function refuseRunning(out: string, mark: JobMarker): void {
 }
 
 async function refuseConflict(out: string, existingMarker: JobMarker, claim: ClaimOptions): Promise<void> {
-  const data = { held: existingMarker.jobDigest, wanted: claim.jobDigest };
+  const data = { found: existingMarker.jobDigest, wanted: claim.jobDigest };
   refuseRunning(out, existingMarker);
   if (claim.overwrite) return;
   if (existingMarker.jobDigest !== claim.jobDigest) {

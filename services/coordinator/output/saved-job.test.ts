@@ -68,7 +68,7 @@ for (const { what, now, message } of [
   },
 ] as const) {
   it(`refuses a job by the name of what has changed: ${what}`, async () => {
-    const data = { held: prepared.jobDigest, wanted: otherDigest.jobDigest };
+    const data = { found: prepared.jobDigest, wanted: otherDigest.jobDigest };
     await assert.rejects(against(now as PreparedJob), { code: 'OutputConflict', message, data });
   });
 }

@@ -67,7 +67,7 @@ export function requireSameJob(saved: SavedJob, { job, jobDigest, modelDigest, m
   if (jobDigest === saved.jobDigest) return;
   const refuse = (message: string): never => {
     throw new ThawError('OutputConflict', `${message}; a run can be resumed only with its original job`, {
-      data: { held: saved.jobDigest, wanted: jobDigest },
+      data: { found: saved.jobDigest, wanted: jobDigest },
     });
   };
   const changed = firstDifference(digestedFields(saved.resolved), digestedFields(job));

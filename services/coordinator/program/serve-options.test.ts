@@ -39,12 +39,12 @@ const noChoices = {
 test('the environment is passed on, with the text of the job file and no choices', async (context) => {
   const { at, least, optionsWith } = await aCoordinator(context);
   const { jobFile, logFile, logLevel, certificates, ...passed } = readEnvironment(least);
-  const { runToken, reign, ...options } = await optionsWith();
+  const { runToken, coordinatorId, ...options } = await optionsWith();
   const values = Object.fromEntries(Object.entries(options).filter(([, value]) => typeof value !== 'function'));
   const { brokerMilliseconds, ...choices } = noChoices;
   const given = { jobText: 'a', fileName: 'jobs/a.yaml', baseDir: at('here/jobs') };
   assert.deepEqual(values, { ...passed, ...choices, secured: null, given });
-  assert.match(`${runToken} ${reign}`, /^([\da-f]{16}) (?!\1)[\da-f]{16}$/);
+  assert.match(`${runToken} ${coordinatorId}`, /^([\da-f]{16}) (?!\1)[\da-f]{16}$/);
   assert.match(options.newUid(), /^[\dA-Z]{26}$/);
 });
 

@@ -53,7 +53,7 @@ export async function serveOptions(nodeProcess: NodeJS.Process, found: Environme
     ...(isReplaced && { brokerMilliseconds: podMilliseconds, dismissed: new Promise<void>(() => undefined) }),
     newUid: () => uid ?? ulid(),
     runToken: randomBytes(8).toString('hex'),
-    reign: randomBytes(8).toString('hex'),
+    coordinatorId: randomBytes(8).toString('hex'),
     fetching: (what) => notifyLauncher(nodeProcess, { fetching: what }),
     cutting: (how) => notifyLauncher(nodeProcess, { cutting: how }),
     warn: (message) => notifyLauncher(nodeProcess, { warning: message }),

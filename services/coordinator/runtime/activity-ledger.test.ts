@@ -14,23 +14,23 @@ const aLedger = () => activityLedger({ members: [] }, 1000);
 
 it('an activity takes the mean time of the members, and the rest of the wall time is start-up', () => {
   const ledger = aLedger();
-  ledger.heard(state, first, { steps: 2 });
-  ledger.heard(state, first, { steps: 6, exchange: 1, startup: 50 });
-  ledger.heard(state, second, { steps: 4, exchange: 3 });
+  ledger.observe(state, first, { steps: 2 });
+  ledger.observe(state, first, { steps: 6, exchange: 1, startup: 50 });
+  ledger.observe(state, second, { steps: 4, exchange: 3 });
   assert.deepEqual(ledger.advance(state, 11_000), only({ steps: 5, exchange: 2, startup: 3 }));
 });
 
 it('totals that arrive out of order or are not numbers count nothing twice', () => {
   const ledger = aLedger();
-  for (const steps of [6, 2, Number.NaN, 8]) ledger.heard(state, first, { steps });
+  for (const steps of [6, 2, Number.NaN, 8]) ledger.observe(state, first, { steps });
   assert.equal(ledger.advance(state, 11_000).steps, 4);
 });
 
 it("a trainer's time counts only while it is a member", () => {
   const ledger = aLedger();
-  ledger.heard(state, stranger, { features: 4 });
-  ledger.heard({ generation: null }, first, { features: 4 });
-  ledger.heard(state, first, { features: 6 });
+  ledger.observe(state, stranger, { features: 4 });
+  ledger.observe({ generation: null }, first, { features: 4 });
+  ledger.observe(state, first, { features: 6 });
   assert.equal(ledger.advance(state, 11_000).features, 1);
 });
 
@@ -44,14 +44,14 @@ it('the export counts, and a suspension or the time after the end does not', () 
 
 it('start-up is never negative, and the totals match the wall time again once it has caught up', () => {
   const ledger = aLedger();
-  ledger.heard(state, first, { steps: 6 });
+  ledger.observe(state, first, { steps: 6 });
   assert.deepEqual(ledger.advance(state, 2000), only({ steps: 3 }));
   assert.deepEqual(ledger.advance(state, 5000), only({ steps: 3, startup: 1 }));
 });
 
 it("the next coordinator continues the totals, without counting its members' earlier time again", () => {
   const ledger = activityLedger({ ...state, activitySeconds: only({ steps: 100, startup: 5 }) }, 0);
-  for (const steps of [100, 104]) ledger.heard(state, first, { steps });
+  for (const steps of [100, 104]) ledger.observe(state, first, { steps });
   assert.deepEqual(ledger.advance(state, 3000), only({ steps: 102, startup: 6 }));
 });
 

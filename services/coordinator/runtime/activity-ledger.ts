@@ -6,7 +6,7 @@ import { isTerminal, type JobState } from '../core/state/state.ts';
 
 export interface ActivityLedger {
   /** `seconds` are the trainer's totals since its process started. */
-  heard(state: Pick<JobState, 'generation'>, from: string, seconds: Readonly<Record<string, number>>): void;
+  observe(state: Pick<JobState, 'generation'>, from: string, seconds: Readonly<Record<string, number>>): void;
   /** Returns the totals up to now. `state` is the job's state since the last call. */
   advance(state: Pick<JobState, 'phase'>, now: number): ActivitySeconds;
 }
@@ -23,7 +23,7 @@ export function activityLedger(
   let total = sumOf(seconds);
   let advancedAt = startedAt;
   return {
-    heard({ generation }, from, totals) {
+    observe({ generation }, from, totals) {
       const before = reported.get(from);
       // A heartbeat can overtake a report, or catch the trainer's clock between two activities.
       const now = activitySecondsOf((activity) => Math.max(before?.[activity] ?? 0, totals[activity] || 0));

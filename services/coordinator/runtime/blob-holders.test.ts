@@ -15,12 +15,12 @@ interface Ask {
   readonly isLocal?: boolean;
 }
 
-function locate(holders: BlobHolders, asker: Holder, { failed = [], now = 0, isLocal = true }: Ask = {}): string {
-  return holders.locate(digest, asker, { failed, now, isLocal })?.name ?? 'coordinator';
+function locate(holders: BlobHolders, caller: Holder, { failed = [], now = 0, isLocal = true }: Ask = {}): string {
+  return holders.locate(digest, caller, { failed, now, isLocal })?.name ?? 'coordinator';
 }
 
 function holds(holders: BlobHolders, holder: Holder, now = 0): void {
-  holders.hold(holder, { held: [digest], fetching: [], now });
+  holders.hold(holder, { stored: [digest], fetching: [], now });
 }
 
 it('makes a chain of those who start at once, and spreads those who come later over all that have it', () => {
@@ -51,14 +51,14 @@ it('never returns a peer that failed, expired or is unreachable', () => {
 
 it('does not use a downloading peer whose source is unknown after a restart', () => {
   const holders = createBlobHolders();
-  holders.hold(trainer(1), { held: [], fetching: [digest], now: 0 });
+  holders.hold(trainer(1), { stored: [], fetching: [digest], now: 0 });
   assert.equal(locate(holders, trainer(2)), 'coordinator');
 });
 
 it('keeps a downloading peer for as long as it refreshes its entry', () => {
   const holders = createBlobHolders();
   locate(holders, trainer(1));
-  holders.hold(trainer(1), { held: [], fetching: [digest], now: holdMilliseconds });
+  holders.hold(trainer(1), { stored: [], fetching: [digest], now: holdMilliseconds });
   assert.equal(locate(holders, trainer(2), { now: holdMilliseconds + 1 }), 'trainer-1');
 });
 
@@ -85,7 +85,7 @@ it('never creates a cycle', () => {
           holds(holders, self, now);
           sources.delete(self.name);
         } else if (what === 'fetching') {
-          holders.hold(self, { held: [], fetching: [digest], now });
+          holders.hold(self, { stored: [], fetching: [digest], now });
         } else {
           sources.set(self.name, locate(holders, self, { failed: failed.map((index) => `i${index}`), now }));
         }
@@ -111,7 +111,7 @@ it('gives a trainer at most two at once', () => {
 
 it('prefers one that has the whole blob to one that still fetches it, and nobody who has another blob', () => {
   const holders = createBlobHolders();
-  holders.hold(trainer(9), { held: ['sha256:2'], fetching: [], now: 0 });
+  holders.hold(trainer(9), { stored: ['sha256:2'], fetching: [], now: 0 });
   assert.equal(locate(holders, trainer(1)), 'coordinator');
   holds(holders, trainer(2));
   assert.equal(locate(holders, trainer(3)), 'trainer-2');
@@ -127,9 +127,9 @@ it('keeps the slot of a trainer that asks again', () => {
 it('forgets one that has stopped fetching, and one that had the blob and fetches it again', () => {
   const [stopped, anew] = [createBlobHolders(), createBlobHolders()];
   locate(stopped, trainer(1));
-  stopped.hold(trainer(1), { held: [], fetching: [digest], now: 0 });
+  stopped.hold(trainer(1), { stored: [], fetching: [digest], now: 0 });
   holds(anew, trainer(1));
-  anew.hold(trainer(1), { held: [], fetching: [digest], now: holdMilliseconds });
+  anew.hold(trainer(1), { stored: [], fetching: [digest], now: holdMilliseconds });
   for (const holders of [stopped, anew])
     assert.equal(locate(holders, trainer(2), { now: holdMilliseconds + 1 }), 'coordinator');
 });

@@ -13,7 +13,7 @@ export interface Holder {
 
 export interface BlobHolders {
   /** Returns the peer to download a blob from, or null for the coordinator. The caller then counts as a holder too. */
-  locate(digest: string, asker: Holder, query: LocateQuery): Holder | null;
+  locate(digest: string, caller: Holder, query: LocateQuery): Holder | null;
   /** Records which blobs a trainer has or is downloading, and renews its entries. */
   hold(holder: Holder, report: HoldReport): void;
 }
@@ -29,7 +29,7 @@ export interface LocateQuery {
 
 export interface HoldReport {
   /** Digests of the blobs that the trainer has in full. */
-  readonly held: readonly string[];
+  readonly stored: readonly string[];
   readonly fetching: readonly string[];
   readonly now: number;
 }
@@ -67,17 +67,17 @@ export function createBlobHolders(): BlobHolders {
     if (entries.has(incarnation) || entries.size < holdersMax) entries.set(incarnation, entry);
   };
   return {
-    locate(digest, asker, { failed, now, isLocal }) {
+    locate(digest, caller, { failed, now, isLocal }) {
       const entries = entriesOf(digest, now);
       const usable = [...entries.values()].filter(
         ({ holder }) => !failed.includes(holder.incarnation) && (isLocal || !holder.isLoopback),
       );
-      const source = choose(entries, usable, asker.incarnation);
-      put(entries, { holder: asker, isComplete: false, source: source?.incarnation ?? null, reportedAt: now });
+      const source = choose(entries, usable, caller.incarnation);
+      put(entries, { holder: caller, isComplete: false, source: source?.incarnation ?? null, reportedAt: now });
       return source;
     },
-    hold(holder, { held, fetching, now }) {
-      for (const digest of held)
+    hold(holder, { stored, fetching, now }) {
+      for (const digest of stored)
         put(entriesOf(digest, now), { holder, isComplete: true, source: null, reportedAt: now });
       // An untracked trainer's source is unknown, so it serves no peer until it calls `locate`.
       for (const digest of fetching) {
@@ -90,23 +90,23 @@ export function createBlobHolders(): BlobHolders {
 }
 
 /** Chooses the holder with the fewest children; among those, one that has the whole blob; among those, the first. */
-function choose(entries: Entries, usable: readonly Entry[], asker: string): Holder | null {
+function choose(entries: Entries, usable: readonly Entry[], caller: string): Holder | null {
   const children = new Map<string, number>();
   for (const [incarnation, { source }] of entries) {
-    if (source !== null && incarnation !== asker) children.set(source, (children.get(source) ?? 0) + 1);
+    if (source !== null && incarnation !== caller) children.set(source, (children.get(source) ?? 0) + 1);
   }
   const childrenOf = ({ holder }: Entry): number => children.get(holder.incarnation) ?? 0;
   const [chosen] = usable
-    .filter((entry) => childrenOf(entry) < childrenMax && !dependsOn(entries, entry, asker))
+    .filter((entry) => childrenOf(entry) < childrenMax && !dependsOn(entries, entry, caller))
     .sort((a, b) => childrenOf(a) - childrenOf(b) || Number(b.isComplete) - Number(a.isComplete));
   return chosen?.holder ?? null;
 }
 
 /** Whether an entry is the asking trainer's own, or fetches from it, directly or through others. */
-function dependsOn(entries: Entries, entry: Entry, asker: string): boolean {
+function dependsOn(entries: Entries, entry: Entry, caller: string): boolean {
   let at: string | null = entry.holder.incarnation;
   while (at !== null) {
-    if (at === asker) return true;
+    if (at === caller) return true;
     at = entries.get(at)?.source ?? null;
   }
   return false;

@@ -47,13 +47,13 @@ it('training continues after the stages and epochs that are found by their keys,
 it('a checkpoint is stored with the unreadable samples', async () => {
   const { state } = training(1);
   const kept: unknown[] = [];
-  const keep: CoordinatorPorts['snapshots']['keep'] = async ({ step }, badSamples) =>
+  const keep: CoordinatorPorts['checkpoints']['keep'] = async ({ step }, badSamples) =>
     `sha256:${kept.push([step, badSamples])}`;
-  const { coordinator } = aWorld(state, { snapshots: { keep } });
+  const { coordinator } = aWorld(state, { checkpoints: { keep } });
   await afterMessages(
     coordinator,
     { badSamples: { samples: [bad('a')] } },
-    { snapshotTaken: aCheckpointReport(state, { step: 2, member: 0 }) },
+    { checkpointTaken: aCheckpointReport(state, { step: 2, member: 0 }) },
   );
   assert.deepEqual(kept, [[2, [bad('a')]]]);
 });

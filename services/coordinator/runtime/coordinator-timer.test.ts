@@ -52,7 +52,7 @@ it('a directive is sent again every second to who has not acknowledged it, and n
     journal.filter((line) => line.includes(' to ')),
     ['directive to 1', 'directive to 1'],
   );
-  assert.deepEqual([coordinator.directivesResent, coordinator.snapshotAgeSeconds], [2, 2.5]);
+  assert.deepEqual([coordinator.directivesResent, coordinator.checkpointAgeSeconds], [2, 2.5]);
 });
 
 it('the state is written every second, with the newest step of any heartbeat', async (context) => {
@@ -132,12 +132,12 @@ it('the time until the next checkpoint counts from the last one, even if nobody 
   const { coordinator, pass, says } = await takenOver(context, aPlan({ snapshotSeconds: 1 }));
   await pass(500);
   for (const member of [0, 1])
-    says(member, { snapshotTaken: aCheckpointReport(coordinator.state, { step: 2, member }) });
+    says(member, { checkpointTaken: aCheckpointReport(coordinator.state, { step: 2, member }) });
   await settled();
   await pass(750);
-  assert.equal(coordinator.state.plansIssued, 0);
+  assert.equal(coordinator.state.syncPointsIssued, 0);
   await pass(250);
-  assert.equal(coordinator.state.openPlan?.kind, 'snapshot');
+  assert.equal(coordinator.state.syncPoint?.kind, 'checkpoint');
 });
 
 it('the status advises on the number of trainers by their heartbeats', async (context) => {

@@ -104,12 +104,12 @@ describe('a turn', () => {
 
   it('resumes a stopped job before any other event, even a signal', async () => {
     const { state } = new JobDriver(aPlan()).gather(2);
-    const nothing = { snapshot: null, restorePoints: [], badSamples: [], damaged: [] };
+    const nothing = { checkpoint: null, restorePoints: [], badSamples: [], damaged: [] };
     const firstEvent: FirstEvent = {
-      kind: 'resumed',
+      kind: 'restored',
       plan: state.plan,
       runToken: 'a'.repeat(16),
-      isSameReign: false,
+      isSameProcess: false,
       ...nothing,
     };
     const { coordinator, journal } = aWorld({ ...state, outbox: [] }, {}, firstEvent);
@@ -163,9 +163,13 @@ describe('a job without a broker', () => {
     const play = new JobDriver(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
     const kept = (step: number): CoreEvent => {
       const taken = aCheckpointReport(play.state, { step, member: 0 });
-      const [keep] = play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
-      assert.ok(keep?.kind === 'keepSnapshot');
-      return { kind: 'snapshotKept', digest: `sha256:${String(step).padStart(64, '0')}`, snapshot: keep.snapshot };
+      const [keep] = play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });
+      assert.ok(keep?.kind === 'storeCheckpoint');
+      return {
+        kind: 'checkpointStored',
+        digest: `sha256:${String(step).padStart(64, '0')}`,
+        checkpoint: keep.checkpoint,
+      };
     };
     for (const step of [10, 20]) play.dispatch(kept(step));
     const late = [30, 40].map(kept);
@@ -271,34 +275,34 @@ describe('checkpoints', () => {
   afterEach(() => mock.timers.reset());
 
   /** A job of one trainer that trains a long epoch, two seconds after its coordinator came. */
-  async function aLongEpoch(keep: CoordinatorPorts['snapshots']['keep'], changes: Partial<CoordinatorPorts> = {}) {
+  async function aLongEpoch(keep: CoordinatorPorts['checkpoints']['keep'], changes: Partial<CoordinatorPorts> = {}) {
     mock.timers.enable({ apis: ['setInterval'] });
     let now = 0;
     const clock = { monotonic: () => now, wall: () => 5_000_000 + now };
     const plan = aPlan({ replicas: 1, snapshotSeconds: 2, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] });
     const world = aWorld(
       { ...new JobDriver(plan).gather(1).state, outbox: [] },
-      { clock, snapshots: { keep }, ...changes },
+      { clock, checkpoints: { keep }, ...changes },
     );
     const run = world.coordinator.run();
     // The test looks at a rejection later, which would end the process if nobody handled it here.
     run.catch(() => undefined);
     for (; now < 2000; now += 250) mock.timers.tick(250);
-    assert.ok(!world.journal.some((line) => line.startsWith('plan')));
+    assert.ok(!world.journal.some((line) => line.startsWith('syncPoint')));
     mock.timers.tick(250);
     await settled();
-    const taken = aCheckpointReport(world.coordinator.state, { step: 40, member: 0, plan: 1 });
-    world.coordinator.post({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
+    const taken = aCheckpointReport(world.coordinator.state, { step: 40, member: 0, syncPoint: 1 });
+    world.coordinator.post({ kind: 'checkpointTaken', from: incarnationOf(0), taken });
     await settled();
     return { ...world, run };
   }
 
-  it('are asked for as often as the job reports, by a plan that is stored first; then the restore point moves', async () => {
+  it('are asked for as often as the job reports, by a sync point that is stored first; then the restore point moves', async () => {
     const { coordinator, journal, saved, run } = await aLongEpoch(async () => `sha256:${'5'.repeat(64)}`);
-    const asked = journal.indexOf('plan 1 to 0');
+    const asked = journal.indexOf('syncPoint 1 to 0');
     assert.ok(asked > 0, journal.join(', '));
-    assert.deepEqual([coordinator.snapshotsStored, coordinator.snapshotAgeSeconds], [1, 0]);
-    assert.equal(saved.find(({ openPlan }) => openPlan?.number === 1)?.restorePoints.length, 0);
+    assert.deepEqual([coordinator.checkpointsStored, coordinator.checkpointAgeSeconds], [1, 0]);
+    assert.equal(saved.find(({ syncPoint }) => syncPoint?.number === 1)?.restorePoints.length, 0);
     assert.deepEqual(
       saved.at(-1)?.restorePoints.map(({ step }) => step),
       [40],
@@ -346,15 +350,15 @@ describe('training progress', () => {
   it('is resumed only when the checkpoint that is being written counts', async () => {
     const play = new JobDriver(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
     const taken = aCheckpointReport(play.state, { step: 10, member: 0 });
-    const [keep] = play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
-    assert.ok(keep?.kind === 'keepSnapshot');
+    const [keep] = play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });
+    assert.ok(keep?.kind === 'storeCheckpoint');
     const takeUp = ({ restorePoints }: JobState) =>
       Promise.reject(new ThawError('StorageFailed', `asked for [${restorePoints.map(({ step }) => step)}]`));
     const { coordinator } = aWorld({ ...play.state, outbox: [] }, { loadCheckpoint: takeUp });
     const run = coordinator.run();
     coordinator.post({ kind: 'exited', name: 'trainer-0', pid: 100, reason: 'killed' });
     await settled();
-    coordinator.post({ kind: 'snapshotKept', digest: `sha256:${'5'.repeat(64)}`, snapshot: keep.snapshot });
+    coordinator.post({ kind: 'checkpointStored', digest: `sha256:${'5'.repeat(64)}`, checkpoint: keep.checkpoint });
     assert.equal((await run).failure?.message, 'asked for [10]');
   });
 });

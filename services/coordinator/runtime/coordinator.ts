@@ -34,7 +34,7 @@ import { scaleAdvisor } from './scale-advisor.ts';
 import { createSeenSamples } from './seen-samples.ts';
 
 /** The event with which the loop starts. */
-export type FirstEvent = Extract<CoreEvent, { readonly kind: 'started' | 'resumed' | 'tookOver' }>;
+export type FirstEvent = Extract<CoreEvent, { readonly kind: 'started' | 'restored' | 'tookOver' }>;
 
 /** Data inherited from an earlier coordinator process of this job. */
 export interface Inherited {
@@ -83,7 +83,7 @@ export class Coordinator {
   #housekeeping: Promise<void> = Promise.resolve();
   stateWrites = 0;
   stateWriteSeconds = 0;
-  snapshotsStored = 0;
+  checkpointsStored = 0;
 
   /** `taken` is the job state that this process claimed from the state store. */
   constructor(
@@ -104,7 +104,7 @@ export class Coordinator {
     const handlers: PublisherHandlers = {
       published: ({ sequence, entry }) => {
         ports.log.info(entry, entry.kind);
-        this.#departures.heard(entry);
+        this.#departures.observe(entry);
         this.post({ kind: 'published', sequence });
       },
       failed: ({ code, message }) => this.post({ kind: 'broken', code, message }),
@@ -144,10 +144,10 @@ export class Coordinator {
   }
 
   message(from: string, message: TrainerMessage__Output): void {
-    this.#liveness.heard(from, this.#ports.clock.monotonic(), message.heartbeat);
-    if (message.heartbeat) this.#heartbeats.heard(from, message.heartbeat);
+    this.#liveness.observe(from, this.#ports.clock.monotonic(), message.heartbeat);
+    if (message.heartbeat) this.#heartbeats.observe(from, message.heartbeat);
     const { activitySeconds } = message.heartbeat ?? message.report ?? {};
-    if (activitySeconds) this.#activities.heard(this.#state, from, activitySeconds);
+    if (activitySeconds) this.#activities.observe(this.#state, from, activitySeconds);
     if (message.ack) this.#directives.acknowledged(from, message.ack.revision);
     const event = coreEvent(from, message, this.#seenSamples.firstSeen);
     if (event) this.post(event);
@@ -229,7 +229,7 @@ export class Coordinator {
   }
 
   /** Seconds since the last checkpoint was stored, or this process started. */
-  get snapshotAgeSeconds(): number {
+  get checkpointAgeSeconds(): number {
     return (this.#ports.clock.monotonic() - this.#checkpointStoredAt) / 1000;
   }
 
@@ -326,11 +326,11 @@ export class Coordinator {
       case 'direct':
         for (const to of effect.to) this.#directives.send(this.#state, to);
         return;
-      case 'plan':
-        for (const to of effect.to) this.#directives.sendPlan(this.#state, to);
+      case 'syncPoint':
+        for (const to of effect.to) this.#directives.sendSyncPoint(this.#state, to);
         return;
-      case 'keepSnapshot':
-        void this.#storeCheckpoint(effect.snapshot);
+      case 'storeCheckpoint':
+        void this.#storeCheckpoint(effect.checkpoint);
         return;
       case 'export':
         // If the same turn has also ended the job, nothing is written any more.
@@ -369,7 +369,7 @@ export class Coordinator {
       const { plan, runToken } = this.#state;
       const taken = await this.#ports.loadCheckpoint(this.#state);
       const badSamples = this.#seenSamples.all();
-      this.post({ kind: 'resumed', plan, runToken, isSameReign: true, ...taken, badSamples });
+      this.post({ kind: 'restored', plan, runToken, isSameProcess: true, ...taken, badSamples });
     } catch (thrown) {
       const { code, message } = toThawError(thrown);
       this.post({ kind: 'broken', code, message });
@@ -391,13 +391,13 @@ export class Coordinator {
     this.#housekeeping = this.#housekeeping.then(() => this.#ports.stages.keep(result, badSamples));
   }
 
-  async #storeCheckpoint(snapshot: Checkpoint): Promise<void> {
+  async #storeCheckpoint(checkpoint: Checkpoint): Promise<void> {
     this.#checkpointAt = this.#ports.clock.monotonic();
     try {
-      const digest = await this.#ports.snapshots.keep(snapshot, this.#seenSamples.all());
-      this.snapshotsStored += 1;
+      const digest = await this.#ports.checkpoints.keep(checkpoint, this.#seenSamples.all());
+      this.checkpointsStored += 1;
       this.#checkpointStoredAt = this.#ports.clock.monotonic();
-      this.post({ kind: 'snapshotKept', digest, snapshot });
+      this.post({ kind: 'checkpointStored', digest, checkpoint });
     } catch (thrown) {
       const { code, message } = toThawError(thrown);
       this.post({ kind: 'broken', code, message });
@@ -469,7 +469,7 @@ export class Coordinator {
   #checkpointDue(now: number): void {
     if (this.#state.directive?.work.kind !== 'train') return;
     this.#checkpointAt = now;
-    this.post({ kind: 'snapshotDue' });
+    this.post({ kind: 'checkpointDue' });
   }
 
   /** Waits briefly for the trainers to disconnect, then closes the remaining sessions. */

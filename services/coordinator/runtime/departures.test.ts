@@ -6,19 +6,19 @@ it('trainer exits are counted by name and reason, and aggregated beyond the card
   const reason = 'killed by SIGKILL';
   const lost = (trainer: string, why = reason) => ({ kind: 'trainerLost', trainer, pid: 1, reason: why }) as const;
   const departures = createDepartures([lost('trainer-0')]);
-  departures.heard(lost('trainer-0'));
-  departures.heard({ kind: 'trainerLeft', trainer: 'trainer-1', pid: 2, reason: 'scaled' });
-  departures.heard({ kind: 'trainersScaled', from: 2, to: 1 });
-  departures.heard(lost('trainer-2', 'DataInvalid: /home/ann/anns-mole.jpg is no picture'));
+  departures.observe(lost('trainer-0'));
+  departures.observe({ kind: 'trainerLeft', trainer: 'trainer-1', pid: 2, reason: 'scaled' });
+  departures.observe({ kind: 'trainersScaled', from: 2, to: 1 });
+  departures.observe(lost('trainer-2', 'DataInvalid: /home/ann/anns-mole.jpg is no picture'));
   assert.deepEqual(departures.all(), [
     { trainer: 'trainer-0', how: 'lost', reason: 'killed by SIGKILL', count: 2 },
     { trainer: 'trainer-1', how: 'left', reason: 'scaled', count: 1 },
     { trainer: 'trainer-2', how: 'lost', reason: 'DataInvalid', count: 1 },
   ]);
-  for (let i = 0; i < 200; i++) departures.heard(lost(`pod-${i}`));
+  for (let i = 0; i < 200; i++) departures.observe(lost(`pod-${i}`));
   const all = departures.all();
   assert.deepEqual([all.length, all.at(-1)], [101, { trainer: 'others', how: 'lost', reason: 'others', count: 103 }]);
-  departures.heard(lost('trainer-0'));
+  departures.observe(lost('trainer-0'));
   assert.equal(departures.all()[0]?.count, 3, 'a kind that is known is counted on');
 });
 

@@ -13,7 +13,7 @@ export interface Departure {
 
 export interface Departures {
   /** Counts an event log entry if it records a trainer exit. */
-  heard(entry: LogEntry): void;
+  observe(entry: LogEntry): void;
   all(): readonly Departure[];
 }
 
@@ -25,7 +25,7 @@ const overflowLabel = 'others';
 /** `before`: entries that the event log holds already. */
 export function createDepartures(before: readonly LogEntry[]): Departures {
   const counted = new Map<string, Departure>();
-  const heard = (entry: LogEntry): void => {
+  const observe = (entry: LogEntry): void => {
     const departure = departureOf(entry);
     if (!departure) return;
     const exactKey = JSON.stringify(Object.values(departure));
@@ -34,8 +34,8 @@ export function createDepartures(before: readonly LogEntry[]): Departures {
     const key = hasRoom ? exactKey : JSON.stringify(Object.values(one));
     counted.set(key, { ...one, count: (counted.get(key)?.count ?? 0) + 1 });
   };
-  before.forEach(heard);
-  return { heard, all: () => [...counted.values()] };
+  before.forEach(observe);
+  return { observe, all: () => [...counted.values()] };
 }
 
 function departureOf(entry: LogEntry): Omit<Departure, 'count'> | null {

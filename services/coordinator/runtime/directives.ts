@@ -1,15 +1,15 @@
-// Repeats the current directive to every member until it is acknowledged, and the open plan until it is carried out:
+// Repeats the current directive to every member until it is acknowledged, and the open sync point until it is carried out:
 // once a second, and whenever the core asks. Acknowledgments are not stored; after a restart everything is simply sent
 // again.
 
-import { planMessage } from '../core/checkpoints/checkpoints.ts';
+import { syncPointMessage } from '../core/checkpoints/checkpoints.ts';
 import { directedMembers, directiveFor, revisionsToSend } from '../core/membership/directive.ts';
 import type { JobState } from '../core/state/state.ts';
 import type { Sessions } from './ports.ts';
 
 export interface Directives {
   send(state: JobState, to: string): void;
-  sendPlan(state: JobState, to: string): void;
+  sendSyncPoint(state: JobState, to: string): void;
   /** Sends a final directive to a former member. */
   release(to: string, finish: Released): void;
   acknowledged(from: string, revision: number): void;
@@ -32,15 +32,15 @@ export function createDirectives(sessions: Sessions): Directives {
     const directive = directiveFor(state, to);
     if (!directive) return;
     sessions.send(to, { directive });
-    sendPlan(state, to);
+    sendSyncPoint(state, to);
   };
-  const sendPlan = (state: JobState, to: string): void => {
-    const plan = planMessage(state);
-    if (plan && directedMembers(state).includes(to)) sessions.send(to, { plan });
+  const sendSyncPoint = (state: JobState, to: string): void => {
+    const syncPoint = syncPointMessage(state);
+    if (syncPoint && directedMembers(state).includes(to)) sessions.send(to, { syncPoint });
   };
   return {
     send,
-    sendPlan,
+    sendSyncPoint,
     release(to, { term, revision, reason }) {
       sessions.send(to, { directive: { term, revision, finish: { outcome: 'Released', reason } } });
     },
@@ -50,7 +50,7 @@ export function createDirectives(sessions: Sessions): Directives {
     resend(state) {
       for (const [incarnation, currentRevision] of revisionsToSend(state)) {
         if ((revisions.get(incarnation) ?? 0) >= currentRevision) {
-          sendPlan(state, incarnation);
+          sendSyncPoint(state, incarnation);
           continue;
         }
         resent += 1;

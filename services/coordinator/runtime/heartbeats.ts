@@ -4,7 +4,7 @@ import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobState } from '../core/state/state.ts';
 
 export interface Heartbeats {
-  heard(from: string, heartbeat: Heartbeat__Output): void;
+  observe(from: string, heartbeat: Heartbeat__Output): void;
   /** The trainer's last heartbeat; null before its first one. */
   of(incarnation: string): Heartbeat__Output | null;
   /** The heartbeats of all members that train, or of all trainers while there is no directive. */
@@ -14,7 +14,7 @@ export interface Heartbeats {
 export function createHeartbeats(): Heartbeats {
   const last = new Map<string, Heartbeat__Output>();
   return {
-    heard: (from, heartbeat) => void last.set(from, heartbeat),
+    observe: (from, heartbeat) => void last.set(from, heartbeat),
     of: (incarnation) => last.get(incarnation) ?? null,
     training({ generation, members, directive }) {
       const training = directive === null ? members : (generation?.members ?? members);

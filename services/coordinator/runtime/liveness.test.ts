@@ -4,7 +4,7 @@ import { createLiveness, hungMilliseconds, reconnectMilliseconds, silenceMillise
 
 it('loses a trainer whose session closed and did not come back in time', () => {
   const liveness = createLiveness();
-  liveness.heard('a', 0);
+  liveness.observe('a', 0);
   liveness.closed('a', 100);
   assert.deepEqual(liveness.check(100 + reconnectMilliseconds - 1, 0), []);
   assert.match(liveness.check(100 + reconnectMilliseconds, 0)[0]?.reason ?? '', /session closed.* 1 s$/);
@@ -13,29 +13,29 @@ it('loses a trainer whose session closed and did not come back in time', () => {
 
 it('keeps one that came back', () => {
   const liveness = createLiveness();
-  liveness.heard('a', 0);
+  liveness.observe('a', 0);
   liveness.closed('a', 100);
-  liveness.heard('a', 900);
+  liveness.observe('a', 900);
   assert.deepEqual(liveness.check(2000, 0), []);
 });
 
 it('loses one that falls silent', () => {
   const liveness = createLiveness();
-  liveness.heard('a', 0);
+  liveness.observe('a', 0);
   assert.deepEqual(liveness.check(silenceMilliseconds - 1, 0), []);
   assert.match(liveness.check(silenceMilliseconds, 0)[0]?.reason ?? '', /no heartbeat for 5 s/);
 });
 
 it("gives back the time by which the coordinator's own check was late", () => {
   const liveness = createLiveness();
-  liveness.heard('a', 0);
+  liveness.observe('a', 0);
   assert.deepEqual(liveness.check(8000, 4000), []);
   assert.equal(liveness.check(9000, 0).length, 1);
 });
 
 it('gives that time back to a trainer whose session has closed too', () => {
   const liveness = createLiveness();
-  liveness.heard('a', 0);
+  liveness.observe('a', 0);
   liveness.closed('a', 100);
   assert.deepEqual(liveness.check(3099, 2000), []);
   assert.equal(liveness.check(3100, 0).length, 1);
@@ -44,7 +44,7 @@ it('gives that time back to a trainer whose session has closed too', () => {
 it('ignores unknown and forgotten trainers', () => {
   const liveness = createLiveness();
   liveness.closed('a', 0);
-  liveness.heard('b', 0);
+  liveness.observe('b', 0);
   liveness.forget('b');
   assert.deepEqual(liveness.check(60_000, 0), []);
 });
@@ -59,7 +59,7 @@ describe('a trainer whose heartbeats continue', () => {
     const losses: string[] = [];
     for (let second = 0; second <= seconds; second++) {
       const said = { phase: 'compute', ticks: 7, waitingFor: '', ...work(second) };
-      liveness.heard('a', second * 1000, said);
+      liveness.observe('a', second * 1000, said);
       for (const { reason } of liveness.check(second * 1000, 0)) losses.push(`${second} s: ${reason}`);
       if (losses.length > 0) return losses;
     }
@@ -100,7 +100,7 @@ describe('a trainer whose heartbeats continue', () => {
   it('gets no more time for a block of its probe during which the coordinator was late', () => {
     const liveness = createLiveness();
     const says = (second: number, phase: string, ticks: number) =>
-      liveness.heard('a', 1000 * second, { phase, ticks, waitingFor: '' });
+      liveness.observe('a', 1000 * second, { phase, ticks, waitingFor: '' });
     for (const ticks of [0, 1]) says(ticks, 'loading', ticks);
     liveness.check(101_000, 100_000);
     says(102, 'loading', 2);
@@ -142,9 +142,9 @@ describe('a trainer whose heartbeats continue', () => {
 
   it("is not charged for the coordinator's own lateness", () => {
     const liveness = createLiveness();
-    for (const now of beats) liveness.heard('a', now, { phase: 'compute', ticks: 1, waitingFor: '' });
+    for (const now of beats) liveness.observe('a', now, { phase: 'compute', ticks: 1, waitingFor: '' });
     assert.deepEqual(liveness.check(100_000, 96_000), []);
-    liveness.heard('a', 100_000, { phase: 'compute', ticks: 1, waitingFor: '' });
+    liveness.observe('a', 100_000, { phase: 'compute', ticks: 1, waitingFor: '' });
     assert.deepEqual(liveness.check(100_000, 0), []);
   });
 });

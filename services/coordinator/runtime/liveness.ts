@@ -28,7 +28,7 @@ export interface Work {
 
 export interface Liveness {
   /** Records any message of a trainer; `work` is given when it was a heartbeat. */
-  heard(incarnation: string, now: number, work?: Work | null): void;
+  observe(incarnation: string, now: number, work?: Work | null): void;
   closed(incarnation: string, now: number): void;
   /** Registers a member that has not contacted this process yet. */
   expect(incarnation: string, now: number): void;
@@ -38,7 +38,7 @@ export interface Liveness {
 }
 
 interface Activity {
-  heardAt: number;
+  seenAt: number;
   closedAt: number | null;
   work: Work | null;
   /** When the trainer last made progress, or was last not expected to. */
@@ -51,9 +51,9 @@ interface Activity {
 export function createLiveness(): Liveness {
   const activities = new Map<string, Activity>();
   return {
-    heard(incarnation, now, work) {
+    observe(incarnation, now, work) {
       const activity = activities.get(incarnation) ?? newActivity(now);
-      activity.heardAt = now;
+      activity.seenAt = now;
       activity.closedAt = null;
       if (work) noteWork(activity, work, now);
       activities.set(incarnation, activity);
@@ -83,11 +83,11 @@ export function createLiveness(): Liveness {
 }
 
 function newActivity(now: number): Activity {
-  return { heardAt: now, closedAt: null, work: null, movedAt: now, tickedAt: null, slowestTickMilliseconds: 0 };
+  return { seenAt: now, closedAt: null, work: null, movedAt: now, tickedAt: null, slowestTickMilliseconds: 0 };
 }
 
 function extendDeadlines(activity: Activity, late: number): void {
-  activity.heardAt += late;
+  activity.seenAt += late;
   activity.movedAt += late;
   if (activity.tickedAt !== null) activity.tickedAt += late;
   if (activity.closedAt !== null) activity.closedAt += late;
@@ -124,11 +124,11 @@ function isExpectedToTick({ phase, waitingFor }: Work): boolean {
 }
 
 function reasonOf(activity: Activity, now: number): string | null {
-  const { heardAt, closedAt, work, movedAt, slowestTickMilliseconds } = activity;
+  const { seenAt, closedAt, work, movedAt, slowestTickMilliseconds } = activity;
   if (closedAt !== null && now - closedAt >= reconnectMilliseconds) {
     return `its session closed and it did not reconnect within ${reconnectMilliseconds / 1000} s`;
   }
-  if (now - heardAt >= silenceMilliseconds) return `no heartbeat for ${silenceMilliseconds / 1000} s`;
+  if (now - seenAt >= silenceMilliseconds) return `no heartbeat for ${silenceMilliseconds / 1000} s`;
   const stallTimeout = Math.max(hungMilliseconds, hungSlowestTicks * slowestTickMilliseconds);
   if (work && isExpectedToTick(work) && now - movedAt >= stallTimeout) {
     return `hung in ${work.phase}: no progress for ${Math.round((now - movedAt) / 1000)} s`;

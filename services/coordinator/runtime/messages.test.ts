@@ -28,7 +28,7 @@ test('a message becomes an event where a decision depends on it', () => {
   for (const [kind, field] of [
     ['ready', 'ready'],
     ['report', 'report'],
-    ['snapshotTaken', 'taken'],
+    ['checkpointTaken', 'taken'],
     ['failure', 'failure'],
   ] as const) {
     assert.deepEqual(event({ [kind]: said }), { kind, from: 'x', [field]: said });
@@ -43,8 +43,8 @@ test('heartbeats are those of who trains, or of all before training', () => {
   const play = new JobDriver(aPlan({ replicas: 2 }), null);
   play.gather(2);
   const beats = createHeartbeats();
-  for (const i of [0, 1, 2]) beats.heard(incarnationOf(i), { step: i } as Heartbeat__Output);
-  beats.heard(incarnationOf(1), { step: 7 } as Heartbeat__Output);
+  for (const i of [0, 1, 2]) beats.observe(incarnationOf(i), { step: i } as Heartbeat__Output);
+  beats.observe(incarnationOf(1), { step: 7 } as Heartbeat__Output);
   const steps = () => beats.training(play.state).map(({ step }) => step);
   assert.deepEqual(steps(), [0, 7]);
   const trained = new JobDriver(aPlan({ replicas: 1 })).gather(1);
@@ -72,18 +72,18 @@ test('a directive is repeated to those who have not acknowledged it', () => {
   assert.equal(directives.resent, 1);
 });
 
-test('an open plan goes to members alone, and is repeated also to those who have their directive', () => {
+test('an open sync point goes to members alone, and is repeated also to those who have their directive', () => {
   const play = new JobDriver(aPlan({ replicas: 1 })).gather(1);
-  play.dispatch({ kind: 'snapshotDue' });
+  play.dispatch({ kind: 'checkpointDue' });
   const sent: string[] = [];
   const send = (to: string, message: object) => sent.push(`${Object.keys(message)} to ${Number(to)}`);
   const directives = createDirectives({ send } as never);
-  directives.sendPlan(play.state, incarnationOf(5));
+  directives.sendSyncPoint(play.state, incarnationOf(5));
   directives.send(play.state, incarnationOf(5));
   directives.send(play.state, incarnationOf(0));
   directives.acknowledged(incarnationOf(0), play.state.directive?.revision ?? 0);
   directives.resend(play.state);
-  assert.deepEqual(sent, ['directive to 0', 'plan to 0', 'plan to 0']);
+  assert.deepEqual(sent, ['directive to 0', 'syncPoint to 0', 'syncPoint to 0']);
 });
 
 test('a number of trainers is advised once all of them work, and never while the job is suspended', () => {

@@ -66,13 +66,13 @@ export interface CheckpointStore {
    * Stores a checkpoint. Resolves once its file is on disk and the state that it refers to was read back. Throws
    * StorageFailed or BlobCorrupt.
    */
-  keep(snapshot: Checkpoint, badSamples: SeenBadSamples): Promise<Digest>;
+  keep(checkpoint: Checkpoint, badSamples: SeenBadSamples): Promise<Digest>;
 }
 
 /** The newest intact restore point, and what was read from it. */
 export interface LoadedCheckpoint {
   /** The checkpoint to resume from, or null. */
-  readonly snapshot: Checkpoint | null;
+  readonly checkpoint: Checkpoint | null;
   readonly restorePoints: readonly RestorePoint[];
   /** All unreadable samples that were encountered up to the checkpoint. */
   readonly badSamples: SeenBadSamples;
@@ -101,7 +101,7 @@ export interface CoordinatorPorts {
   withdraw(): Promise<void>;
   /** The stage cache. */
   readonly stages: StageCache;
-  readonly snapshots: CheckpointStore;
+  readonly checkpoints: CheckpointStore;
   /** Returns a function that deletes an unreferenced state, unless the state has been stored again in the meantime. */
   discard(digest: string): () => Promise<void>;
   /** Loads the checkpoint to resume from when no trainer holds the state, and deletes all unneeded blobs. */

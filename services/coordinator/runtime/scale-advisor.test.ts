@@ -18,9 +18,9 @@ function beats(changes: Partial<Heartbeat__Output> = {}): Heartbeat__Output[] {
   return new Array(2).fill({ ...usual, total: 0, ...changes });
 }
 
-function adviceOn({ state }: Pick<JobDriver, 'state'>, heard: readonly Heartbeat__Output[], places?: number) {
+function adviceOn({ state }: Pick<JobDriver, 'state'>, observe: readonly Heartbeat__Output[], places?: number) {
   const advisor = scaleAdvisor(places);
-  advisor.observe(state, heard, 0);
+  advisor.observe(state, observe, 0);
   return advisor.advice;
 }
 
@@ -31,8 +31,8 @@ it('the advice is capped by shards or slots, and includes the time saved', () =>
 
 it('nothing is advised before all who are wanted have timed a step of their generation', () => {
   const play = aJob();
-  for (const heard of [beats().slice(1), beats({ generation: 0 }), beats({ ownSeconds: 0, exchangeSeconds: 1 })]) {
-    assert.equal(adviceOn(play, heard), null);
+  for (const observe of [beats().slice(1), beats({ generation: 0 }), beats({ ownSeconds: 0, exchangeSeconds: 1 })]) {
+    assert.equal(adviceOn(play, observe), null);
   }
   assert.equal(adviceOn({ state: { ...play.state, wanted: 3 } }, beats()), null);
 });
@@ -80,10 +80,10 @@ it('one trainer that has not timed a step is waited for, and one that lags or co
 });
 
 it('a pass is in progress as long as one trainer is in it', () => {
-  const heard = unlike({ phase: 'features', total: 1030, done: 30 }).map((beat) => {
+  const observe = unlike({ phase: 'features', total: 1030, done: 30 }).map((beat) => {
     return { ...beat, done: beat.done ?? 0, phaseSeconds: 3, waitedSeconds: 0 };
   });
-  assert.deepEqual(adviceOn(aJob(sharing), heard), {
+  assert.deepEqual(adviceOn(aJob(sharing), observe), {
     trainers: 8,
     savedSeconds: 0.75 * (50 - 4),
     limit: 'frozen layers',
@@ -103,8 +103,8 @@ it('advice ends with its stage, and counts the steps that are left from the firs
     stages: [aStage({ stepsPerEpoch: 500, steps: 500 }), aStage({ stepsPerEpoch: 500, steps: 1500 })],
   });
   const advisor = scaleAdvisor();
-  const after = (heard: readonly Heartbeat__Output[]) => {
-    advisor.observe(play.state, heard, 0);
+  const after = (observe: readonly Heartbeat__Output[]) => {
+    advisor.observe(play.state, observe, 0);
     return advisor.advice?.savedSeconds;
   };
   assert.equal(after(beats()), 400 * (4 - 1) - 4);

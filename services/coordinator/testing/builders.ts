@@ -6,6 +6,7 @@ import type { JobPlan, StagePlan } from '@thaw/common/job/job-plan.ts';
 import { scoreBin, scoreBins } from '@thaw/common/objectives/classification/score-bins.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { BestStored__Output } from '@thaw/proto/gen/thaw/v1/BestStored.ts';
+import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
@@ -14,7 +15,6 @@ import type { Hello__Output } from '@thaw/proto/gen/thaw/v1/Hello.ts';
 import type { Ranked__Output } from '@thaw/proto/gen/thaw/v1/Ranked.ts';
 import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
 import type { Report, Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
-import type { SnapshotTaken__Output } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
 import type { Trained__Output } from '@thaw/proto/gen/thaw/v1/Trained.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
 import { decide } from '../core/decide.ts';
@@ -63,7 +63,7 @@ export function aPlan(changes: Partial<JobPlan> = {}): JobPlan {
     maxBadSamples: 0.02,
     weights: 'best',
     snapshotSeconds: 60,
-    handOverBytes: 1000,
+    transferPartBytes: 1000,
     ...changes,
   };
 }
@@ -115,12 +115,12 @@ export function sumsAfter(step: number): EpochSums__Output {
 /** A member's checkpoint report in the current epoch. Member 0 stores the state. */
 export function aCheckpointReport(
   { term, directive }: JobState,
-  { step, member, ...changes }: Partial<SnapshotTaken__Output> & { readonly step: number; readonly member: number },
-): SnapshotTaken__Output {
+  { step, member, ...changes }: Partial<CheckpointTaken__Output> & { readonly step: number; readonly member: number },
+): CheckpointTaken__Output {
   const sums = sumsAfter(step);
   const digest = `sha256:${step.toString(16).padStart(64, 'd')}`;
   const stored = { digest, bytes: member === 0 ? 10 : 0, stateDigest: `state-${step}` };
-  return { term, revision: directive?.revision ?? 0, plan: 0, step, ...stored, sums, pauseSeconds: 0, ...changes };
+  return { term, revision: directive?.revision ?? 0, syncPoint: 0, step, ...stored, sums, pauseSeconds: 0, ...changes };
 }
 
 /** Digest of the state after an epoch. */
@@ -208,7 +208,12 @@ export class JobDriver {
   /** `kept` is the content of the stage cache, or null for a lookup that never finishes. */
   constructor(plan: JobPlan, cached: readonly StageResult[] | null = []) {
     this.#cached = cached;
-    this.state = initialState(plan, { uid: '01TEST', runToken: 'f'.repeat(16), reign: 'e'.repeat(16), term: 1 });
+    this.state = initialState(plan, {
+      uid: '01TEST',
+      runToken: 'f'.repeat(16),
+      coordinatorId: 'e'.repeat(16),
+      term: 1,
+    });
   }
 
   dispatch(event: CoreEvent): readonly Effect[] {
@@ -299,9 +304,14 @@ export class JobDriver {
   }
 
   /** Reports that these members, by number, have received the whole state from others. */
-  handedOver(...indices: number[]): this {
+  stateReceived(...indices: number[]): this {
     const { directive, term } = this.state;
-    const report = { term, revision: directive?.revision ?? 0, result: 'handedOver', handedOver: {} } as Report__Output;
+    const report = {
+      term,
+      revision: directive?.revision ?? 0,
+      result: 'stateReceived',
+      stateReceived: {},
+    } as Report__Output;
     for (const index of indices) this.dispatch({ kind: 'report', from: incarnationOf(index), report });
     return this;
   }
@@ -357,7 +367,7 @@ function resultOf(
       const digest = member === work.member ? stateAfter(work.train.firstStep - 1) : '';
       return { result: 'stored', stored: { digest, bytes: digest === '' ? 0 : 10 } };
     }
-    case 'rank':
+    case 'rankBlocks':
       return { result: 'ranked', ranked: someNorms() };
     case 'finish':
       return { result: 'finished', finished: {} };

@@ -22,9 +22,9 @@ export interface LoadedBlock extends InputBlock {
 
 export interface BlockFeed {
   /** Returns the input of `plan[index]`, and prefetches the blocks after it. */
-  take(plan: readonly PlannedBlock[], index: number): Promise<LoadedBlock>;
+  take(queue: readonly PlannedBlock[], index: number): Promise<LoadedBlock>;
   /** Prefetches the blocks from `plan[index]` on, and discards all other prefetched blocks. */
-  prefetch(plan: readonly PlannedBlock[], index: number): void;
+  prefetch(queue: readonly PlannedBlock[], index: number): void;
 }
 
 type FeedOptions = Pick<FeatureSourceOptions, 'loadBlock' | 'store' | 'blockSize' | 'blocksAhead' | 'board'>;
@@ -33,30 +33,30 @@ export function blockFeed(options: FeedOptions): BlockFeed {
   const { blocksAhead, blockSize, board } = options;
   let prefetched = new Map<string, Promise<LoadedBlock>>();
   const keyOf = ({ route, refs }: PlannedBlock): string => `${route.from?.key}:${refs.map(refKey).join()}`;
-  const load = async (plan: readonly PlannedBlock[], index: number): Promise<LoadedBlock> => {
-    const { route, refs } = plan[index] as PlannedBlock;
+  const load = async (queue: readonly PlannedBlock[], index: number): Promise<LoadedBlock> => {
+    const { route, refs } = queue[index] as PlannedBlock;
     if (route.from) return readCachedBlock(route.from, refs, options);
-    return { ...(await options.loadBlock(refs, samplesAfter(plan, index, blockSize))), refs, lost: [] };
+    return { ...(await options.loadBlock(refs, samplesAfter(queue, index, blockSize))), refs, lost: [] };
   };
-  const prefetch: BlockFeed['prefetch'] = (plan, index) => {
-    const next = plan.slice(index, index + (blocksAhead ?? 1));
+  const prefetch: BlockFeed['prefetch'] = (queue, index) => {
+    const next = queue.slice(index, index + (blocksAhead ?? 1));
     // `blocksAhead` allows for the size of samples, but cached rows can be larger.
     const rowBytes = Math.max(1, ...next.map(({ route }) => route.from?.rowBytes ?? 0));
     const keys = next.slice(0, prefetchCapacity(blockSize * rowBytes)).map(keyOf);
-    prefetched = new Map(keys.map((key, i) => [key, prefetched.get(key) ?? load(plan, index + i)]));
+    prefetched = new Map(keys.map((key, i) => [key, prefetched.get(key) ?? load(queue, index + i)]));
     // take() surfaces the error; a discarded block must not reject unhandled.
     for (const block of prefetched.values()) block.catch(() => {});
   };
   return {
     prefetch,
-    async take(plan, index) {
+    async take(queue, index) {
       const started = performance.now();
-      const loading = prefetched.get(keyOf(plan[index] as PlannedBlock)) ?? load(plan, index);
-      if (blocksAhead) prefetch(plan, index + 1);
-      else if (plan[index]?.route.from) return loading;
+      const loading = prefetched.get(keyOf(queue[index] as PlannedBlock)) ?? load(queue, index);
+      if (blocksAhead) prefetch(queue, index + 1);
+      else if (queue[index]?.route.from) return loading;
       const loaded = await loading;
       board.waited((performance.now() - started) / 1000);
-      if (!blocksAhead) prefetch(plan, index + 1);
+      if (!blocksAhead) prefetch(queue, index + 1);
       // Computing blocks this thread, so yield to the event loop first to let the prefetch start.
       await turn();
       return loaded;
@@ -65,8 +65,8 @@ export function blockFeed(options: FeedOptions): BlockFeed {
 }
 
 /** The samples that are decoded after `plan[index]`. */
-function samplesAfter(plan: readonly PlannedBlock[], index: number, blockSize: number): SampleRef[] {
-  const blocks = plan.slice(index + 1, index + 1 + Math.ceil(followingMax / blockSize));
+function samplesAfter(queue: readonly PlannedBlock[], index: number, blockSize: number): SampleRef[] {
+  const blocks = queue.slice(index + 1, index + 1 + Math.ceil(followingMax / blockSize));
   return blocks.flatMap(({ route, refs }) => (route.from ? [] : refs));
 }
 

@@ -99,7 +99,7 @@ function sharedBudget(store: FeatureStore) {
   const storeOf = (length: number): FeatureStore => {
     const reserveLevels: FeatureStore['reserveLevels'] = (demands, isForOthers) => {
       const all = [...demanded.set(length, demands).values()];
-      const byPriority = demands.flatMap((_, rank) => all.flatMap((ofBucket) => ofBucket[rank] ?? []));
+      const byPriority = demands.flatMap((_, index) => all.flatMap((ofBucket) => ofBucket[index] ?? []));
       store.reserveLevels(byPriority, isForOthers);
     };
     return Object.assign(Object.create(store), { reserveLevels });

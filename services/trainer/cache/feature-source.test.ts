@@ -87,7 +87,7 @@ test('a full store stops decoding during a fill, and reports its size once', asy
   await source.fill(refs(0, 1, 2, 4, 5, 6, 7));
   await source.fill(refs(8, 9));
   assert.deepEqual(loaded, ['0,1,2']);
-  assert.deepEqual(said, [{ held: 3, wanted: 7, heldBytes: 12, wantedBytes: 28, what: 'features', disk: 'none' }]);
+  assert.deepEqual(said, [{ cached: 3, wanted: 7, cachedBytes: 12, wantedBytes: 28, what: 'features', disk: 'none' }]);
   assert.deepEqual([samplesComputed(counts), counts.misses], [3, 0]);
 });
 

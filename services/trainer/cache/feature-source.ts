@@ -91,16 +91,16 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
   const compute: Compute = async (refs, keep, upcoming = []) => {
     const damaged: SampleRef[] = [];
     const blocksToRun = plannedBlocks(refs, options);
-    const plan = [
+    const blocks = [
       ...blocksToRun,
       ...plannedBlocks(upcoming, options).filter(({ route }) => blocksAhead || !route.from),
     ];
-    if (blocksAhead && blocksToRun.length === 0) feed.prefetch(plan, 0);
+    if (blocksAhead && blocksToRun.length === 0) feed.prefetch(blocks, 0);
     const runner = blockRunner(options, keep);
     try {
       for (const [index, { route, refs: wanted }] of blocksToRun.entries()) {
         const started = performance.now();
-        const loaded = await feed.take(plan, index);
+        const loaded = await feed.take(blocks, index);
         damaged.push(...loaded.lost);
         if (loaded.refs.length > 0) runner.run(route, loaded);
         if (index === blocksToRun.length - 1) runner.flush();
@@ -116,7 +116,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
 
   const reportIfFull = (refs: readonly SampleRef[], targetLevel: Level): void => {
     const fit = fitOf(store, targetLevel, refs);
-    if (reportedFull || fit.held === fit.wanted) return;
+    if (reportedFull || fit.cached === fit.wanted) return;
     reportedFull = true;
     options.onFull?.({ ...fit, what: level ? 'features' : 'pixels' });
   };
@@ -272,9 +272,9 @@ function plannedBlocks(refs: readonly SampleRef[], options: FeatureSourceOptions
 async function decode(refs: readonly SampleRef[], options: FeatureSourceOptions): Promise<void> {
   // Nothing is computed here, so a CPU gains nothing from prefetching.
   const feed = blockFeed({ ...options, blocksAhead: options.blocksAhead ?? 0 });
-  const plan = plannedBlocks(refs, options);
-  for (const index of plan.keys()) {
-    options.board.tick((await feed.take(plan, index)).refs.length);
+  const blocks = plannedBlocks(refs, options);
+  for (const index of blocks.keys()) {
+    options.board.tick((await feed.take(blocks, index)).refs.length);
     await options.checkCanceled();
   }
 }

@@ -32,38 +32,38 @@ export function memoryRows(budgetBytes: number): MemoryRows {
   const cachedLevelOf = ({ key, rowBytes }: Level): CachedLevel => {
     const known = levels.get(key);
     if (known) return known;
-    const held: CachedLevel = { rowBytes, rows: new Map(), bytes: 0, shareBytes: 0 };
-    levels.set(key, held);
-    return held;
+    const cached: CachedLevel = { rowBytes, rows: new Map(), bytes: 0, shareBytes: 0 };
+    levels.set(key, cached);
+    return cached;
   };
   return {
     get: ({ key }, ref) => levels.get(key)?.rows.get(refKey(ref)),
     put(level, entries) {
-      const held = cachedLevelOf(level);
+      const cached = cachedLevelOf(level);
       for (const [ref, row] of entries) {
         const size = row === 'bad' ? 0 : level.rowBytes;
         const key = refKey(ref);
-        if (held.rows.has(key) || held.bytes + size > held.shareBytes) continue;
-        held.rows.set(key, row === 'bad' ? row : new Uint8Array(row));
-        held.bytes += size;
+        if (cached.rows.has(key) || cached.bytes + size > cached.shareBytes) continue;
+        cached.rows.set(key, row === 'bad' ? row : new Uint8Array(row));
+        cached.bytes += size;
       }
     },
     reserveLevels(demands) {
       let left = budgetBytes;
       const demanded = demands.map(({ level, refs }) => {
-        const held = cachedLevelOf(level);
-        return { held, lacking: refs.filter((ref) => !held.rows.has(refKey(ref))).length };
+        const cached = cachedLevelOf(level);
+        return { cached, lacking: refs.filter((ref) => !cached.rows.has(refKey(ref))).length };
       });
-      const others = [...levels.values()].filter((held) => !demanded.some((one) => one.held === held));
-      for (const { held, lacking } of [...demanded, ...others.map((held) => ({ held, lacking: 0 }))]) {
-        held.shareBytes = Math.min(left, held.bytes + lacking * held.rowBytes);
-        dropBeyondShare(held);
-        left -= held.shareBytes;
+      const others = [...levels.values()].filter((cached) => !demanded.some((one) => one.cached === cached));
+      for (const { cached, lacking } of [...demanded, ...others.map((cached) => ({ cached, lacking: 0 }))]) {
+        cached.shareBytes = Math.min(left, cached.bytes + lacking * cached.rowBytes);
+        dropBeyondShare(cached);
+        left -= cached.shareBytes;
       }
     },
     roomFor: ({ key, rowBytes }) => {
-      const held = levels.get(key);
-      return held ? Math.floor((held.shareBytes - held.bytes) / rowBytes) : 0;
+      const cached = levels.get(key);
+      return cached ? Math.floor((cached.shareBytes - cached.bytes) / rowBytes) : 0;
     },
     retain(retained) {
       const keys = new Set(retained.map(({ key }) => key));
@@ -75,10 +75,10 @@ export function memoryRows(budgetBytes: number): MemoryRows {
   };
 }
 
-function dropBeyondShare(held: CachedLevel): void {
-  for (const [key, row] of held.rows) {
-    if (held.bytes <= held.shareBytes) return;
-    held.rows.delete(key);
-    held.bytes -= row === 'bad' ? 0 : held.rowBytes;
+function dropBeyondShare(cached: CachedLevel): void {
+  for (const [key, row] of cached.rows) {
+    if (cached.bytes <= cached.shareBytes) return;
+    cached.rows.delete(key);
+    cached.bytes -= row === 'bad' ? 0 : cached.rowBytes;
   }
 }

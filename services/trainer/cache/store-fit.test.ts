@@ -3,7 +3,7 @@ import { goldenFile } from '../../../test/support/golden.ts';
 import { fitText } from './store-fit.ts';
 
 const golden = goldenFile(import.meta.url);
-const sizes = { held: 3, wanted: 6, heldBytes: 1.5e6, wantedBytes: 3e6 };
+const sizes = { cached: 3, wanted: 6, cachedBytes: 1.5e6, wantedBytes: 3e6 };
 
 for (const [what, disk] of [
   ['features', 'none'],

@@ -68,7 +68,7 @@ test('samples that do not fit are reported as pixels, and are decoded into the r
   await atPixels.fill(0, 1, 2);
   assert.deepEqual(await atPixels.epoch(3, 1, 2, 0), [13, 11, 12, 10]);
   assert.deepEqual(loaded, ['0,1', '3,2']);
-  assert.deepEqual(said, [{ what: 'pixels', held: 2, wanted: 3, heldBytes: 2, wantedBytes: 3, disk: 'none' }]);
+  assert.deepEqual(said, [{ what: 'pixels', cached: 2, wanted: 3, cachedBytes: 2, wantedBytes: 3, disk: 'none' }]);
 });
 
 const ten = [...Array(10).keys()];

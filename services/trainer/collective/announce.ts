@@ -23,7 +23,7 @@ export function tensorSetOf({ entries }: TensorLayout): string {
 
 /** Builds the announcement for a broadcast. Its magnitude is only a flag for whether this member has data to send. */
 export function broadcastAnnouncement({ tensorSet, machine }: Announcer, isSender: boolean): Announcement {
-  const nothing = { acknowledgedPlan: 0, count: 0n, weight: 0n, loss: 0n };
+  const nothing = { acknowledgedSyncPoint: 0, count: 0n, weight: 0n, loss: 0n };
   return { ...nothing, tensorSet, machine, maxima: Uint32Array.of(isSender ? 1 : 0), statistics: new BigInt64Array(0) };
 }
 
@@ -31,7 +31,7 @@ export function broadcastAnnouncement({ tensorSet, machine }: Announcer, isSende
 export function announcementOf(
   { layout, tensorSet, machine }: Announcer & Pick<OpenOptions, 'layout'>,
   gradients: readonly Float32Array[],
-  { shards, summed, acknowledgedPlan }: Omit<StepContribution, 'step'>,
+  { shards, summed, acknowledgedSyncPoint }: Omit<StepContribution, 'step'>,
 ): Announcement {
   const sum = (field: 'weight' | 'loss'): bigint =>
     shards.reduce((total, shard) => addFixedPoint(total, toFixedPoint(shard[field])), 0n);
@@ -40,7 +40,7 @@ export function announcementOf(
   statistics.set(ofShards);
   if (summed) statistics.set(summed.statistics, ofShards.length);
   return {
-    acknowledgedPlan,
+    acknowledgedSyncPoint,
     count: shards.reduce((total, { count }) => total + BigInt(count), 0n),
     weight: sum('weight'),
     loss: sum('loss'),

@@ -5,7 +5,7 @@ import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { collectiveClient } from './client.ts';
 import type { OpenOptions } from './collective.ts';
 import type { Outcome } from './core/outcome.ts';
-import type { FromHost, ToHost } from './messages.ts';
+import type { FromServer, ToServer } from './messages.ts';
 import { stepBuffers } from './shared-buffers.ts';
 import { serveSingleMember, singleMemberGeneration } from './single-member.ts';
 
@@ -13,7 +13,7 @@ const layout = tensorLayout([{ name: 'head/bias', shape: [3] }]);
 const opening = {
   generation: singleMemberGeneration(1, 'alone'),
   stage: 0,
-  self: 0,
+  rank: 0,
   layout,
   tensorSet: 'ab'.repeat(32),
   shards: 1,
@@ -27,7 +27,7 @@ test('a second open() cancels a pending one, and succeeds', {
   const collective = collectiveClient(port1);
   // If this fails, anything left open would keep the process alive.
   context.after(() => {
-    port1.postMessage({ kind: 'close' } satisfies ToHost);
+    port1.postMessage({ kind: 'close' } satisfies ToServer);
     port1.close();
   });
   const overtaken = assert.rejects(collective.open(opening), {
@@ -39,7 +39,7 @@ test('a second open() cancels a pending one, and succeeds', {
   await other;
   const gradient = new Float32Array(layout.length).fill(1);
   const shard = { shard: 0, gradient, count: 2, weight: 2, loss: 1 };
-  const { count } = await collective.exchange({ step: 1, acknowledgedPlan: 0, shards: [shard] });
+  const { count } = await collective.exchange({ step: 1, acknowledgedSyncPoint: 0, shards: [shard] });
   assert.equal(count, 2);
   await collective.close();
 });
@@ -47,8 +47,8 @@ test('a second open() cancels a pending one, and succeeds', {
 test('a failure that comes while it closes leaves it closed', { timeout: 30_000 }, async (context) => {
   const { port1, port2 } = new MessageChannel();
   context.after(() => port1.close());
-  port2.on('message', (message: ToHost) => {
-    const answer: FromHost =
+  port2.on('message', (message: ToServer) => {
+    const answer: FromServer =
       message.kind === 'open'
         ? { kind: 'opened', opening: message.opening.opening, machine: 0n }
         : { kind: 'failed', code: 'BrokerLost', message: 'the broker is gone' };
@@ -65,19 +65,19 @@ function played(context: TestContext) {
   const { port1, port2 } = new MessageChannel();
   context.after(() => port1.close());
   const collective = collectiveClient(port1);
-  const tell = (message: FromHost): void => port2.postMessage(message);
+  const post = (message: FromServer): void => port2.postMessage(message);
   const open = async (number: number, changes: Partial<OpenOptions> = {}): Promise<void> => {
     const opened = collective.open({ ...opening, ...changes });
-    tell({ kind: 'opened', opening: number, machine: 0n });
+    post({ kind: 'opened', opening: number, machine: 0n });
     await opened;
   };
-  const exchange = (step: number) => collective.exchange({ step, acknowledgedPlan: 0, shards: [] });
+  const exchange = (step: number) => collective.exchange({ step, acknowledgedSyncPoint: 0, shards: [] });
   const heard = () => receiveMessageOnPort(port2)?.message;
-  return { collective, port1, port2, tell, open, exchange, heard };
+  return { collective, port1, port2, post, open, exchange, heard };
 }
 
 test('a step ends with its own outcome, and gradients are written only between steps', async (context) => {
-  const { collective, tell, open, exchange } = played(context);
+  const { collective, post, open, exchange } = played(context);
   const outside = /gradients may only/;
   assert.throws(() => collective.gradientAt(0), outside);
   await open(1);
@@ -91,7 +91,7 @@ test('a step ends with its own outcome, and gradients are written only between s
   assert.throws(() => collective.gradientAt(0), outside);
   const costs = { seconds: { announce: 0, reduce: 0 }, bytes: { sent: 0, received: 0 } };
   const done = (number: number, step: number, loss: number): void =>
-    tell({ kind: 'done', opening: number, outcome: { step, loss } as Outcome, ...costs });
+    post({ kind: 'done', opening: number, outcome: { step, loss } as Outcome, ...costs });
   done(1, 5, 10);
   done(2, 4, 20);
   done(2, 5, 30);
@@ -100,31 +100,31 @@ test('a step ends with its own outcome, and gradients are written only between s
 });
 
 test('a failure rejects the current step and all later ones, and closing succeeds', async (context) => {
-  const { collective, tell, open, exchange } = played(context);
+  const { collective, post, open, exchange } = played(context);
   const failure = { code: 'BrokerLost', message: 'the broker is gone' };
   await open(1);
   const underWay = exchange(1);
-  tell({ kind: 'failed', ...failure });
+  post({ kind: 'failed', ...failure });
   await assert.rejects(underWay, failure);
   await assert.rejects(exchange(2), failure);
   await collective.close();
 });
 
 test('a failure rejects a pending open()', async (context) => {
-  const { collective, tell } = played(context);
-  tell({ kind: 'failed', code: 'SetupMissing', message: 'the broker takes too little' });
+  const { collective, post } = played(context);
+  post({ kind: 'failed', code: 'SetupMissing', message: 'the broker takes too little' });
   await assert.rejects(collective.open(opening), { code: 'SetupMissing' });
 });
 
 test('a pending open() is closed on the host side too', async (context) => {
-  const { collective, port2, tell } = played(context);
+  const { collective, port2, post } = played(context);
   const givenUp = assert.rejects(collective.open(opening), {
     code: 'Cancelled',
     message: /the collective was closed$/,
   });
   const closing = collective.close();
   const heard = [receiveMessageOnPort(port2), receiveMessageOnPort(port2)].map((one) => one?.message.kind);
-  tell({ kind: 'closed' });
+  post({ kind: 'closed' });
   await Promise.all([givenUp, closing]);
   assert.deepEqual(heard, ['open', 'close']);
 });
@@ -156,7 +156,7 @@ test('a step lists the shards that have gradients, and their buffers', async (co
     { shard: 5, gradient: null, ...sums },
     { shard: 6, gradient: collective.gradientAt(0), ...sums },
   ];
-  void collective.exchange({ step: 9, acknowledgedPlan: 0, shards });
+  void collective.exchange({ step: 9, acknowledgedSyncPoint: 0, shards });
   const { announcement: _, ...begun } = heard();
   assert.deepEqual(begun, { kind: 'begin', opening: 1, step: 9, gradients: [1, 0], shards: [4, 6] });
 });
@@ -173,15 +173,15 @@ test('memory that was reserved is taken by the next opening, and keeps its gradi
 });
 
 test('the process stays alive only while a reply is pending', async (context) => {
-  const { collective, port1, tell, exchange } = played(context);
+  const { collective, port1, post, exchange } = played(context);
   const port = port1 as typeof port1 & { hasRef(): boolean };
-  const keepsAlive = async (work: Promise<unknown>, answer: FromHost): Promise<boolean[]> => {
+  const keepsAlive = async (work: Promise<unknown>, answer: FromServer): Promise<boolean[]> => {
     const meanwhile = port.hasRef();
-    tell(answer);
+    post(answer);
     await work;
     return [meanwhile, port.hasRef()];
   };
-  const done = { kind: 'done', opening: 1, outcome: { step: 1 } } as FromHost;
+  const done = { kind: 'done', opening: 1, outcome: { step: 1 } } as FromServer;
   assert.deepEqual(await keepsAlive(collective.open(opening), { kind: 'opened', opening: 1, machine: 0n }), [
     true,
     false,
@@ -195,7 +195,7 @@ test('a wrong gradient length, concurrent steps and invalid broadcasts violate i
   const { collective, open, exchange } = played(context);
   await open(1);
   const shards = [{ shard: 0, gradient: new Float32Array(2), count: 1, weight: 1, loss: 1 }];
-  assert.throws(() => collective.exchange({ step: 5, acknowledgedPlan: 0, shards }), /step 5 .* 2; expected 3/);
+  assert.throws(() => collective.exchange({ step: 5, acknowledgedSyncPoint: 0, shards }), /step 5 .* 2; expected 3/);
   await assert.rejects(collective.broadcast(1, new Int32Array(3)), /broadcast without a sender/);
   await open(2, { sender: 0 });
   await assert.rejects(collective.broadcast(1, new Int32Array(4)), /4 words; at most 3 fit/);
@@ -204,7 +204,7 @@ test('a wrong gradient length, concurrent steps and invalid broadcasts violate i
 });
 
 test('a caller that sums its own gradients writes them once the scale is known, unless it has given up', async (context) => {
-  const { collective, tell, open, heard } = played(context);
+  const { collective, post, open, heard } = played(context);
   const members = ['a', 'b'].map((name) => ({ name, incarnation: name.repeat(16) }));
   await open(1, { generation: { ...opening.generation, members } });
   const { memory } = heard().opening;
@@ -217,12 +217,12 @@ test('a caller that sums its own gradients writes them once the scale is known, 
   const measured = { maxima: Uint32Array.of(5), statistics: BigInt64Array.of(2n) };
   const summed = { ...measured, pieceEnds: [2, 3], write, read: (piece: number) => void read.push(piece) };
   const shards = [{ shard: 0, gradient: null, count: 1, weight: 1, loss: 1, statistics: BigInt64Array.of(1n) }];
-  const result = collective.exchange({ step: 1, acknowledgedPlan: 0, shards, summed });
+  const result = collective.exchange({ step: 1, acknowledgedSyncPoint: 0, shards, summed });
   const { announcement, pieceEnds } = heard();
   assert.deepEqual([...pieceEnds, ...announcement.maxima, ...announcement.statistics], [2, 3, 5, 1n, 2n]);
-  for (const step of [9, 1]) tell({ kind: 'reduced', opening: 1, step, piece: step });
+  for (const step of [9, 1]) post({ kind: 'reduced', opening: 1, step, piece: step });
   for (const step of [9, 1, 1, 1])
-    tell({ kind: 'scaled', opening: 1, step, exponents: Int32Array.of(7), order: [1, 0] });
+    post({ kind: 'scaled', opening: 1, step, exponents: Int32Array.of(7), order: [1, 0] });
   await assert.rejects(result, /out of memory/);
   const written = (pieces: number) => ({ kind: 'written', opening: 1, step: 1, pieces });
   assert.deepEqual([heard(), heard(), heard()], [written(1), written(2), undefined]);

@@ -14,7 +14,7 @@ import { scaleOf } from './core/scale.ts';
 import type { StepBuffers } from './core/step-record.ts';
 import { attachKernelMemory, loadVectorKernels } from './core/vector-kernels.ts';
 import { loadMemoryFiles } from './memory-file.ts';
-import type { FromHost, ToHost } from './messages.ts';
+import type { FromServer, ToServer } from './messages.ts';
 import {
   allocate,
   type BufferWords,
@@ -49,8 +49,8 @@ interface Pending extends Waiter<StepResult> {
 
 /** The compute thread's end of a MessageChannel. */
 export interface ClientPort {
-  on(event: 'message', listener: (message: FromHost) => void): unknown;
-  postMessage(message: ToHost): void;
+  on(event: 'message', listener: (message: FromServer) => void): unknown;
+  postMessage(message: ToServer): void;
   ref(): void;
   unref(): void;
 }
@@ -97,7 +97,7 @@ export function collectiveClient(port: ClientPort, system = nodeSystem): Collect
     closing: [],
     exchange: null,
   };
-  port.on('message', (message: FromHost) => received(state, message));
+  port.on('message', (message: FromServer) => received(state, message));
   port.unref();
   return {
     reserve: (size, gradients) => reserve(state, size, gradients),
@@ -120,14 +120,14 @@ function reserve(state: State, size: VectorSize, gradients: number): void {
 
 async function open(state: State, options: OpenOptions): Promise<void> {
   abandon(state, 'the collective was reopened');
-  const { layout, generation, stage, self, shards, tensorSet, sender = null } = options;
+  const { layout, generation, stage, rank, shards, tensorSet, sender = null } = options;
   const bits = sender === null ? (options.bits ?? 32) : 32;
   // Broadcast data uses the memory of one gradient.
   const memory = state.allocate({ length: layout.length, shards: sender === null ? shards : 1 }, state.memory);
   attachKernelMemory(memory.kernel, 0);
   const opening = ++state.openings;
   const words = bufferWords(memory, generation.number);
-  const shared = { opening, generation, stage, self, layout, tensorSet, shards, bits, sender, memory };
+  const shared = { opening, generation, stage, rank, layout, tensorSet, shards, bits, sender, memory };
   const machine = await request(state, state.opening, { kind: 'open', opening: shared });
   const isNewMemory = state.memory !== null && state.memory.kernel !== memory.kernel;
   state.memory = memory;
@@ -185,7 +185,7 @@ async function broadcast(state: State, step: number, words: Int32Array): Promise
   const { opened } = state;
   invariant(opened?.sender !== undefined, 'broadcast without a sender');
   invariant(words.length <= opened.layout.length, `${words.length} words; at most ${opened.layout.length} fit`);
-  const isSender = opened.sender === opened.self;
+  const isSender = opened.sender === opened.rank;
   opened.words.fill(buffers.given, step);
   if (isSender) wordVector(opened.memory).set(words);
   const announcement = broadcastAnnouncement(opened, isSender);
@@ -193,7 +193,7 @@ async function broadcast(state: State, step: number, words: Int32Array): Promise
   if (!isSender) words.set(sums.subarray(0, words.length));
 }
 
-type Begun = Omit<Extract<ToHost, { kind: 'begin' }>, 'kind' | 'opening'>;
+type Begun = Omit<Extract<ToServer, { kind: 'begin' }>, 'kind' | 'opening'>;
 
 function begin(state: State, { opening, words }: Opened, begun: Begun, summed?: SummedGradients): Promise<StepResult> {
   const { step } = begun;
@@ -225,7 +225,7 @@ function abandon(state: State, because: string): void {
   pending?.reject(new ThawError('Cancelled', `the exchange of step ${pending.step} was canceled: ${because}`));
 }
 
-function received(state: State, message: FromHost): void {
+function received(state: State, message: FromServer): void {
   const isCurrent = !('opening' in message) || message.opening === state.openings;
   if (!isCurrent) return;
   switch (message.kind) {
@@ -268,7 +268,7 @@ function copyPieces(
 
 function writeParts(
   state: State,
-  scaled: Extract<FromHost, { kind: 'scaled' }>,
+  scaled: Extract<FromServer, { kind: 'scaled' }>,
   summed: SummedGradients,
   parts: Int32Array,
 ): void {
@@ -279,7 +279,7 @@ function writeParts(
   }
 }
 
-function finish(state: State, { outcome, seconds, bytes }: Extract<FromHost, { kind: 'done' }>): void {
+function finish(state: State, { outcome, seconds, bytes }: Extract<FromServer, { kind: 'done' }>): void {
   const { opened, exchange: pending } = state;
   if (!opened || pending?.step !== outcome.step) return;
   state.exchange = null;
@@ -296,7 +296,7 @@ function fail(state: State, failure: ThawError): void {
   state.exchange = null;
 }
 
-function request<T>(state: State, waiters: Waiter<T>[], message: ToHost): Promise<T> {
+function request<T>(state: State, waiters: Waiter<T>[], message: ToServer): Promise<T> {
   return new Promise((resolve, reject) => {
     if (state.failure) return reject(state.failure);
     waiters.push({ resolve, reject });
@@ -304,7 +304,7 @@ function request<T>(state: State, waiters: Waiter<T>[], message: ToHost): Promis
   });
 }
 
-function post(state: State, message: ToHost): void {
+function post(state: State, message: ToServer): void {
   if (isWaiting(state)) state.port.ref();
   state.port.postMessage(message);
 }

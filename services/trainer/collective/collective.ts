@@ -51,7 +51,7 @@ export interface OpenOptions {
   /** Index of the stage in the job; frames of another stage are dropped. */
   readonly stage: number;
   /** This member's index in `generation.members`. */
-  readonly self: number;
+  readonly rank: number;
   readonly layout: TensorLayout;
   /** Identity of the stage's tensor set, announced and compared: sha256 hex of the names and shapes. */
   readonly tensorSet: string;
@@ -64,8 +64,8 @@ export interface OpenOptions {
 
 export interface StepContribution {
   readonly step: number;
-  /** The highest plan that this member has acknowledged. */
-  readonly acknowledgedPlan: number;
+  /** The highest sync point that this member has acknowledged. */
+  readonly acknowledgedSyncPoint: number;
   /** One entry for each shard that this member computes in the step. */
   readonly shards: readonly ShardContribution[];
   /** Replaces the shards' gradients, if the caller sums them itself. */
@@ -120,8 +120,8 @@ export interface StepResult {
    * update.
    */
   readonly nonFinite: readonly number[];
-  /** The highest plan that every member has acknowledged; the same on all of them. */
-  readonly acknowledgedPlan: number;
+  /** The highest sync point that every member has acknowledged; the same on all of them. */
+  readonly acknowledgedSyncPoint: number;
   readonly seconds: { readonly announce: number; readonly reduce: number };
   readonly bytes: { readonly sent: number; readonly received: number };
 }

@@ -14,7 +14,7 @@ export interface Opening {
   readonly generation: Generation;
   readonly stage: number;
   /** This member's index in the generation (its rank). */
-  readonly self: number;
+  readonly rank: number;
   readonly layout: TensorLayout;
   /** A hash of the tensors' names and shapes, which must match on all members. */
   readonly tensorSet: string;
@@ -25,7 +25,7 @@ export interface Opening {
   readonly memory: SharedMemory;
 }
 
-export type ToHost =
+export type ToServer =
   | { readonly kind: 'open'; readonly opening: Opening }
   | {
       readonly kind: 'begin';
@@ -44,9 +44,9 @@ export type ToHost =
   | { readonly kind: 'close' };
 
 /** The messages about a step, which the open exchange handles. */
-export type StepMessage = Exclude<ToHost, { kind: 'open' | 'close' }>;
+export type StepMessage = Exclude<ToServer, { kind: 'open' | 'close' }>;
 
-export type FromHost =
+export type FromServer =
   /** The collective is open. `machine` is the machine ID in this member's announcements. */
   | { readonly kind: 'opened'; readonly opening: number; readonly machine: bigint }
   | {

@@ -12,15 +12,15 @@ const length = 300_000;
 const someMemory = (): SharedMemory => allocate({ length, shards: 1 }, null);
 const skip = machine && someMemory().file ? false : 'this system has no memfd support';
 
-/** Member `self` of two or three, on this machine but for those named. */
+/** Member `rank` of two or three, on this machine but for those named. */
 function member(
-  self: number,
+  rank: number,
   memory = someMemory(),
   { members = 2, elsewhere = [] as number[], generation = 1, stage = 0 } = {},
 ) {
   const machineOf = (other: number): bigint => (elsewhere.includes(other) ? 5n : (machine?.machine ?? 0n));
   const geometry = geometryOf(length, members);
-  return neighborsOf({ machineMemory: machine, memory, scope: { generation, stage }, self, geometry, machineOf });
+  return neighborsOf({ machineMemory: machine, memory, scope: { generation, stage }, rank, geometry, machineOf });
 }
 
 const none: Uint8Array = new Uint8Array(0);

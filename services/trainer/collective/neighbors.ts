@@ -18,7 +18,7 @@ export interface NeighborsOptions {
   readonly memory: SharedMemory;
   /** The generation and the stage that the steps belong to. */
   readonly scope: Pick<FrameHeader, 'generation' | 'stage'>;
-  readonly self: number;
+  readonly rank: number;
   readonly geometry: Geometry;
   /** The machine ID that a member announced; 0 if unknown. */
   machineOf(member: number): bigint;
@@ -41,14 +41,14 @@ export interface Neighbors {
 const elementBytes = 4;
 
 export function neighborsOf(options: NeighborsOptions): Neighbors {
-  const { machineMemory, memory, scope, self, geometry, machineOf } = options;
+  const { machineMemory, memory, scope, rank, geometry, machineOf } = options;
   const { members, chunkElements } = geometry;
   const { file } = memory;
   if (machineMemory === null || file === null) return noNeighbors;
   const { machine } = machineMemory;
   const peerMemory = machineMemory.open(windowsIn(memory), chunkElements * elementBytes);
 
-  const isLocal = (member: number): boolean => member === self || machineOf(member) === machine;
+  const isLocal = (member: number): boolean => member === rank || machineOf(member) === machine;
   const areLocal = (to: Sending['to']): boolean => {
     if (to !== 'everyone') return isLocal(to);
     for (let member = 0; member < members; member++) if (!isLocal(member)) return false;

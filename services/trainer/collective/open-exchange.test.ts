@@ -12,7 +12,7 @@ import { maximaOf, quantizeRange, roundingKey } from './core/gradient-sum.ts';
 import { scaleOf } from './core/scale.ts';
 import type { Transport } from './links.ts';
 import { type MachineMemory, machineMemory } from './machine-memory.ts';
-import type { FromHost, Opening } from './messages.ts';
+import type { FromServer, Opening } from './messages.ts';
 import { openExchange } from './open-exchange.ts';
 import { allocate, gradientVector, stepBuffers, wordVector } from './shared-buffers.ts';
 
@@ -69,39 +69,39 @@ function aGeneration(
     name: `trainer-${i}`,
   }));
   const generation = { number: 3, members, shardOwners: [...members.keys()], firstStep: 1 };
-  const member = (self: number) => {
+  const member = (rank: number) => {
     const memory = allocate({ length: layout.length, shards: 1 }, null);
-    const [told, said, ticks] = [[] as FromHost[], [] as string[], new Set<() => void>()];
+    const [told, said, ticks] = [[] as FromServer[], [] as string[], new Set<() => void>()];
     const every = (_: number, tick: () => void) => {
       ticks.add(tick);
       return () => ticks.delete(tick);
     };
-    const exchange = openExchange(broker.clientOf(self), {
-      ...{ uid: 'job', runToken: 9n, incarnation: BigInt(`0x${members[self]?.incarnation}`), machineMemory: near },
-      opening: { opening: 1, generation, stage: 2, self, layout, tensorSet, shards: size, bits, sender, memory },
+    const exchange = openExchange(broker.clientOf(rank), {
+      ...{ uid: 'job', runToken: 9n, incarnation: BigInt(`0x${members[rank]?.incarnation}`), machineMemory: near },
+      opening: { opening: 1, generation, stage: 2, rank, layout, tensorSet, shards: size, bits, sender, memory },
       geometry: { ...geometryDefaults, sliceBytesMin: 16, frameBytes: 16 },
       timer: { now: () => broker.clock.now, every },
-      tell: (message) => told.push(message),
+      post: (message) => told.push(message),
       fail: (thrown) => said.push(`failed: ${(thrown as Error).message}`),
       onWaiting: (who) => said.push(`waits for "${who}"`),
       onRefused: (reason, count) => said.push(`${count} ${reason}`),
     });
     context.after(() => exchange.leave());
     const announcer = { layout, tensorSet, machine: exchange.machine };
-    const gradient = gradientOf(self);
-    const shards = [{ shard: self, gradient, count: 1, weight: 1, loss: 1 }];
+    const gradient = gradientOf(rank);
+    const shards = [{ shard: rank, gradient, count: 1, weight: 1, loss: 1 }];
     const announcement =
       sender === null
-        ? announcementOf(announcer, [gradient], { shards, acknowledgedPlan: 0 })
-        : broadcastAnnouncement(announcer, sender === self);
+        ? announcementOf(announcer, [gradient], { shards, acknowledgedSyncPoint: 0 })
+        : broadcastAnnouncement(announcer, sender === rank);
     gradientVector(memory, 0).set(gradient);
     const begin = (step: number, changes: object = {}): void =>
-      exchange.receive({ kind: 'begin', opening: 1, step, announcement, gradients: [0], shards: [self], ...changes });
+      exchange.receive({ kind: 'begin', opening: 1, step, announcement, gradients: [0], shards: [rank], ...changes });
     const sums = (step: number): number[] => [...stepBuffers(memory, step).sums];
     return { exchange, memory, announcement, told, said, ticks, begin, sums };
   };
   type Member = ReturnType<typeof member>;
-  const all = members.map((_, self) => member(self)) as [Member, Member, ...Member[]];
+  const all = members.map((_, rank) => member(rank)) as [Member, Member, ...Member[]];
   const step = (number: number): Message[] => {
     for (const { begin } of all) begin(number);
     return broker.deliver();

@@ -11,7 +11,7 @@ import { attachKernelMemory } from './core/vector-kernels.ts';
 import { frameSender } from './frame-sender.ts';
 import type { Transport } from './links.ts';
 import type { MachineMemory } from './machine-memory.ts';
-import type { FromHost, Opening, StepMessage } from './messages.ts';
+import type { FromServer, Opening, StepMessage } from './messages.ts';
 import { type Neighbors, neighborsOf } from './neighbors.ts';
 import { buffers, bufferWords, gradientVector, stepBuffers } from './shared-buffers.ts';
 
@@ -21,7 +21,7 @@ export interface OpenExchangeOptions {
   readonly incarnation: bigint;
   readonly opening: Opening;
   /** Posts a message to the compute thread. */
-  tell(message: FromHost): void;
+  post(message: FromServer): void;
   fail(thrown: unknown): void;
   onWaiting(who: string): void;
   onRefused(reason: RefusalReason, count: number): void;
@@ -62,8 +62,8 @@ const systemTimer: ExchangeTimer = {
 };
 
 export function openExchange(transport: Transport, options: OpenExchangeOptions): OpenExchange {
-  const { opening, uid, runToken, incarnation, tell: post, fail, timer = systemTimer } = options;
-  const { generation, stage, self, memory, layout, tensorSet, shards, bits, sender } = opening;
+  const { opening, uid, runToken, incarnation, post, fail, timer = systemTimer } = options;
+  const { generation, stage, rank, memory, layout, tensorSet, shards, bits, sender } = opening;
   attachKernelMemory(memory.kernel, 1);
   const subjects = generationSubjects(uid, generation.number, stage);
   const incarnations = generation.members.map((member) =>
@@ -75,18 +75,18 @@ export function openExchange(transport: Transport, options: OpenExchangeOptions)
     machineMemory: options.machineMemory,
     memory,
     scope,
-    self,
+    rank,
     geometry,
-    machineOf: (member) => exchange.heardFrom(member)?.machine ?? 0n,
+    machineOf: (member) => exchange.announcementFrom(member)?.machine ?? 0n,
   });
   const exchange = createExchange({
-    ...{ geometry, self, tensors: layout.entries.length, tensorSet, shards, bits },
+    ...{ geometry, rank, tensors: layout.entries.length, tensorSet, shards, bits },
     claim: neighbors.claim,
   });
-  const order = sendOrder(geometry, self);
+  const order = sendOrder(geometry, rank);
   const frames = frameSender(
     transport,
-    { ...scope, incarnation, source: self, members: geometry.members, subjects, bits },
+    { ...scope, incarnation, source: rank, members: geometry.members, subjects, bits },
     neighbors,
   );
   const bufferStates = bufferWords(memory, generation.number);
@@ -169,7 +169,7 @@ export function openExchange(transport: Transport, options: OpenExchangeOptions)
   };
   const subscriptions =
     generation.members.length > 1
-      ? [transport.subscribe(subjects.everyone, onMessage), transport.subscribe(subjects.member(self), onMessage)]
+      ? [transport.subscribe(subjects.everyone, onMessage), transport.subscribe(subjects.member(rank), onMessage)]
       : [];
   const stopTicking = timer.every(tickMilliseconds, tick);
   const begin = (message: Extract<StepMessage, { kind: 'begin' }>): void => {

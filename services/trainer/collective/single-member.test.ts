@@ -19,7 +19,7 @@ after(() => mock.timers.reset());
 test('a single member gets the same integer sums as any number of members', async () => {
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(shards, 'alone');
-  await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards });
+  await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: 'ab'.repeat(32), shards });
   for (const step of [1, 2, 3]) {
     const gradients = Array.from({ length: shards }, (_, shard) => {
       const stream = keyedStream(step, 'probe', shard);
@@ -28,7 +28,7 @@ test('a single member gets the same integer sums as any number of members', asyn
     const contributions = gradients.map((gradient, shard) => {
       return { shard, gradient, count: 4, weight: 4, loss: 0.5 + shard };
     });
-    const result = await collective.exchange({ step, acknowledgedPlan: 0, shards: contributions });
+    const result = await collective.exchange({ step, acknowledgedSyncPoint: 0, shards: contributions });
     const expected = reduce(layout, gradients, { step, weight: 20 });
     assert.deepEqual(result.sums, expected.sums);
     assert.deepEqual(result.exponents, expected.exponents);
@@ -41,14 +41,14 @@ test('a single member gets the same integer sums as any number of members', asyn
 test('counts, weights, losses and statistics are summed separately, and the plan is passed through', async () => {
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(2, 'alone');
-  await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards: 2 });
+  await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: 'ab'.repeat(32), shards: 2 });
   const shards = [
     { shard: 0, gradient: null, count: 2, weight: 0.5, loss: 8, statistics: BigInt64Array.of(1n, -2n) },
     { shard: 1, gradient: null, count: 3, weight: 0.25, loss: 16, statistics: BigInt64Array.of(10n, 20n) },
   ];
-  const found = await collective.exchange({ step: 1, acknowledgedPlan: 7, shards });
+  const found = await collective.exchange({ step: 1, acknowledgedSyncPoint: 7, shards });
   assert.deepEqual(
-    [found.count, found.weight, found.loss, ...found.statistics, found.acknowledgedPlan],
+    [found.count, found.weight, found.loss, ...found.statistics, found.acknowledgedSyncPoint],
     [5, 0.75, 24, 11n, 18n, 7],
   );
   await collective.close();
@@ -57,13 +57,13 @@ test('counts, weights, losses and statistics are summed separately, and the plan
 test('gradients are summed from any buffer, and are left unchanged', async () => {
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(4, 'alone');
-  await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards: 4 });
+  await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: 'ab'.repeat(32), shards: 4 });
   const elsewhere = new Float32Array(layout.length).fill(3);
   const [first, second] = [collective.gradientAt(3).fill(1), collective.gradientAt(1).fill(2)];
   const shards = [first, elsewhere, second].map((gradient, shard) => {
     return { shard, gradient, count: 1, weight: 1, loss: 1 };
   });
-  const { sums } = await collective.exchange({ step: 1, acknowledgedPlan: 0, shards });
+  const { sums } = await collective.exchange({ step: 1, acknowledgedSyncPoint: 0, shards });
   const values = [1, 3, 2].map((value) => new Float32Array(layout.length).fill(value));
   assert.deepEqual(sums, reduce(layout, values, { step: 1, weight: 3 }).sums);
   assert.deepEqual([first, second], [values[0], values[2]]);
@@ -76,7 +76,7 @@ test('a shard without a gradient adds nothing to the others', async () => {
     ...{
       generation: singleMemberGeneration(2, 'alone'),
       stage: 0,
-      self: 0,
+      rank: 0,
       layout,
       tensorSet: 'ab'.repeat(32),
       shards: 2,
@@ -85,7 +85,7 @@ test('a shard without a gradient adds nothing to the others', async () => {
   const gradient = Float32Array.from({ length: layout.length }, (_, i) => i - 7);
   const sums = { count: 1, weight: 1, loss: 1 };
   const shards = [gradient, null].map((given, shard) => ({ shard, gradient: given, ...sums }));
-  const result = await collective.exchange({ step: 1, acknowledgedPlan: 0, shards });
+  const result = await collective.exchange({ step: 1, acknowledgedSyncPoint: 0, shards });
   const zeros = new Float32Array(layout.length);
   assert.deepEqual(result.sums, reduce(layout, [gradient, zeros], { step: 1, weight: 2 }).sums);
   await collective.close();
@@ -97,7 +97,7 @@ test('the memory of unused vectors is released', { timeout: 30_000 }, async () =
   const open = (length: number) => {
     const one = tensorLayout([{ name: 'head/kernel', shape: [length] }]);
     const generation = singleMemberGeneration(4, 'alone');
-    return collective.open({ generation, stage: 0, self: 0, layout: one, tensorSet: 'ab'.repeat(32), shards: 4 });
+    return collective.open({ generation, stage: 0, rank: 0, layout: one, tensorSet: 'ab'.repeat(32), shards: 4 });
   };
   const fill = (): void => {
     for (const shard of [0, 1, 2, 3]) collective.gradientAt(shard).fill(1);
@@ -118,11 +118,11 @@ test('the memory of unused vectors is released', { timeout: 30_000 }, async () =
 test('a non-finite gradient is reported with its tensor', async () => {
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(1, 'alone');
-  await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards: 1 });
+  await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: 'ab'.repeat(32), shards: 1 });
   const gradient = new Float32Array(layout.length);
   gradient[5] = Number.NaN;
   const shard = { shard: 0, gradient, count: 1, weight: 1, loss: 1 };
-  const { nonFinite } = await collective.exchange({ step: 1, acknowledgedPlan: 0, shards: [shard] });
+  const { nonFinite } = await collective.exchange({ step: 1, acknowledgedSyncPoint: 0, shards: [shard] });
   assert.deepEqual(nonFinite, [1]);
   await collective.close();
 });
@@ -132,7 +132,7 @@ test('an opening that cannot be served fails with its reason', async () => {
   const opening = singleMemberCollective().open({
     generation,
     stage: 0,
-    self: 0,
+    rank: 0,
     layout,
     tensorSet: 'ab'.repeat(32),
     shards: 1,

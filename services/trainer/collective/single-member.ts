@@ -6,7 +6,7 @@ import { assertNever, ThawError, toThawError } from '@thaw/common/errors/thaw-er
 import { collectiveClient } from './client.ts';
 import type { Collective, Generation } from './collective.ts';
 import type { Transport } from './links.ts';
-import type { FromHost, ToHost } from './messages.ts';
+import type { FromServer, ToServer } from './messages.ts';
 import { type OpenExchange, openExchange } from './open-exchange.ts';
 
 const incarnation = '0000000000000001';
@@ -26,13 +26,13 @@ export function singleMemberCollective(): Collective {
 
 /** Serves the other end of a collectiveClient's port. */
 export function serveSingleMember(port: MessagePort): void {
-  const post = (message: FromHost): void => port.postMessage(message);
+  const post = (message: FromServer): void => port.postMessage(message);
   const fail = (thrown: unknown): void => {
     const { code, message } = toThawError(thrown);
     post({ kind: 'failed', code, message });
   };
   let open: OpenExchange | null = null;
-  const receive = (message: ToHost): void => {
+  const receive = (message: ToServer): void => {
     switch (message.kind) {
       case 'open':
         open?.leave();
@@ -42,7 +42,7 @@ export function serveSingleMember(port: MessagePort): void {
           incarnation: BigInt(`0x${incarnation}`),
           opening: message.opening,
           machineMemory: null,
-          tell: post,
+          post,
           fail,
           onWaiting: () => undefined,
           onRefused: () => undefined,
@@ -62,7 +62,7 @@ export function serveSingleMember(port: MessagePort): void {
         assertNever(message, 'message');
     }
   };
-  port.on('message', (message: ToHost) => {
+  port.on('message', (message: ToServer) => {
     try {
       receive(message);
     } catch (thrown) {

@@ -7,7 +7,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import { startThread } from '@thaw/common/system/start-thread.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
-import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
+import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
@@ -31,8 +31,8 @@ export interface CommsLink extends Omit<CommsRequests, 'listFeatures' | 'readFea
    * Returns the newest unconsumed directive. Older ones are skipped, because each describes the whole desired state.
    */
   nextDirective(): Promise<Directive__Output>;
-  /** The newest plan received; null before the first one. */
-  plan(): Plan__Output | null;
+  /** The newest sync point received; null before the first one. */
+  syncPoint(): SyncPoint__Output | null;
   /**
    * Throws Superseded when a directive newer than `revision` has arrived, or the fatal error. The check costs one
    * atomic read.
@@ -117,7 +117,7 @@ function linkOver(worker: Worker, inbox: Inbox, shared: Shared): CommsLink {
     metrics: shared.metrics,
     welcome: () => inbox.welcome(),
     nextDirective: () => inbox.nextDirective(),
-    plan: () => inbox.plan(),
+    syncPoint: () => inbox.syncPoint(),
     check(revision) {
       inbox.check();
       if (Atomics.load(shared.fence, 0) > revision) throw new Superseded();

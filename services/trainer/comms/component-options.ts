@@ -6,7 +6,7 @@ import type { Logger } from '@thaw/common/system/logger.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { parseServerAddress, reachedAt } from '@thaw/common/wire/client/server-address.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
-import type { CollectiveHostOptions } from '../collective/host.ts';
+import type { CollectiveServerOptions } from '../collective/server.ts';
 import type { TrainerMetrics } from '../metrics.ts';
 import { blobCache } from './blobs/blob-cache.ts';
 import type { BlobExchangeOptions, BlobObserver } from './blobs/blob-exchange.ts';
@@ -42,7 +42,7 @@ export function blobObserver(
 export function collectiveOptions(
   options: CommsOptions,
   welcome: Pick<Welcome__Output, 'natsUrl' | 'uid' | 'runToken'>,
-): Omit<CollectiveHostOptions, 'onWaiting' | 'onRefused'> {
+): Omit<CollectiveServerOptions, 'onWaiting' | 'onRefused'> {
   const { host } = parseServerAddress(welcome.natsUrl);
   return {
     // A guest that reaches the broker on loopback may be at the other end of a tunnel.

@@ -4,7 +4,7 @@
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
-import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
+import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { FromComms } from './messages.ts';
 
@@ -23,8 +23,8 @@ export interface Inbox {
   check(): void;
   welcome(): Promise<Welcome__Output>;
   nextDirective(): Promise<Directive__Output>;
-  /** The newest plan so far; null before the first one. */
-  plan(): Plan__Output | null;
+  /** The newest sync point so far; null before the first one. */
+  syncPoint(): SyncPoint__Output | null;
   /**
    * Settles as `work` does, or rejects with Superseded or the fatal error, whichever is first. Only one call may be
    * open at a time.
@@ -46,7 +46,7 @@ export function createInbox(): Inbox {
   let failure: ThawError | null = null;
   let welcome: Welcome__Output | null = null;
   let directive: Directive__Output | null = null;
-  let plan: Plan__Output | null = null;
+  let syncPoint: SyncPoint__Output | null = null;
   let interrupt: ((error: Error) => void) | null = null;
   let nextId = 1;
   const welcomeWaiters: Waiter<Welcome__Output>[] = [];
@@ -93,7 +93,7 @@ export function createInbox(): Inbox {
       directive = null;
       return pending && !failure ? Promise.resolve(pending) : wait(directiveWaiters);
     },
-    plan: () => plan,
+    syncPoint: () => syncPoint,
     interruptible<T>(work: Promise<T>) {
       invariant(interrupt === null, 'two interruptible waits at once');
       return new Promise<T>((resolve, reject) => {
@@ -133,8 +133,8 @@ export function createInbox(): Inbox {
       case 'directive':
         receivedDirective(message.directive);
         return;
-      case 'plan':
-        plan = message.plan;
+      case 'syncPoint':
+        syncPoint = message.syncPoint;
         return;
       case 'answered':
         takeWaiter(message.id)?.resolve(message.value);

@@ -7,7 +7,7 @@ import type { LogLevel } from '@thaw/common/system/logger.ts';
 import type { ClientAccess } from '@thaw/common/wire/client/connect.ts';
 import type { FetchedSample, WantedSamples } from '@thaw/common/wire/client/sample-client.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
-import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
+import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
@@ -93,7 +93,7 @@ export type FromComms =
   | { readonly kind: 'started'; readonly metricsPort: number; readonly metricsAddress: string }
   | { readonly kind: 'welcome'; readonly welcome: Welcome__Output }
   | { readonly kind: 'directive'; readonly directive: Directive__Output }
-  | { readonly kind: 'plan'; readonly plan: Plan__Output }
+  | { readonly kind: 'syncPoint'; readonly syncPoint: SyncPoint__Output }
   | { readonly kind: 'answered'; readonly id: number; readonly value: unknown }
   | { readonly kind: 'refused'; readonly id: number; readonly code: string; readonly message: string }
   | { readonly kind: 'fatal'; readonly code: string; readonly message: string }
@@ -126,7 +126,7 @@ export type Observation =
     }
   | { readonly kind: 'badSample'; readonly set: string }
   /** A checkpoint was taken: how long training paused for it, and its size. */
-  | { readonly kind: 'snapshot'; readonly pauseSeconds: number; readonly bytes: number }
+  | { readonly kind: 'checkpoint'; readonly pauseSeconds: number; readonly bytes: number }
   /** The engine has started on a GPU, which can be monitored from now on. */
   | { readonly kind: 'gpuOpened' }
   | { readonly kind: 'engine'; readonly tensors: number; readonly bytes: number };

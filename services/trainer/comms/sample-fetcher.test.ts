@@ -6,13 +6,13 @@ import type { SamplesHandlers } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import { coordinatorWith, webServer } from '../testing/loopback-servers.ts';
 import { sampleFetcher } from './sample-fetcher.ts';
 
-const look = 'a'.repeat(32);
+const stamp = 'a'.repeat(32);
 
 /** Samples at these locations on a server whose file has six letters. The coordinator returns its own name for each. */
 async function samplesAt(context: TestContext, places: readonly Partial<SampleUrl>[]) {
   const host = await webServer(context, ({ url, headers: { range }, socket }, response) => {
     const [from = 0, last = 0] = (range?.match(/\d+/g) ?? []).map(Number);
-    response.setHeader('etag', `"${look}"`);
+    response.setHeader('etag', `"${stamp}"`);
     if (url === '/cut') socket.destroy();
     else if (url === '/gone') response.writeHead(404).end();
     else if (range && url === '/file') response.writeHead(206).end('abcdef'.slice(from, last + 1));
@@ -23,7 +23,7 @@ async function samplesAt(context: TestContext, places: readonly Partial<SampleUr
     Fetch(call) {
       asked.push(`${call.request.wantsBytes ? 'bytes' : 'addresses'} ${call.request.rows}`);
       for (const row of call.request.rows) {
-        const address = { look, ...places[row], url: `http://${host}${places[row]?.url ?? '/file'}` };
+        const address = { stamp, ...places[row], url: `http://${host}${places[row]?.url ?? '/file'}` };
         const data = Buffer.from(`coordinator ${row}`);
         call.write({ parts: [call.request.wantsBytes ? { row, data, totalBytes: data.length } : { row, address }] });
       }
@@ -42,8 +42,8 @@ async function samplesAt(context: TestContext, places: readonly Partial<SampleUr
 test('a sample is read from its URL, unless the response does not match the request', async (context) => {
   const cases: readonly [place: Partial<SampleUrl>, found: string][] = [
     [{}, 'abcdef'],
-    [{ look: 'b'.repeat(32) }, 'coordinator 1'],
-    [{ look: '' }, 'abcdef'],
+    [{ stamp: 'b'.repeat(32) }, 'coordinator 1'],
+    [{ stamp: '' }, 'abcdef'],
     [{ offset: 2, bytes: 3 }, 'cde'],
     [{ url: '/without-ranges', offset: 2, bytes: 3 }, 'coordinator 4'],
     [{ offset: 2, bytes: 0 }, ''],

@@ -30,7 +30,7 @@ export function sampleFetcher(client: SamplesClient, observer: FetcherObserver):
   let pausedUntil = 0;
   const isReachable = (): boolean => performance.now() >= pausedUntil;
   /** Downloads a sample from its URL. Returns null if it must be requested from the coordinator instead. */
-  const readAt = async ({ url, look, offset, bytes }: SampleUrl): Promise<Uint8Array<ArrayBuffer> | null> => {
+  const readAt = async ({ url, stamp, offset, bytes }: SampleUrl): Promise<Uint8Array<ArrayBuffer> | null> => {
     if (!isReachable()) return null;
     if (offset > 0 && bytes === 0) return new Uint8Array();
     try {
@@ -40,7 +40,7 @@ export function sampleFetcher(client: SamplesClient, observer: FetcherObserver):
         redirect: 'manual',
         signal: AbortSignal.timeout(readMilliseconds),
       });
-      const isUnchanged = look === '' || etagStamp(response.headers.get('etag') ?? '') === look;
+      const isUnchanged = stamp === '' || etagStamp(response.headers.get('etag') ?? '') === stamp;
       const isPart = response.status === 206;
       if (response.ok && isUnchanged && isPart === bytes > 0) return new Uint8Array(await response.arrayBuffer());
       await response.body?.cancel();

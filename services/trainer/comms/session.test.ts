@@ -17,37 +17,37 @@ function aSession() {
     {
       welcome: ({ term }) => welcomes.push(term),
       directive: (directive) => directives.push(directive.revision),
-      plan: ({ number }) => plans.push(number),
+      syncPoint: ({ number }) => plans.push(number),
       fatal: (error) => fatal.push(`${error.code}: ${error.message}`),
     },
   );
   const open = () => session.opened({ send: (message) => sent.push(message), end: () => {} });
   const directive = (term: number, revision: number) =>
     session.received({ body: 'directive', directive: { term, revision } } as CoordinatorMessage__Output);
-  const plan = (term: number, number: number) =>
-    session.received({ body: 'plan', plan: { term, number } } as CoordinatorMessage__Output);
-  return { session, sent, directives, plans, fatal, welcomes, open, directive, plan };
+  const syncPoint = (term: number, number: number) =>
+    session.received({ body: 'syncPoint', syncPoint: { term, number } } as CoordinatorMessage__Output);
+  return { session, sent, directives, plans, fatal, welcomes, open, directive, syncPoint };
 }
 
 it('a plan is handed on once, and never one of an older term or number', () => {
-  const { open, directive, plan, plans } = aSession();
+  const { open, directive, syncPoint, plans } = aSession();
   open();
   directive(2, 4);
-  plan(2, 3);
-  plan(2, 3);
-  plan(1, 4);
-  plan(2, 2);
+  syncPoint(2, 3);
+  syncPoint(2, 3);
+  syncPoint(1, 4);
+  syncPoint(2, 2);
   assert.deepEqual(plans, [3]);
 });
 
 it('the latest checkpoint is resent after a reconnect', () => {
   const { session, open, sent } = aSession();
   open();
-  for (const step of [7, 9]) session.send({ snapshotTaken: { step } });
+  for (const step of [7, 9]) session.send({ checkpointTaken: { step } });
   session.lost();
   open();
   assert.deepEqual(
-    sent.flatMap(({ snapshotTaken }) => snapshotTaken?.step ?? []),
+    sent.flatMap(({ checkpointTaken }) => checkpointTaken?.step ?? []),
     [7, 9, 9],
   );
 });
@@ -180,7 +180,7 @@ const of = (...incarnations: string[]) => ({
 
 it('reports readiness and its reason from the first hello to the end', () => {
   const ignore = (): void => undefined;
-  const handlers = { welcome: ignore, directive: ignore, plan: ignore, fatal: ignore };
+  const handlers = { welcome: ignore, directive: ignore, syncPoint: ignore, fatal: ignore };
   const session = createSession({ incarnation: self, name: 'trainer-0', pid: 1 }, handlers);
   const reasons: (string | null)[] = [session.unready()];
   const then = (happen: () => void): void => {
@@ -197,7 +197,7 @@ it('reports readiness and its reason from the first hello to the end', () => {
   then(() => session.received({ welcome: { runToken: 'a', term: 1 } } as CoordinatorMessage__Output));
   then(() => session.send({ ready: { probeDigest: 'abc' } }));
   then(directed({ ...of(self, 'b'), prepare: {} }));
-  then(directed({ ...of(self, 'b'), prepare: { isDealt: true } }));
+  then(directed({ ...of(self, 'b'), prepare: { isFirstPass: true } }));
   then(directed({ ...of(self, 'b'), train: {} }));
   then(directed({ ...of(self), halt: { reason: 'b is gone' } }));
   then(() => session.lost());

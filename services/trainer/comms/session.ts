@@ -6,8 +6,8 @@ import { type ErrorCode, errorCatalogue } from '@thaw/common/errors/catalogue.ts
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { CoordinatorMessage__Output } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
-import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
 import type { Refusal__Output } from '@thaw/proto/gen/thaw/v1/Refusal.ts';
+import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
@@ -22,8 +22,8 @@ export interface SessionHandlers {
   welcome(welcome: Welcome__Output): void;
   /** Called with a directive newer than any before. */
   directive(directive: Directive__Output): void;
-  /** Called with a plan newer than any before. */
-  plan(plan: Plan__Output): void;
+  /** Called with a sync point newer than any before. */
+  syncPoint(syncPoint: SyncPoint__Output): void;
   /** Called when the session cannot continue, because the trainer was refused or superseded. */
   fatal(error: ThawError): void;
 }
@@ -63,8 +63,8 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
   let ready: TrainerMessage | null = null;
   let report: TrainerMessage | null = null;
   let leaving: TrainerMessage | null = null;
-  let newestPlan = 0;
-  let snapshot: TrainerMessage | null = null;
+  let newestSyncPoint = 0;
+  let checkpoint: TrainerMessage | null = null;
   let failure: TrainerMessage | null = null;
   const badSamples: TrainerMessage[] = [];
 
@@ -89,10 +89,10 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
     handlers.fatal(new ThawError('TermSuperseded', `${found}: the job was resumed in a new run; restart the trainer`));
   };
 
-  const receivedPlan = (plan: Plan__Output): void => {
-    if (plan.term < highestTerm || plan.number <= newestPlan) return;
-    newestPlan = plan.number;
-    handlers.plan(plan);
+  const receivedSyncPoint = (syncPoint: SyncPoint__Output): void => {
+    if (syncPoint.term < highestTerm || syncPoint.number <= newestSyncPoint) return;
+    newestSyncPoint = syncPoint.number;
+    handlers.syncPoint(syncPoint);
   };
 
   return {
@@ -100,7 +100,7 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
       stream = opened;
       stream.send({ hello: { protocolVersion, ...identity, highestTerm, jobDigest: '' } });
       if (ready) stream.send(ready);
-      if (snapshot) stream.send(snapshot);
+      if (checkpoint) stream.send(checkpoint);
       if (leaving) stream.send(leaving);
       for (const message of badSamples) stream.send(message);
       if (failure) stream.send(failure);
@@ -116,15 +116,15 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
         handlers.fatal(refusalError(message.refusal));
       } else if (message.directive) {
         receivedDirective(message.directive);
-      } else if (message.plan) {
-        receivedPlan(message.plan);
+      } else if (message.syncPoint) {
+        receivedSyncPoint(message.syncPoint);
       }
     },
     send(message) {
       if (message.ready) ready = message;
       if (message.report) report = message;
       if (message.leaving) leaving = message;
-      if (message.snapshotTaken) snapshot = message;
+      if (message.checkpointTaken) checkpoint = message;
       if (message.failure) failure = message;
       if (message.badSamples && badSamples.push(message) > badSamplesMessagesMax) badSamples.shift();
       stream?.send(message);
@@ -172,7 +172,7 @@ function unready({ incarnation, isWelcome, isReady, directive }: ReadinessState)
     return outcome === 'Released' ? `released: ${reason}` : `the job has ended: ${outcome}: ${reason}`;
   }
   // `isDealt` marks the first pass over the data. All trainers take part in it, so it does not count as preparing.
-  if (directive.prepare && !directive.prepare.isDealt) return 'preparing to join the trainer group';
+  if (directive.prepare && !directive.prepare.isFirstPass) return 'preparing to join the trainer group';
   const isMember = directive.generation?.members.some((member) => member.incarnation === incarnation);
   return isMember ? null : 'waiting to join the trainer group';
 }

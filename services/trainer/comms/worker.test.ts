@@ -80,10 +80,10 @@ type Welcomed = Awaited<ReturnType<typeof welcomed>>;
 async function directivesCome({ link, say, hear }: Welcomed): Promise<void> {
   const { name, incarnation, isGuest, pid } = await hear(({ hello }) => hello);
   assert.deepEqual({ name, incarnation, isGuest, pid }, { ...identity, pid: process.pid });
-  say({ plan: { term: 1, number: 4, snapshot: { member: 0 } } });
+  say({ syncPoint: { term: 1, number: 4, checkpoint: { member: 0 } } });
   say({ directive: { term: 1, revision: 7, halt: { reason: 'wait' } } });
   assert.equal((await link.nextDirective()).halt?.reason, 'wait');
-  assert.equal(link.plan()?.number, 4);
+  assert.equal(link.syncPoint()?.number, 4);
   link.check(7);
   assert.throws(() => link.check(6), Superseded);
 }

@@ -11,8 +11,8 @@ import type { RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
 import { connectBlobs, connectFeatures, connectSamples, connectSession } from '@thaw/common/wire/client/connect.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { thawProto } from '@thaw/proto/load.ts';
-import { startCollectiveHost } from '../collective/host.ts';
 import { loadMemoryFiles } from '../collective/memory-file.ts';
+import { startCollectiveServer } from '../collective/server.ts';
 import { trainerMetrics } from '../metrics.ts';
 import { openGpuMonitor } from '../nvml.ts';
 import { type BlobExchange, openBlobExchange } from './blobs/blob-exchange.ts';
@@ -82,9 +82,9 @@ const session = createSession(
       Atomics.store(fence, 0, directive.revision);
       post({ kind: 'directive', directive });
     },
-    plan(plan) {
-      log.info({ term: plan.term, number: plan.number, change: plan.change }, 'plan');
-      post({ kind: 'plan', plan });
+    syncPoint(syncPoint) {
+      log.info({ term: syncPoint.term, number: syncPoint.number, change: syncPoint.change }, 'syncPoint');
+      post({ kind: 'syncPoint', syncPoint });
     },
     fatal: fail,
   },
@@ -124,7 +124,7 @@ function startCollectives(ports: readonly MessagePort[], welcome: Welcome__Outpu
   if (!loadMemoryFiles()) {
     log.warn('shared memory (memfd) is unavailable; gradients go through the broker even within this machine');
   }
-  startCollectiveHost(ports, {
+  startCollectiveServer(ports, {
     ...collectiveOptions(options, welcome),
     onWaiting: (who: string) => {
       waitingFor = who;

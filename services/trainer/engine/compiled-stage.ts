@@ -23,7 +23,7 @@ import { type FoldedWeights, foldWeights } from '../model/folded-weights.ts';
 import type { Residency } from './device/residency.ts';
 import type { MicroBatch, StageProgramOptions } from './engine.ts';
 import { fedValues } from './fed-values.ts';
-import type { Compile, Feed, FeedHeld } from './tensor-function.ts';
+import type { Compile, Feed, FeedConstant } from './tensor-function.ts';
 
 export interface ProgramOptions extends StageProgramOptions {
   readonly graph: Graph;
@@ -94,7 +94,7 @@ function endsIn(layer: Layer, activation: string): boolean {
 }
 
 /** Returns the model's weight lookup: some weights are fed on each call, and the others are constants. */
-export function valuesFrom({ options, fed }: Program, feed: FeedHeld): Values {
+export function valuesFrom({ options, fed }: Program, feed: FeedConstant): Values {
   return fedValues(options.value, fed, feed);
 }
 

@@ -160,7 +160,7 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
       const snapshot = new Map(names.map((name) => [name, tf.keep(shared(value(name)))]));
       return {
         apply: () => write(snapshot, shared),
-        moveToHost() {
+        moveToCpu() {
           for (const [name, tensor] of snapshot) {
             snapshot.set(name, tf.keep(options.upload(readBack(tensor))));
             tensor.dispose();

@@ -2,10 +2,10 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import type { Values } from '../model/affine.ts';
-import type { FeedHeld } from './tensor-function.ts';
+import type { FeedConstant } from './tensor-function.ts';
 
 /** Returns a graph's weight lookup. All reads of a fed weight share one graph input. */
-export function fedValues(value: Values, fed: ReadonlySet<string>, feed: FeedHeld): Values {
+export function fedValues(value: Values, fed: ReadonlySet<string>, feed: FeedConstant): Values {
   const inputs = new Map<string, tf.Tensor>();
   return (name) => {
     if (!fed.has(name)) return value(name);

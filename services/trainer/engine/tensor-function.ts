@@ -12,7 +12,7 @@ import type { Constant } from './tensorflow/tensor-memory.ts';
 export type Feed<Argument> = (make: (argument: Argument) => tf.Tensor) => tf.Tensor;
 
 /** Feeds a tensor that the model owns, independent of the argument. */
-export type FeedHeld = (held: () => tf.Tensor) => tf.Tensor;
+export type FeedConstant = (constant: () => tf.Tensor) => tf.Tensor;
 
 /**
  * Applies a row-wise computation to inputs with equal row counts. `columns` is the output width of a matmul on the

@@ -56,7 +56,7 @@ export async function frozenFeatures(
   };
   const { source } = stageFeatures({ ...loaded, context, engineClass, store, counts, board, log }).open(
     { index: 0, stages: [stage] },
-    { program, oldTask: null },
+    { program, previousTask: null },
     { checkCanceled, onFull: () => undefined },
   );
   await source.fill(refs);

@@ -9,8 +9,8 @@ import { openChatTokenizer, openTokenizer } from '@thaw/common/modalities/texts/
 import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { EngineModel } from '../engine/engine.ts';
-import { generateTokens } from '../generation/generate-tokens.ts';
-import { withKvCache } from '../generation/kv-cache.ts';
+import { generateTokens } from '../text-generation/generate-tokens.ts';
+import { withKvCache } from '../text-generation/kv-cache.ts';
 import type { GeneratedText, Notice, TextRequest } from './messages.ts';
 
 type Notify = (notice: Notice) => void;

@@ -13,7 +13,7 @@ import { programFile } from '@thaw/common/system/program-file.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EngineClass } from '../engine/engine.ts';
-import type { GeneratedAnswer, TopLogprobs } from '../generation/top-logprobs.ts';
+import type { GeneratedAnswer, TopLogprobs } from '../text-generation/top-logprobs.ts';
 import type { TimedJob } from './measure-times.ts';
 import type {
   DescribedEngine,

@@ -19,8 +19,8 @@ import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { SampleRef } from '../cache/level.ts';
 import type { EngineClass } from '../engine/engine.ts';
-import type { SamplingParams } from '../generation/sample-token.ts';
-import type { GeneratedAnswer, TopLogprobs } from '../generation/top-logprobs.ts';
+import type { SamplingParams } from '../text-generation/sample-token.ts';
+import type { GeneratedAnswer, TopLogprobs } from '../text-generation/top-logprobs.ts';
 import type { TimedJob } from './measure-times.ts';
 
 export interface DescribedEngine {

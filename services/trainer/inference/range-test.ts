@@ -39,12 +39,12 @@ export async function runRangeTest(subject: RangeSubject, notify: (notice: Notic
   const generation = singleMemberGeneration(context.job.data.shards, 'lr-find');
   const { layout, bits } = stages.enter(0, { resetOptimizer: false, revision });
   const shards = generation.shardOwners.length;
-  await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: tensorSetOf(layout), shards, bits });
+  await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: tensorSetOf(layout), shards, bits });
   const work = {
     term: 1,
     revision,
     generation,
-    self: 0,
+    rank: 0,
     context,
     collective,
     gradients: createStepGradients(collective),
@@ -113,7 +113,7 @@ function contextOf({ job, graph, weights, manifest: written, dataRoot, range }: 
 function epochOf({ stepsPerEpoch, stageSteps }: StageRuntime, epoch: number): EpochWork['directive'] {
   const firstStep = epoch * stepsPerEpoch + 1;
   const lastStep = Math.min(stageSteps, firstStep + stepsPerEpoch - 1);
-  const whole = { epochFirstStep: firstStep, soFar: null, snapshotMember: 0, handOver: null, restoring: [] };
+  const whole = { epochFirstStep: firstStep, priorSums: null, checkpointMember: 0, transfer: null, restoring: [] };
   return {
     stage: 0,
     epoch,

@@ -16,7 +16,7 @@ import { syntheticWeights } from '../../../test/support/fixtures/synthetic-model
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';
 import { randomWeights, smallGraph, smallPreprocessing } from '../testing/small-model.ts';
-import { heldWeights } from './held-weights.ts';
+import { loadedWeights } from './loaded-weights.ts';
 import type { Notice, Request } from './messages.ts';
 import { requestHandler, withInferenceRemedy } from './request-handler.ts';
 import { asSent } from './sent-weights.ts';
@@ -51,7 +51,7 @@ test('a model whose file was modified is reported lost before any reply', (conte
   const requireUnchanged = (): never => assert.fail('the model was written to');
   requestHandler(
     { send() {}, lost },
-    { ...heldWeights(), requireUnchanged },
+    { ...loadedWeights(), requireUnchanged },
   )({
     kind: 'request',
     number: 1,

@@ -4,7 +4,7 @@ import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-erro
 import { describeEngine } from './describe-engine.ts';
 import { type EmbeddingRunner, openEmbedder } from './embedding-runner.ts';
 import { frozenFeatures } from './frozen-features.ts';
-import { heldWeights } from './held-weights.ts';
+import { loadedWeights } from './loaded-weights.ts';
 import { measureTimes } from './measure-times.ts';
 import type { FromInference, Notice, Reply, Request, ToInference } from './messages.ts';
 import { type ModelRunner, openModel } from './model-runner.ts';
@@ -18,8 +18,8 @@ export interface Parent {
 }
 
 /** Returns the handler for the parent's messages. */
-export function requestHandler({ send, lost }: Parent, held = heldWeights()): (message: ToInference) => void {
-  const { withWeights, withMapped } = held;
+export function requestHandler({ send, lost }: Parent, loaded = loadedWeights()): (message: ToInference) => void {
+  const { withWeights, withMapped } = loaded;
   let runner: ModelRunner | null = null;
   let embedder: EmbeddingRunner | null = null;
   /** Whether the current generation request was canceled. */
@@ -29,7 +29,7 @@ export function requestHandler({ send, lost }: Parent, held = heldWeights()): (m
 
   function endIfChanged(): void {
     try {
-      held.requireUnchanged();
+      loaded.requireUnchanged();
     } catch (thrown) {
       lost(toThawError(thrown).message);
     }
@@ -76,7 +76,7 @@ export function requestHandler({ send, lost }: Parent, held = heldWeights()): (m
 
   return (message) => {
     if (message.kind === 'weight') {
-      held.add(message.name, asReceived(message.tensor));
+      loaded.add(message.name, asReceived(message.tensor));
       return;
     }
     if (message.kind === 'stop') {

@@ -12,13 +12,13 @@ import { diskBlobStore } from '@thaw/coordinator/adapters/blob-store.ts';
 import { storeArtifacts } from '@thaw/coordinator/store-artifacts.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
-import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
+import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { startCollectiveHost } from '../collective/host.ts';
-import type { ToHost } from '../collective/messages.ts';
+import type { ToServer } from '../collective/messages.ts';
+import { startCollectiveServer } from '../collective/server.ts';
 import { serveSingleMember } from '../collective/single-member.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import { createInbox, type Inbox, Superseded } from '../comms/inbox.ts';
@@ -38,7 +38,7 @@ export interface ServedJob {
 export async function servedJob(prepared: PreparedJob, folder: string): Promise<ServedJob> {
   const store = diskBlobStore(folder);
   const { artifacts } = await storeArtifacts(prepared, { blobs: store });
-  const { job, graph, manifest, weights, oldGraph = '', dataRoot } = artifacts;
+  const { job, graph, manifest, weights, previousGraph = '', dataRoot } = artifacts;
   const writes: Promise<string>[] = [];
   return {
     settled: () => Promise.allSettled(writes),
@@ -53,7 +53,7 @@ export async function servedJob(prepared: PreparedJob, folder: string): Promise<
         stageGpuBytes: [],
         sharedFolder: '',
       },
-      ...{ jobDigest: job, graphDigest: graph, manifestDigest: manifest, oldGraphDigest: oldGraph },
+      ...{ jobDigest: job, graphDigest: graph, manifestDigest: manifest, previousGraphDigest: previousGraph },
       weightsDigests: [...weights],
     },
     blobs: {
@@ -81,11 +81,11 @@ interface Directing extends Partial<TrainerOptions> {
 
 /** Starts a trainer, which is finished with the test. It trains alone unless the welcome names a broker. */
 export async function directedTrainer(context: TestContext, served: ServedJob, options: Directing = {}) {
-  const self = memberAt(options.member ?? 0);
+  const rank = memberAt(options.member ?? 0);
   const inbox = createInbox();
   const [sent, observed, reports] = [[] as TrainerMessage[], [] as Observation[], new EventEmitter()];
   let [revision, isEnded] = [0, false];
-  let generation = { number: 1, members: [self], shardOwners: [0, 0], firstStep: 1 };
+  let generation = { number: 1, members: [rank], shardOwners: [0, 0], firstStep: 1 };
   const direct = (work: Partial<Directive__Output>): void => {
     // A generation never repeats a step, so a restore starts a new one.
     const { restoreDigest, firstStep = 1 } = work.train ?? {};
@@ -98,20 +98,20 @@ export async function directedTrainer(context: TestContext, served: ServedJob, o
     await ended.catch(() => undefined);
     await served.settled();
   });
-  const link = linkTo(served, inbox, await collectivePorts(context, served.welcome, self), {
+  const link = linkTo(served, inbox, await collectivePorts(context, served.welcome, rank), {
     check(ofWork) {
       if (revision > ofWork) throw new Superseded();
     },
     send(message) {
       sent.push(message);
-      if (message.report && !message.report.handedOver) reports.emit(`${message.report.revision}`, message.report);
+      if (message.report && !message.report.stateReceived) reports.emit(`${message.report.revision}`, message.report);
     },
     observe: (observation) => void observed.push(observation),
   });
   const log = { debug() {}, info() {}, warn() {} } as unknown as Logger;
   const cacheDirectory = options.cacheDirectory ?? (await temporaryFolder(context));
   const usual = { featureBytes: 1e8, diskBytes: 1e8, cacheDirectory, dataFolder: null, flipBitAfter: null, log };
-  const ended = openTrainer(link, { ...usual, ...self, ...options })
+  const ended = openTrainer(link, { ...usual, ...rank, ...options })
     .then(followDirectives)
     .finally(() => {
       isEnded = true;
@@ -125,9 +125,9 @@ export async function directedTrainer(context: TestContext, served: ServedJob, o
       return (await Promise.race([reported, ended.then(() => reported)]))[0];
     },
     /** Plans a halt after the first step of the next directive. */
-    planHalt(nextShards: number[]): void {
+    requestHalt(nextShards: number[]): void {
       const halt = { revision: revision + 1, nextShards };
-      inbox.receive({ kind: 'plan', plan: { term: 1, number: revision + 1, halt } as Plan__Output });
+      inbox.receive({ kind: 'syncPoint', syncPoint: { term: 1, number: revision + 1, halt } as SyncPoint__Output });
     },
   };
 }
@@ -136,9 +136,9 @@ type Heard = Pick<CommsLink, 'check' | 'send' | 'observe'>;
 
 function linkTo({ welcome, blobs }: ServedJob, inbox: Inbox, ports: readonly MessagePort[], heard: Heard): CommsLink {
   const unasked = (): never => assert.fail('a trainer with the data asks for nothing else');
-  const { nextDirective, plan, fail, interruptible } = inbox;
+  const { nextDirective, syncPoint, fail, interruptible } = inbox;
   return {
-    ...{ ...blobs, ...heard, nextDirective, plan, fail, interruptible },
+    ...{ ...blobs, ...heard, nextDirective, syncPoint, fail, interruptible },
     board: progressBoard(newBoardBuffer()),
     metrics: { metricsPort: 9400, metricsAddress: '' },
     welcome: async () => welcome,
@@ -149,7 +149,7 @@ function linkTo({ welcome, blobs }: ServedJob, inbox: Inbox, ports: readonly Mes
 }
 
 /** The trainer's ends of its two collectives. */
-async function collectivePorts(context: TestContext, welcome: Welcome__Output, self: ReturnType<typeof memberAt>) {
+async function collectivePorts(context: TestContext, welcome: Welcome__Output, rank: ReturnType<typeof memberAt>) {
   const channels = [new MessageChannel(), new MessageChannel()];
   const served = channels.map(({ port2 }) => port2);
   if (welcome.natsUrl === '') {
@@ -157,12 +157,12 @@ async function collectivePorts(context: TestContext, welcome: Welcome__Output, s
     // Ports left open by a failed trainer would keep the process alive.
     context.after(() => {
       for (const { port1 } of channels) {
-        port1.postMessage({ kind: 'close' } satisfies ToHost);
+        port1.postMessage({ kind: 'close' } satisfies ToServer);
         port1.close();
       }
     });
   } else {
-    const host = await startCollectiveHost(served, { ...welcome, ...self, onWaiting() {}, onRefused() {} });
+    const host = await startCollectiveServer(served, { ...welcome, ...rank, onWaiting() {}, onRefused() {} });
     context.after(() => host.close());
   }
   return channels.map(({ port1 }) => port1);

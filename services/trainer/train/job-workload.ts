@@ -16,13 +16,13 @@ import type { Collective } from '../collective/collective.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import { labelsOf } from '../data/labels.ts';
 import type { Engine, EngineModel } from '../engine/engine.ts';
-import { completePrompts } from '../generation/complete-prompts.ts';
+import { completePrompts } from '../text-generation/complete-prompts.ts';
 import type { JobContext } from './stage/job-context.ts';
 import { previousTaskOf, type StageRuntime, type Stages } from './stage/stage-runtime.ts';
 import type { BaselineCache } from './step/baseline-cache.ts';
 import { beginStage } from './step/begin-stage.ts';
 import { epochData, fillFeatures } from './step/epoch-data.ts';
-import { type Assignment, hostedShards, type Membership } from './step/epoch-work.ts';
+import { type Assignment, type Membership, ownedShards } from './step/epoch-work.ts';
 import { evaluateParts, requestedBy } from './step/evaluation.ts';
 import { assignedRefs } from './step/first-pass.ts';
 import { measureBlocks } from './step/rank-blocks.ts';
@@ -56,7 +56,7 @@ export function jobWorkload(parts: JobParts): Workload {
     },
     shareFeatures: (assignment) => stages.entered().features.share(assignedRefs(inStage(assignment))),
     evaluate: (work, membership) => evaluate(parts, work, membership),
-    rank: (membership, open) => measureBlocks({ ...parts, ...membership, hosted: hostedShards(membership), open }),
+    rankBlocks: (membership, open) => measureBlocks({ ...parts, ...membership, owned: ownedShards(membership), open }),
     featureWork: () => featureWork(parts, written),
   };
 }
@@ -64,7 +64,7 @@ export function jobWorkload(parts: JobParts): Workload {
 async function evaluate(
   { link, context, stages, model, baselines }: JobParts,
   work: Evaluate__Output,
-  { generation, self, revision }: Membership,
+  { generation, rank, revision }: Membership,
 ) {
   const runtime = stages.entered();
   const set = work.split as SetName;
@@ -79,7 +79,7 @@ async function evaluate(
   const views = usesTestViews ? context.job.data.testViews : undefined;
   const parts = {
     set,
-    parts: partsOwnedBy(self, work.partOwners, all),
+    parts: partsOwnedBy(rank, work.partOwners, all),
     labels: (refs: readonly SampleRef[]) => labelsOf(context, refs),
     samples: ids.length,
     videos,
@@ -94,7 +94,7 @@ async function evaluate(
   };
   const { prompts } = work;
   const settings = context.job.model.preprocessing as TextSettings;
-  const promptOptions = { prompts, seed: context.job.train.seed, settings, self, members: generation.members.length };
+  const promptOptions = { prompts, seed: context.job.train.seed, settings, rank, members: generation.members.length };
   const test = async () => ({
     evaluated: await evaluateParts(parts),
     completions: await completePrompts(model, {
@@ -104,7 +104,7 @@ async function evaluate(
     }),
   });
   const isBaseline = set === 'test' && work.restoreDigest === sourceState && work.stage === 0;
-  return isBaseline ? baselines({ work, self, members: promptOptions.members }, test) : test();
+  return isBaseline ? baselines({ work, rank, members: promptOptions.members }, test) : test();
 }
 
 /**

@@ -42,8 +42,8 @@ function aTrainer(context: TestContext, options: Parameters<typeof directedTrain
 function epoch(number: number, changes: Partial<Train__Output> = {}): { train: Train__Output } {
   const firstStep = 3 * number + 1;
   const steps = { firstStep, epochFirstStep: firstStep, lastStep: firstStep + 2, stageFirstStep: 1 };
-  const state = { restoreDigest: '', restoring: [], resetOptimizer: false, soFar: null, handOver: null };
-  return { train: { stage: 0, epoch: number, snapshotMember: 0, ...steps, ...state, ...changes } };
+  const state = { restoreDigest: '', restoring: [], resetOptimizer: false, priorSums: null, transfer: null };
+  return { train: { stage: 0, epoch: number, checkpointMember: 0, ...steps, ...state, ...changes } };
 }
 
 function evaluation(split: string, changes: Partial<Evaluate__Output> = {}): { evaluate: Evaluate__Output } {
@@ -64,7 +64,7 @@ test('a trainer reports ready, trains an epoch, stores it, and finishes', { skip
   assert.deepEqual([term, revision, trained?.appliedStep, trained?.frozenIntact], [1, 1, 3, true]);
   assert.deepEqual([trained?.sums?.count, trained?.sums?.stepsSkipped, board.phase()], [24, 0, 'idle']);
   const { stored } = await ask(store);
-  const snapshot = sent.find(({ snapshotTaken }) => snapshotTaken)?.snapshotTaken;
+  const snapshot = sent.find(({ checkpointTaken }) => checkpointTaken)?.checkpointTaken;
   assert.deepEqual([snapshot?.step, snapshot?.digest, snapshot?.bytes], [3, stored?.digest, stored?.bytes]);
   assert.deepEqual((await ask(halt)).halted, { appliedStep: 3, sums: trained?.sums, stateBytes: stored?.bytes });
   assert.deepEqual((await ask({ store: { member: 1 }, generation: pair })).stored, { digest: '', bytes: 0 });
@@ -95,7 +95,7 @@ test('each report contains the cache activity of its own directive', { skip }, a
 test('training is bitwise identical after a halt, a restore, or a superseded directive', {
   skip,
 }, async (context) => {
-  const { ask, direct, planHalt, sent } = await aTrainer(context);
+  const { ask, direct, requestHalt, sent } = await aTrainer(context);
   const first = resultOf(await ask(epoch(0)));
   const { stored } = await ask(store);
   const second = resultOf(await ask(epoch(1)));
@@ -104,11 +104,14 @@ test('training is bitwise identical after a halt, a restore, or a superseded dir
   const reset = await ask(epoch(1, { restoreDigest: stored?.digest ?? '', resetOptimizer: true }));
   assert.notEqual(reset.trained?.stateDigest, second[1]);
 
-  planHalt([2]);
+  requestHalt([2]);
   const { halted, trained } = await ask(epoch(0, { restoreDigest: sourceState }));
   assert.deepEqual([halted?.appliedStep, halted?.sums?.count, trained], [1, 8, undefined]);
   const forOthers = { restoreDigest: sourceState, restoring: [1] };
-  assert.deepEqual(resultOf(await ask(epoch(0, { firstStep: 2, soFar: halted?.sums ?? null, ...forOthers }))), first);
+  assert.deepEqual(
+    resultOf(await ask(epoch(0, { firstStep: 2, priorSums: halted?.sums ?? null, ...forOthers }))),
+    first,
+  );
 
   const reports = sent.filter(({ report }) => report).length;
   direct(epoch(1));
@@ -144,7 +147,7 @@ test('a member evaluates its own parts with the given state, including the previ
 test('blocks are measured over all shards, and nothing is trained by it', { skip }, async (context) => {
   const { ask } = await aTrainer(context);
   const straight = resultOf(await ask(epoch(0)));
-  const { ranked } = await ask({ rank: { restoreDigest: sourceState } });
+  const { ranked } = await ask({ rankBlocks: { restoreDigest: sourceState } });
   assert.deepEqual([ranked?.count, ranked?.blocks.map(({ block }) => block)], [24, ['block3', 'block2', 'block1']]);
   assert.deepEqual(resultOf(await ask(epoch(0))), straight);
 });
@@ -154,7 +157,7 @@ test('the members of a first pass compute each sample once between them', { skip
   const trainers = [await aTrainer(context, {}, sharing), await aTrainer(context, { member: 1 }, sharing)];
   const computed: number[] = [];
   for (const { ask } of trainers) {
-    const { prepared, features } = await ask({ prepare: { ...epoch(0), isDealt: true }, generation: pair });
+    const { prepared, features } = await ask({ prepare: { ...epoch(0), isFirstPass: true }, generation: pair });
     assert.deepEqual(prepared, {});
     computed.push(features?.computed ?? 0);
   }
@@ -188,20 +191,20 @@ test('a trainer that joins mid-epoch gets the state, and both match a single tra
   const [first, joining] = [await aTrainer(context, {}, job), await aTrainer(context, { member: 1 }, job)];
   context.after(() => server.stop());
   const straight = resultOf(await first.ask(epoch(0)));
-  const prepare = { ...epoch(0), isDealt: false };
+  const prepare = { ...epoch(0), isFirstPass: false };
   assert.deepEqual((await joining.ask({ prepare, generation: pair })).prepared, {});
   assert.equal(joining.board.get('prepared'), 12, 'it has the features of its shard');
   const partBytes = 2048;
-  first.planHalt([1]);
+  first.requestHalt([1]);
   const { halted } = await first.ask(epoch(0, { restoreDigest: sourceState }));
   assert.ok(halted && halted.stateBytes > partBytes);
-  const handOver = { member: 0, receiving: [1], bytes: halted.stateBytes, partBytes };
-  const rest = { ...epoch(0, { firstStep: 2, soFar: halted.sums, handOver }), generation: pair };
+  const transfer = { member: 0, receiving: [1], bytes: halted.stateBytes, partBytes };
+  const rest = { ...epoch(0, { firstStep: 2, priorSums: halted.sums, transfer }), generation: pair };
   const reports = await Promise.all([first.ask(rest), joining.ask(rest)]);
   assert.deepEqual(reports.map(resultOf), [straight, straight]);
   assert.equal(reports[1].features?.computed, 12, 'none of them is computed again');
-  const handedOver = [first, joining].map(({ sent }) => sent.filter(({ report }) => report?.handedOver).length);
-  assert.deepEqual(handedOver, [0, 1]);
+  const stateReceived = [first, joining].map(({ sent }) => sent.filter(({ report }) => report?.stateReceived).length);
+  assert.deepEqual(stateReceived, [0, 1]);
   for (const { ask } of [first, joining]) await ask({ finish: { outcome: 'Succeeded', reason: '' } });
 });
 
@@ -226,13 +229,13 @@ function servedWith(changes: Partial<PreparedJob>): Promise<ServedJob> {
 test('a halted member computes the next step unless it leaves or is waited for, and forgets it with its state', {
   skip,
 }, async (context) => {
-  const { ask, planHalt, board } = await aTrainer(context);
+  const { ask, requestHalt, board } = await aTrainer(context);
   const fromSource = { restoreDigest: sourceState };
   await ask(epoch(0));
   const microBatches: number[] = [];
   for (const shards of [0, 1, 2]) {
     const before = board.get('ticks');
-    planHalt([shards]);
+    requestHalt([shards]);
     await ask(epoch(0, fromSource));
     while (board.phase() !== 'idle') await turn();
     microBatches.push(board.get('ticks') - before);

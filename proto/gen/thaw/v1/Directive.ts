@@ -21,12 +21,12 @@ export interface Directive {
   'evaluate'?: (_thaw_v1_Evaluate | null);
   'store'?: (_thaw_v1_StoreState | null);
   'finish'?: (_thaw_v1_Finish | null);
-  'rank'?: (_thaw_v1_RankBlocks | null);
+  'rankBlocks'?: (_thaw_v1_RankBlocks | null);
   'rankedBlocks'?: (string)[];
   'halt'?: (_thaw_v1_Halt | null);
   'prepare'?: (_thaw_v1_Prepare | null);
   'best'?: (_thaw_v1_BestEpoch | null);
-  'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rank"|"halt"|"prepare";
+  'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rankBlocks"|"halt"|"prepare";
 }
 
 export interface Directive__Output {
@@ -38,10 +38,10 @@ export interface Directive__Output {
   'evaluate'?: (_thaw_v1_Evaluate__Output | null);
   'store'?: (_thaw_v1_StoreState__Output | null);
   'finish'?: (_thaw_v1_Finish__Output | null);
-  'rank'?: (_thaw_v1_RankBlocks__Output | null);
+  'rankBlocks'?: (_thaw_v1_RankBlocks__Output | null);
   'rankedBlocks': (string)[];
   'halt'?: (_thaw_v1_Halt__Output | null);
   'prepare'?: (_thaw_v1_Prepare__Output | null);
   'best': (_thaw_v1_BestEpoch__Output | null);
-  'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rank"|"halt"|"prepare";
+  'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rankBlocks"|"halt"|"prepare";
 }

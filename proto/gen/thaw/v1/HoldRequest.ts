@@ -4,12 +4,12 @@ import type { BlobPeer as _thaw_v1_BlobPeer, BlobPeer__Output as _thaw_v1_BlobPe
 
 export interface HoldRequest {
   'holder'?: (_thaw_v1_BlobPeer | null);
-  'held'?: (string)[];
+  'stored'?: (string)[];
   'fetching'?: (string)[];
 }
 
 export interface HoldRequest__Output {
   'holder': (_thaw_v1_BlobPeer__Output | null);
-  'held': (string)[];
+  'stored': (string)[];
   'fetching': (string)[];
 }

@@ -4,12 +4,12 @@ import type { BlobPeer as _thaw_v1_BlobPeer, BlobPeer__Output as _thaw_v1_BlobPe
 
 export interface LocateRequest {
   'digest'?: (string);
-  'asker'?: (_thaw_v1_BlobPeer | null);
+  'caller'?: (_thaw_v1_BlobPeer | null);
   'failed'?: (string)[];
 }
 
 export interface LocateRequest__Output {
   'digest': (string);
-  'asker': (_thaw_v1_BlobPeer__Output | null);
+  'caller': (_thaw_v1_BlobPeer__Output | null);
   'failed': (string)[];
 }

@@ -8,7 +8,7 @@ import type { FeatureWork as _thaw_v1_FeatureWork, FeatureWork__Output as _thaw_
 import type { Ranked as _thaw_v1_Ranked, Ranked__Output as _thaw_v1_Ranked__Output } from '../../thaw/v1/Ranked.ts';
 import type { Halted as _thaw_v1_Halted, Halted__Output as _thaw_v1_Halted__Output } from '../../thaw/v1/Halted.ts';
 import type { Prepared as _thaw_v1_Prepared, Prepared__Output as _thaw_v1_Prepared__Output } from '../../thaw/v1/Prepared.ts';
-import type { HandedOver as _thaw_v1_HandedOver, HandedOver__Output as _thaw_v1_HandedOver__Output } from '../../thaw/v1/HandedOver.ts';
+import type { StateReceived as _thaw_v1_StateReceived, StateReceived__Output as _thaw_v1_StateReceived__Output } from '../../thaw/v1/StateReceived.ts';
 import type { Completion as _thaw_v1_Completion, Completion__Output as _thaw_v1_Completion__Output } from '../../thaw/v1/Completion.ts';
 import type { Long } from '@grpc/proto-loader';
 
@@ -23,10 +23,10 @@ export interface Report {
   'ranked'?: (_thaw_v1_Ranked | null);
   'halted'?: (_thaw_v1_Halted | null);
   'prepared'?: (_thaw_v1_Prepared | null);
-  'handedOver'?: (_thaw_v1_HandedOver | null);
+  'stateReceived'?: (_thaw_v1_StateReceived | null);
   'completions'?: (_thaw_v1_Completion)[];
   'activitySeconds'?: ({[key: string]: number | string});
-  'result'?: "trained"|"evaluated"|"stored"|"finished"|"ranked"|"halted"|"prepared"|"handedOver";
+  'result'?: "trained"|"evaluated"|"stored"|"finished"|"ranked"|"halted"|"prepared"|"stateReceived";
 }
 
 export interface Report__Output {
@@ -40,8 +40,8 @@ export interface Report__Output {
   'ranked'?: (_thaw_v1_Ranked__Output | null);
   'halted'?: (_thaw_v1_Halted__Output | null);
   'prepared'?: (_thaw_v1_Prepared__Output | null);
-  'handedOver'?: (_thaw_v1_HandedOver__Output | null);
+  'stateReceived'?: (_thaw_v1_StateReceived__Output | null);
   'completions': (_thaw_v1_Completion__Output)[];
   'activitySeconds': ({[key: string]: number});
-  'result'?: "trained"|"evaluated"|"stored"|"finished"|"ranked"|"halted"|"prepared"|"handedOver";
+  'result'?: "trained"|"evaluated"|"stored"|"finished"|"ranked"|"halted"|"prepared"|"stateReceived";
 }

@@ -4,14 +4,14 @@ import type { Long } from '@grpc/proto-loader';
 
 export interface SampleAddress {
   'url'?: (string);
-  'look'?: (string);
+  'stamp'?: (string);
   'offset'?: (number | string | Long);
   'bytes'?: (number | string | Long);
 }
 
 export interface SampleAddress__Output {
   'url': (string);
-  'look': (string);
+  'stamp': (string);
   'offset': (number);
   'bytes': (number);
 }

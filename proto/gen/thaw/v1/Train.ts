@@ -1,7 +1,7 @@
 // Original file: thaw/v1/session.proto
 
 import type { EpochSums as _thaw_v1_EpochSums, EpochSums__Output as _thaw_v1_EpochSums__Output } from '../../thaw/v1/EpochSums.ts';
-import type { HandOver as _thaw_v1_HandOver, HandOver__Output as _thaw_v1_HandOver__Output } from '../../thaw/v1/HandOver.ts';
+import type { StateTransfer as _thaw_v1_StateTransfer, StateTransfer__Output as _thaw_v1_StateTransfer__Output } from '../../thaw/v1/StateTransfer.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface Train {
@@ -13,10 +13,10 @@ export interface Train {
   'restoreDigest'?: (string);
   'resetOptimizer'?: (boolean);
   'epochFirstStep'?: (number | string | Long);
-  'soFar'?: (_thaw_v1_EpochSums | null);
-  'snapshotMember'?: (number);
+  'priorSums'?: (_thaw_v1_EpochSums | null);
+  'checkpointMember'?: (number);
   'restoring'?: (number)[];
-  'handOver'?: (_thaw_v1_HandOver | null);
+  'transfer'?: (_thaw_v1_StateTransfer | null);
 }
 
 export interface Train__Output {
@@ -28,8 +28,8 @@ export interface Train__Output {
   'restoreDigest': (string);
   'resetOptimizer': (boolean);
   'epochFirstStep': (number);
-  'soFar': (_thaw_v1_EpochSums__Output | null);
-  'snapshotMember': (number);
+  'priorSums': (_thaw_v1_EpochSums__Output | null);
+  'checkpointMember': (number);
   'restoring': (number)[];
-  'handOver': (_thaw_v1_HandOver__Output | null);
+  'transfer': (_thaw_v1_StateTransfer__Output | null);
 }

@@ -8,7 +8,7 @@ import type { Report as _thaw_v1_Report, Report__Output as _thaw_v1_Report__Outp
 import type { BadSamples as _thaw_v1_BadSamples, BadSamples__Output as _thaw_v1_BadSamples__Output } from '../../thaw/v1/BadSamples.ts';
 import type { Failure as _thaw_v1_Failure, Failure__Output as _thaw_v1_Failure__Output } from '../../thaw/v1/Failure.ts';
 import type { Goodbye as _thaw_v1_Goodbye, Goodbye__Output as _thaw_v1_Goodbye__Output } from '../../thaw/v1/Goodbye.ts';
-import type { SnapshotTaken as _thaw_v1_SnapshotTaken, SnapshotTaken__Output as _thaw_v1_SnapshotTaken__Output } from '../../thaw/v1/SnapshotTaken.ts';
+import type { CheckpointTaken as _thaw_v1_CheckpointTaken, CheckpointTaken__Output as _thaw_v1_CheckpointTaken__Output } from '../../thaw/v1/CheckpointTaken.ts';
 import type { Leaving as _thaw_v1_Leaving, Leaving__Output as _thaw_v1_Leaving__Output } from '../../thaw/v1/Leaving.ts';
 import type { BestStored as _thaw_v1_BestStored, BestStored__Output as _thaw_v1_BestStored__Output } from '../../thaw/v1/BestStored.ts';
 
@@ -21,10 +21,10 @@ export interface TrainerMessage {
   'badSamples'?: (_thaw_v1_BadSamples | null);
   'failure'?: (_thaw_v1_Failure | null);
   'goodbye'?: (_thaw_v1_Goodbye | null);
-  'snapshotTaken'?: (_thaw_v1_SnapshotTaken | null);
+  'checkpointTaken'?: (_thaw_v1_CheckpointTaken | null);
   'leaving'?: (_thaw_v1_Leaving | null);
   'bestStored'?: (_thaw_v1_BestStored | null);
-  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"snapshotTaken"|"leaving"|"bestStored";
+  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"checkpointTaken"|"leaving"|"bestStored";
 }
 
 export interface TrainerMessage__Output {
@@ -36,8 +36,8 @@ export interface TrainerMessage__Output {
   'badSamples'?: (_thaw_v1_BadSamples__Output | null);
   'failure'?: (_thaw_v1_Failure__Output | null);
   'goodbye'?: (_thaw_v1_Goodbye__Output | null);
-  'snapshotTaken'?: (_thaw_v1_SnapshotTaken__Output | null);
+  'checkpointTaken'?: (_thaw_v1_CheckpointTaken__Output | null);
   'leaving'?: (_thaw_v1_Leaving__Output | null);
   'bestStored'?: (_thaw_v1_BestStored__Output | null);
-  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"snapshotTaken"|"leaving"|"bestStored";
+  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"checkpointTaken"|"leaving"|"bestStored";
 }

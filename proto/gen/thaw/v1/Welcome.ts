@@ -12,7 +12,7 @@ export interface Welcome {
   'manifestDigest'?: (string);
   'weightsDigests'?: (string)[];
   'dataRoot'?: (string);
-  'oldGraphDigest'?: (string);
+  'previousGraphDigest'?: (string);
   'name'?: (string);
   'sharedFolder'?: (string);
   'stageGpuBytes'?: (number | string | Long)[];
@@ -28,7 +28,7 @@ export interface Welcome__Output {
   'manifestDigest': (string);
   'weightsDigests': (string)[];
   'dataRoot': (string);
-  'oldGraphDigest': (string);
+  'previousGraphDigest': (string);
   'name': (string);
   'sharedFolder': (string);
   'stageGpuBytes': (number)[];

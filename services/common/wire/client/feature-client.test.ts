@@ -2,14 +2,18 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { status } from '@grpc/grpc-js';
-import type { FeaturePlace } from '@thaw/proto/gen/thaw/v1/FeaturePlace.ts';
+import type { FeatureRequest } from '@thaw/proto/gen/thaw/v1/FeatureRequest.ts';
 import type { FeaturesClient } from '@thaw/proto/gen/thaw/v1/Features.ts';
 import { listFeatures, locateFeatures } from './feature-client.ts';
 
 test('files are listed from all pages, and a denied URL request is an error', async () => {
   const client = {
     list: ({ key }: { key: string }) => Readable.from([{ files: [`${key} 1`, `${key} 2`] }, { files: [`${key} 3`] }]),
-    locate({ name, isWritten }: FeaturePlace, _options: object, reply: (error: object | null, value?: object) => void) {
+    locate(
+      { name, isWritten }: FeatureRequest,
+      _options: object,
+      reply: (error: object | null, value?: object) => void,
+    ) {
       if (isWritten) reply({ code: status.PERMISSION_DENIED, details: 'only read' });
       else reply(null, { url: `place of ${name}` });
     },

@@ -2,7 +2,7 @@
 
 import type { FeatureFile__Output } from '@thaw/proto/gen/thaw/v1/FeatureFile.ts';
 import type { FeatureFiles__Output } from '@thaw/proto/gen/thaw/v1/FeatureFiles.ts';
-import type { FeaturePlace } from '@thaw/proto/gen/thaw/v1/FeaturePlace.ts';
+import type { FeatureRequest } from '@thaw/proto/gen/thaw/v1/FeatureRequest.ts';
 import type { FeaturesClient } from '@thaw/proto/gen/thaw/v1/Features.ts';
 import { type RetryWindow, retried } from './blob-client.ts';
 
@@ -24,7 +24,7 @@ export function listFeatures(
 /** Returns a presigned URL for a feature file, valid for an hour. */
 export function locateFeatures(
   client: FeaturesClient,
-  location: Required<FeaturePlace>,
+  location: Required<FeatureRequest>,
   { patienceSeconds }: RetryWindow,
 ): Promise<string> {
   const attempt = (): Promise<string> =>

@@ -109,7 +109,7 @@ function answering(...parts: object[]) {
 }
 
 test('samples may arrive as a mix of URLs and bytes', async () => {
-  const address = { url: 'bucket/seven', look: 'x', offset: 2, bytes: 5 };
+  const address = { url: 'bucket/seven', stamp: 'x', offset: 2, bytes: 5 };
   const { client, told } = answering({ row: 7, totalBytes: 5, address }, aPart(3, 2, 'ab'), { row: 5, address });
   assert.deepEqual(await fetchOrLocate(client, { ...wanted, wantsBytes: false }), [
     address,

@@ -19,7 +19,7 @@ export interface WantedSamples {
 export interface SampleUrl {
   readonly url: string;
   /** The file stamp that the server's ETag must match; empty if unknown. */
-  readonly look: string;
+  readonly stamp: string;
   /** The sample's byte range in the file. A length of 0 means the whole file. */
   readonly offset: number;
   readonly bytes: number;

@@ -27,7 +27,7 @@ test('NaN propagates through a vector sum', () => {
 });
 
 test('an announcement comes back as it was, and is refused with another length', () => {
-  const sums = { acknowledgedPlan: 1, count: 2n, weight: 3n, loss: -4n, machine: 2n ** 63n };
+  const sums = { acknowledgedSyncPoint: 1, count: 2n, weight: 3n, loss: -4n, machine: 2n ** 63n };
   const lists = { maxima: Uint32Array.of(5, 6, 7), statistics: BigInt64Array.of(-8n) };
   const announcement = { ...sums, ...lists, tensorSet: 'ab'.repeat(32) };
   const bytes = encodeAnnouncement(announcement);

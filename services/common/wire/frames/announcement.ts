@@ -6,8 +6,8 @@ import { ThawError } from '../../errors/thaw-error.ts';
 import { payloadBytesMax } from './frame.ts';
 
 export interface Announcement {
-  /** Number of the newest plan (a checkpoint or halt request) that the member has received. */
-  readonly acknowledgedPlan: number;
+  /** Number of the newest sync point (a checkpoint or halt request) that the member has received. */
+  readonly acknowledgedSyncPoint: number;
   /** Number of samples in the member's micro-batches. */
   readonly count: bigint;
   /** Sum in units of 2^-24, like `loss`; notANumber if a shard's value was NaN or too large. */
@@ -64,7 +64,7 @@ export function fromFixedPoint(value: bigint): number {
 export function encodeAnnouncement(announcement: Announcement): Uint8Array {
   const { maxima, statistics } = announcement;
   const bytes = Buffer.alloc(fixedBytes + 4 * maxima.length + 8 * statistics.length);
-  bytes.writeUInt32LE(announcement.acknowledgedPlan, 0);
+  bytes.writeUInt32LE(announcement.acknowledgedSyncPoint, 0);
   bytes.writeUInt32LE(maxima.length, 4);
   bytes.writeBigInt64LE(announcement.count, 8);
   bytes.writeBigInt64LE(announcement.weight, 16);
@@ -94,7 +94,7 @@ export function decodeAnnouncement(payload: Uint8Array): Announcement {
   viewBytes(maxima).set(bytes.subarray(fixedBytes, statisticsAt));
   viewBytes(statistics).set(bytes.subarray(statisticsAt));
   return {
-    acknowledgedPlan: bytes.readUInt32LE(0),
+    acknowledgedSyncPoint: bytes.readUInt32LE(0),
     count: bytes.readBigInt64LE(8),
     weight: bytes.readBigInt64LE(16),
     loss: bytes.readBigInt64LE(24),

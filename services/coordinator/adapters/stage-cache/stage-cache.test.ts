@@ -48,9 +48,9 @@ function aJob(name: string, changes: Partial<StageCacheOptions> = {}): Job {
 /** The stage with states that are really there: `size` bytes each, their content named by `what`. */
 async function withStates(stage: StageResult, { blobs }: Job, what: string, size = 100): Promise<StageResult> {
   const put = (which: string): Promise<Digest> => blobs.put(`${what} ${which}`.padEnd(size));
-  const held = { ...stage.held, digest: await put('last') };
-  const best = stage.record.best && { ...stage.record.best, stored: { ...held, digest: await put('best') } };
-  return { ...stage, held, record: { ...stage.record, best } };
+  const latestState = { ...stage.latestState, digest: await put('last') };
+  const best = stage.record.best && { ...stage.record.best, stored: { ...latestState, digest: await put('best') } };
+  return { ...stage, latestState, record: { ...stage.record, best } };
 }
 
 function search({ stages }: Job, wanted: readonly StageResult[]) {
@@ -86,7 +86,7 @@ describe('cached stages', () => {
     const other = aJob('other');
     const found = await other.stages.find({ next: () => null, nextEpochs: () => epochsKey });
     assert.deepEqual([found.results, found.shorter], [[], { ...shorter, key: epochsKey }]);
-    await other.blobs.verify(shorter.held.digest);
+    await other.blobs.verify(shorter.latestState.digest);
   });
 
   it('have every field that a record may have, and need none that only some have', async () => {
@@ -97,7 +97,7 @@ describe('cached stages', () => {
       ...stage.record,
       epochs: stage.record.epochs.map(({ accuracy: _, ...epoch }) => ({ ...epoch, validation: null, retention })),
       plateau: { best: 0.5, stale: 1 },
-      entry: stage.held,
+      entry: stage.latestState,
       ranking: { samples: 8, blocks: [{ block: 'a', gradient: 1, weights: 2, ratio: 0.5 }] },
       rolledBack: { drop: 0.25, maxDrop: 0.125, toEpoch: 0 },
       best: { epoch: 0, value: 0.5, stored: null },
@@ -112,7 +112,7 @@ describe('cached stages', () => {
     const { results, badSamples } = await search(other, kept);
     assert.deepEqual(results, kept);
     assert.deepEqual(badSamples, bad);
-    const digests = [kept[1].held.digest, kept[1].record.best?.stored?.digest as string];
+    const digests = [kept[1].latestState.digest, kept[1].record.best?.stored?.digest as string];
     await rm(cacheDirectory, { recursive: true });
     for (const digest of digests) assert.equal((await other.blobs.read(digest)).length, 100);
   });
@@ -159,7 +159,7 @@ describe('cached stages', () => {
   const damages: readonly (readonly [string, (kept: StageResult) => Promise<unknown>])[] = [
     ['a result cut short', async (kept) => writeFile(fileOf(kept), (await readFile(fileOf(kept))).subarray(0, 200))],
     ['a changed figure', (kept) => edited(fileOf(kept), '"steps":8', '"steps":9')],
-    ['an unknown version', (kept) => edited(fileOf(kept), '{"version":1', '{"version":2')],
+    ['an unknown version', (kept) => edited(fileOf(kept), '{"version":2', '{"version":3')],
     ['the figures of another Thaw', (kept) => resealed(fileOf(kept), '"count"', '"counted"')],
     [
       'a key that is no digest',
@@ -169,8 +169,8 @@ describe('cached stages', () => {
       'the name of another',
       async (kept) => writeFile(fileOf(kept), await readFile(fileOf({ ...kept, key: first.key }))),
     ],
-    ['a lost state', (kept) => rm(stateFile(kept.held.digest))],
-    ['a changed state', (kept) => edited(stateFile(kept.held.digest), 'second', 'secona')],
+    ['a lost state', (kept) => rm(stateFile(kept.latestState.digest))],
+    ['a changed state', (kept) => edited(stateFile(kept.latestState.digest), 'second', 'secona')],
   ];
   for (const [what, damage] of damages) {
     it(`are skipped with a log line for ${what}, and earlier stages are used`, async () => {
@@ -180,9 +180,16 @@ describe('cached stages', () => {
       const { results } = await search(other, kept);
       assert.deepEqual(results, kept.slice(0, 1));
       assert.equal(warnings.length, 1, JSON.stringify(warnings));
-      assert.equal((await other.blobs.read(kept[0].held.digest)).length, 100);
+      assert.equal((await other.blobs.read(kept[0].latestState.digest)).length, 100);
     });
   }
+
+  it('are read from a file of version 1', async () => {
+    const [kept] = await keepBoth();
+    await resealed(fileOf(kept), '"latestState"', '"held"');
+    await edited(fileOf(kept), '{"version":2', '{"version":1');
+    assert.deepEqual((await search(aJob('other'), [kept])).results, [kept]);
+  });
 
   it('are not used by a run that is to train again, but for those that were trained since', async () => {
     const [kept] = await keepBoth();
@@ -247,7 +254,7 @@ describe('cached stages that a longer one starts with', () => {
   it('bring the states of the stage before along with the epochs of a shorter one', async () => {
     const { before, last, other, find } = await keepShorter();
     const { results, shorter, badSamples } = await find();
-    assert.deepEqual([results, shorter?.held, badSamples], [[before], last.held, bad]);
+    assert.deepEqual([results, shorter?.latestState, badSamples], [[before], last.latestState, bad]);
     for (const digest of [before, last].flatMap(statesOf)) assert.ok(await other.blobs.has(digest));
   });
 
@@ -260,7 +267,7 @@ describe('cached stages that a longer one starts with', () => {
 
   it('are found without the epochs of a shorter one whose state is lost', async () => {
     const { before, last, find } = await keepShorter();
-    await rm(stateFile(last.held.digest));
+    await rm(stateFile(last.latestState.digest));
     assert.deepEqual([await find(), warnings.length], [{ results: [before], badSamples: bad }, 1]);
   });
 
@@ -278,14 +285,14 @@ describe('the oldest stages', () => {
     await job.stages.keep(sized, []);
     await utimes(fileOf(sized), 1, now / 1000 - 60);
     const next = await withStates(second, job, 'second', 5000);
-    await job.stages.keep({ ...next, held: sized.held }, []);
+    await job.stages.keep({ ...next, latestState: sized.latestState }, []);
     assert.deepEqual(
       (await listStages(stageFolder(cacheDirectory))).map(({ key }) => key),
       [second.key],
     );
     const left = await readdir(stageFolder(cacheDirectory).states);
     assert.equal(left.length, 2);
-    assert.ok(left.includes(fileNameOf(sized.held.digest)), 'a state that the new one shares stays');
+    assert.ok(left.includes(fileNameOf(sized.latestState.digest)), 'a state that the new one shares stays');
   });
 
   it('are the least recently used ones', async () => {
@@ -339,8 +346,8 @@ describe('the oldest stages', () => {
 
   it('leave alone the states of a Thaw that writes another version', async () => {
     const [, kept] = await keepBoth();
-    await edited(fileOf(kept), '{"version":1', '{"version":2');
-    await utimes(stateFile(kept.held.digest), 1, 1);
+    await edited(fileOf(kept), '{"version":2', '{"version":3');
+    await utimes(stateFile(kept.latestState.digest), 1, 1);
     assert.deepEqual(await removable(Number.POSITIVE_INFINITY), []);
   });
 });

@@ -12,9 +12,10 @@ import type {
   RolledBack,
 } from '@thaw/common/evaluation/measurements.ts';
 import { z } from 'zod';
+import { migrateSchedule } from '../../core/state/migrate.ts';
 import type { StageRecord, StageResult, StoredState } from '../../core/state/state.ts';
 
-const stageFileVersion = 1;
+const stageFileVersion = 2;
 
 export interface StageFile {
   readonly result: StageResult;
@@ -110,7 +111,7 @@ const content = z.strictObject({
     job: z.strictObject({ name: z.string(), uid: z.string() }),
     stageName: z.string(),
     record,
-    held: stored,
+    latestState: stored,
   } satisfies Fields<StageResult>) satisfies z.ZodType<StageResult>,
   badSamples: z.array(z.strictObject({ split: z.enum(setNames), id: z.string(), reason: z.string() })),
 });
@@ -134,16 +135,16 @@ export function decodeStageFile(text: string, key: string): ReadStage {
     return { kind: 'corrupt', reason: 'the file is not valid JSON' };
   }
   const { version, digest: claimed, ...rest } = written;
-  if (version !== stageFileVersion) {
+  if (version !== 1 && version !== stageFileVersion) {
     return {
       kind: 'unknown',
-      reason: `found format version ${version}; this Thaw supports version ${stageFileVersion}`,
+      reason: `found format version ${version}; this Thaw supports versions 1 to ${stageFileVersion}`,
     };
   }
   const found = digestOfJson(rest);
   if (found !== claimed)
     return { kind: 'corrupt', reason: `the content has digest ${found}, but the file records ${claimed}` };
-  const parsed = content.safeParse(rest);
+  const parsed = content.safeParse(version === 1 ? { ...rest, result: migrateSchedule(Object(rest.result)) } : rest);
   if (!parsed.success) {
     const { path, message } = parsed.error.issues[0] ?? { path: [], message: 'no reason' };
     return { kind: 'unknown', reason: `written by another Thaw version: ${path.join('.')}: ${message}` };

@@ -38,26 +38,26 @@ function upload(play: JobDriver, epoch: number): Checkpoint[] {
 function takeCheckpoint(play: JobDriver, step: number): Checkpoint[] {
   return membersOf(play).flatMap((trainer, member) => {
     const taken = aCheckpointReport(play.state, { step, member });
-    return written(play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(trainer), taken }));
+    return written(play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(trainer), taken }));
   });
 }
 
 function written(effects: readonly Effect[]): Checkpoint[] {
-  return effects.flatMap((effect) => (effect.kind === 'keepSnapshot' ? [effect.snapshot] : []));
+  return effects.flatMap((effect) => (effect.kind === 'storeCheckpoint' ? [effect.checkpoint] : []));
 }
 
 /** Stores a checkpoint's file, and returns the digests of the blobs that are deleted in turn. */
-function commit(play: JobDriver, snapshot: Checkpoint | undefined): string[] {
-  assert.ok(snapshot);
-  const effects = play.dispatch({ kind: 'snapshotKept', digest: `sha256:file-${snapshot.step}`, snapshot });
+function commit(play: JobDriver, checkpoint: Checkpoint | undefined): string[] {
+  assert.ok(checkpoint);
+  const effects = play.dispatch({ kind: 'checkpointStored', digest: `sha256:file-${checkpoint.step}`, checkpoint });
   return effects.flatMap((effect) => (effect.kind === 'discard' ? [effect.digest] : []));
 }
 
 /** Resumes from a checkpoint with two new trainers. */
-function resume(play: JobDriver, snapshot: Checkpoint | null): JobDriver {
+function resume(play: JobDriver, checkpoint: Checkpoint | null): JobDriver {
   const { plan, runToken, restorePoints } = play.state;
-  const read = { snapshot, restorePoints, badSamples: [], damaged: [] };
-  play.dispatch({ kind: 'resumed', plan, runToken, isSameReign: true, ...read });
+  const read = { checkpoint, restorePoints, badSamples: [], damaged: [] };
+  play.dispatch({ kind: 'restored', plan, runToken, isSameProcess: true, ...read });
   return play.join(2, 5);
 }
 
@@ -70,7 +70,7 @@ function takeOver(play: JobDriver): JobDriver {
 /** Trainer 0 has the only copy of the best epoch. Trainer 5 has joined since, and has received the current state. */
 function withOneCopy(): JobDriver {
   const play = setSteps(lose(uploading(), 1), { 0: 5 }).reportAll();
-  play.join(1, 5).prepared().reportAll().handedOver(5);
+  play.join(1, 5).prepared().reportAll().stateReceived(5);
   assert.deepEqual([play.kind(), membersOf(play), play.state.bestHolders], ['train', [0, 5], [incarnationOf(0)]]);
   return play;
 }
@@ -108,7 +108,7 @@ describe('a new best epoch', () => {
     assert.deepEqual([play.reportAll().kind(), play.state.directive?.revision], ['store', revision + 1]);
     assert.equal(play.storeBest().reportAll().work('train').train.stage, 1);
     const [head] = play.cachedStages();
-    assert.deepEqual([head?.held.digest, head?.record.best?.stored?.digest], [stateOfEpoch(1), stateOfEpoch(0)]);
+    assert.deepEqual([head?.latestState.digest, head?.record.best?.stored?.digest], [stateOfEpoch(1), stateOfEpoch(0)]);
   });
 });
 
@@ -137,7 +137,7 @@ describe('a checkpoint whose best epoch is not stored', () => {
     takeCheckpoint(play, 6);
     assert.deepEqual(upload(play.reportAll().reportAll(rising), 1), []);
     const abandoned = aCheckpointReport(play.state, { step: 6, member: 0 }).digest;
-    assert.deepEqual([commit(play, takeCheckpoint(play, 10)[0]), play.state.pending.snapshots], [[abandoned], []]);
+    assert.deepEqual([commit(play, takeCheckpoint(play, 10)[0]), play.state.pending.checkpoints], [[abandoned], []]);
   });
 
   it('resumes at the start of the next epoch if it ends the better epoch', () => {
@@ -171,7 +171,7 @@ describe('the copies of the best epoch', () => {
   it('keep a leaving member in the job until it has uploaded the last one', () => {
     const play = withOneCopy();
     play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
-    assert.deepEqual([play.kind(), membersOf(play), play.state.openPlan], ['train', [0, 5], null]);
+    assert.deepEqual([play.kind(), membersOf(play), play.state.syncPoint], ['train', [0, 5], null]);
     setSteps(play.storeBest(), { 0: 6, 5: 6 }).reportAll();
     assert.deepEqual([play.work('train').train.firstStep, membersOf(play)], [7, [5]]);
   });
@@ -214,10 +214,12 @@ describe('the last stage', () => {
   it("is tested from the members' copies, then stored, and only then cached", () => {
     const play = untilTest(uploading());
     const { isOfBest, restoreDigest } = play.work('evaluate');
-    assert.deepEqual([isOfBest, restoreDigest, play.state.held], [true, '', null]);
+    assert.deepEqual([isOfBest, restoreDigest, play.state.latestState], [true, '', null]);
     assert.deepEqual([play.reportAll().kind(), play.state.test?.epoch, play.cachedStages()], ['store', 0, []]);
     assert.equal(play.storeBest().reportAll().state.phase, 'Exporting');
-    const cached = play.cachedStages().map(({ held, record }) => [held.digest, record.best?.stored?.digest]);
+    const cached = play
+      .cachedStages()
+      .map(({ latestState, record }) => [latestState.digest, record.best?.stored?.digest]);
     assert.deepEqual(cached, [[stateOfEpoch(3), stateOfEpoch(0)]]);
   });
 

@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Digest } from '@thaw/common/data/digest.ts';
+import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';
 import type { EpochSums } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
-import type { SnapshotTaken__Output } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
 import {
   aCheckpointReport,
   aPlan,
@@ -18,7 +18,7 @@ import {
 import { assertIgnored, logged, training } from '../../testing/driver-actions.ts';
 import { statesAfter } from '../state/cached-stage.ts';
 import type { Effect } from '../state/events.ts';
-import { planMessage, restorePointsMax, schedulesKeptMax } from './checkpoints.ts';
+import { restorePointsMax, schedulesKeptMax, syncPointMessage } from './checkpoints.ts';
 
 const longEpochs = aPlan({ stages: [aStage({ stepsPerEpoch: 100, steps: 300 }), aStage({ name: 'block' })] });
 
@@ -27,60 +27,62 @@ function fileOf(step: number): Digest {
 }
 
 /** All members answer; the file is stored. Returns the effects of both. */
-function takeSnapshot(play: JobDriver, step: number, changes: Partial<SnapshotTaken__Output> = {}) {
-  const { effects, snapshot } = answerAll(play, step, changes);
-  return snapshot ? [...effects, ...play.dispatch({ kind: 'snapshotKept', digest: fileOf(step), snapshot })] : effects;
+function takeSnapshot(play: JobDriver, step: number, changes: Partial<CheckpointTaken__Output> = {}) {
+  const { effects, checkpoint } = answerAll(play, step, changes);
+  return checkpoint
+    ? [...effects, ...play.dispatch({ kind: 'checkpointStored', digest: fileOf(step), checkpoint })]
+    : effects;
 }
 
 function digestsDropped(effects: readonly Effect[]): string[] {
   return effects.flatMap((effect) => (effect.kind === 'discard' ? [effect.digest] : []));
 }
 
-function say(play: JobDriver, taken: SnapshotTaken__Output, member: number): readonly Effect[] {
-  return play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(member), taken });
+function say(play: JobDriver, taken: CheckpointTaken__Output, member: number): readonly Effect[] {
+  return play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(member), taken });
 }
 
-function answerAll(play: JobDriver, step: number, changes: Partial<SnapshotTaken__Output> = {}) {
+function answerAll(play: JobDriver, step: number, changes: Partial<CheckpointTaken__Output> = {}) {
   const effects = (play.state.generation?.members ?? []).flatMap(({ incarnation }, member) =>
     play.dispatch({
-      kind: 'snapshotTaken',
+      kind: 'checkpointTaken',
       from: incarnation,
       taken: aCheckpointReport(play.state, { step, member, ...changes }),
     }),
   );
-  const snapshot = effects.flatMap((effect) => (effect.kind === 'keepSnapshot' ? [effect.snapshot] : []))[0];
-  return { effects, snapshot };
+  const checkpoint = effects.flatMap((effect) => (effect.kind === 'storeCheckpoint' ? [effect.checkpoint] : []))[0];
+  return { effects, checkpoint };
 }
 
 describe('a checkpoint', () => {
   it('is asked of all members by a numbered plan, one at a time, and only while they train', () => {
     const play = new JobDriver(longEpochs).gather(2);
-    assert.deepEqual(play.dispatch({ kind: 'snapshotDue' }), [
-      { kind: 'plan', to: [incarnationOf(0), incarnationOf(1)] },
+    assert.deepEqual(play.dispatch({ kind: 'checkpointDue' }), [
+      { kind: 'syncPoint', to: [incarnationOf(0), incarnationOf(1)] },
     ]);
-    assert.deepEqual(planMessage(play.state), { term: 1, number: 1, snapshot: { member: 0 } });
-    assert.deepEqual(play.dispatch({ kind: 'snapshotDue' }), []);
-    takeSnapshot(play, 10, { plan: 1 });
-    assert.equal(planMessage(play.state), null);
-    play.dispatch({ kind: 'snapshotDue' });
-    assert.equal(planMessage(play.state)?.number, 2);
+    assert.deepEqual(syncPointMessage(play.state), { term: 1, number: 1, checkpoint: { member: 0 } });
+    assert.deepEqual(play.dispatch({ kind: 'checkpointDue' }), []);
+    takeSnapshot(play, 10, { syncPoint: 1 });
+    assert.equal(syncPointMessage(play.state), null);
+    play.dispatch({ kind: 'checkpointDue' });
+    assert.equal(syncPointMessage(play.state)?.number, 2);
     play.reportAll();
-    takeSnapshot(play, 100, { plan: 2 });
+    takeSnapshot(play, 100, { syncPoint: 2 });
     assert.equal(play.kind(), 'evaluate');
-    assert.deepEqual(play.dispatch({ kind: 'snapshotDue' }), []);
+    assert.deepEqual(play.dispatch({ kind: 'checkpointDue' }), []);
   });
 
   it('advances the restore point only when all digests match and its file is stored', () => {
     const play = new JobDriver(longEpochs).gather(2);
-    play.dispatch({ kind: 'snapshotDue' });
-    const [first, second] = [0, 1].map((member) => aCheckpointReport(play.state, { step: 10, member, plan: 1 }));
+    play.dispatch({ kind: 'checkpointDue' });
+    const [first, second] = [0, 1].map((member) => aCheckpointReport(play.state, { step: 10, member, syncPoint: 1 }));
     assert.ok(first && second);
-    assert.deepEqual(play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken: first }), []);
-    assert.deepEqual(play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken: first }), []);
-    const [keep] = play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(1), taken: second });
-    assert.ok(keep?.kind === 'keepSnapshot');
+    assert.deepEqual(play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken: first }), []);
+    assert.deepEqual(play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken: first }), []);
+    const [keep] = play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(1), taken: second });
+    assert.ok(keep?.kind === 'storeCheckpoint');
     assert.deepEqual(play.state.restorePoints, []);
-    play.dispatch({ kind: 'snapshotKept', digest: fileOf(10), snapshot: keep.snapshot });
+    play.dispatch({ kind: 'checkpointStored', digest: fileOf(10), checkpoint: keep.checkpoint });
     const point = { digest: fileOf(10), stage: 0, epoch: 0, step: 10, states: [first.digest] };
     assert.deepEqual(play.state.restorePoints, [point]);
     assert.equal(play.kinds().at(-1), 'snapshotStored');
@@ -105,23 +107,27 @@ describe('a checkpoint', () => {
 
   it('that is older than the restore point does not move it back', () => {
     const play = new JobDriver(longEpochs).gather(2);
-    const older = answerAll(play, 10).snapshot;
+    const older = answerAll(play, 10).checkpoint;
     takeSnapshot(play, 20);
     assert.ok(older);
     const { restorePoints } = play.state;
-    const effects = play.dispatch({ kind: 'snapshotKept', digest: fileOf(10), snapshot: older });
+    const effects = play.dispatch({ kind: 'checkpointStored', digest: fileOf(10), checkpoint: older });
     assert.equal(play.state.restorePoints, restorePoints);
     assert.deepEqual(digestsDropped(effects), [fileOf(10), older.state.digest]);
   });
 
   it('is deduplicated if a member reports it again while its file is written', () => {
     const play = new JobDriver(longEpochs).gather(2);
-    const { snapshot } = answerAll(play, 10);
-    assert.ok(snapshot);
+    const { checkpoint } = answerAll(play, 10);
+    assert.ok(checkpoint);
     assert.deepEqual(answerAll(play, 10).effects, []);
-    assert.deepEqual(play.dispatch({ kind: 'snapshotKept', digest: fileOf(10), snapshot }), [], 'its state stays');
+    assert.deepEqual(
+      play.dispatch({ kind: 'checkpointStored', digest: fileOf(10), checkpoint }),
+      [],
+      'its state stays',
+    );
     assert.deepEqual(play.state.pending.writing, []);
-    assert.deepEqual(play.state.pending.snapshots, []);
+    assert.deepEqual(play.state.pending.checkpoints, []);
   });
 
   it("of a finished epoch contains that epoch's schedule", () => {
@@ -130,12 +136,12 @@ describe('a checkpoint', () => {
     play.reportAll().reportAll();
     assert.equal(play.state.cursor.epoch, 1);
     const effects = taken.flatMap((one, i) =>
-      play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(i), taken: one as SnapshotTaken__Output }),
+      play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(i), taken: one as CheckpointTaken__Output }),
     );
     const [keep] = effects;
-    assert.ok(keep?.kind === 'keepSnapshot');
-    const { cursor, stages, held } = keep.snapshot.schedule;
-    assert.deepEqual([cursor.epoch, cursor.step, stages[0]?.epochsDone, held], [0, 0, 0, null]);
+    assert.ok(keep?.kind === 'storeCheckpoint');
+    const { cursor, stages, latestState } = keep.checkpoint.schedule;
+    assert.deepEqual([cursor.epoch, cursor.step, stages[0]?.epochsDone, latestState], [0, 0, 0, null]);
   });
 
   it('that comes when its stage is long over is dropped, with the state that nobody names', () => {
@@ -143,12 +149,12 @@ describe('a checkpoint', () => {
     const late = aCheckpointReport(play.state, { step: 50, member: 0 });
     while (play.state.cursor.stage === 0) play.reportAll();
     takeSnapshot(play, 301);
-    assert.deepEqual(play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken: late }), []);
+    assert.deepEqual(play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken: late }), []);
     assert.ok(digestsDropped(takeSnapshot(play, 302)).includes(late.digest), 'with the next restore point');
   });
 
   it('is not asked for while members evaluate', () => {
-    assertIgnored(training(2).reportAll(), { kind: 'snapshotDue' });
+    assertIgnored(training(2).reportAll(), { kind: 'checkpointDue' });
   });
 
   it('with a diverging member fails the job, names the member and is not stored', () => {
@@ -156,11 +162,11 @@ describe('a checkpoint', () => {
     const effects = [0, 1, 2].flatMap((member) => {
       const changes = member === 1 ? { stateDigest: 'other' } : {};
       const taken = aCheckpointReport(play.state, { step: 10, member, ...changes });
-      return play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(member), taken });
+      return play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(member), taken });
     });
     assert.equal(play.state.failure?.code, 'StateDiverged');
     assert.match(play.state.failure?.message ?? '', /step 10, trainer-1 differs/);
-    assert.ok(!effects.some(({ kind }) => kind === 'keepSnapshot'));
+    assert.ok(!effects.some(({ kind }) => kind === 'storeCheckpoint'));
     assert.ok(effects.some(({ kind }) => kind === 'discard'));
   });
 
@@ -177,11 +183,11 @@ describe('a checkpoint', () => {
 
     // The best state of epoch 0 is named by the schedule of a checkpoint in epoch 1: a better one must not remove it.
     play.reportAll([5, 9]).reportAll([5, 9]);
-    const best = play.state.held?.digest ?? '';
+    const best = play.state.latestState?.digest ?? '';
     takeSnapshot(play, 150);
     const effects = play.effects.length;
     play.reportAll([5, 9]).reportAll([5, 9]);
-    assert.notEqual(play.state.held?.digest, best);
+    assert.notEqual(play.state.latestState?.digest, best);
     assert.ok(!digestsDropped(play.effects.slice(effects)).includes(best));
   });
 });
@@ -193,9 +199,9 @@ describe('a checkpoint that members report', () => {
     const stored = aCheckpointReport(play.state, { step: 20, member: 0, pauseSeconds: 1 });
     say(play, stored, 0);
     const [keep] = say(play, aCheckpointReport(play.state, { step: 20, member: 1, pauseSeconds: 3 }), 1);
-    assert.ok(keep?.kind === 'keepSnapshot');
-    const { schedule: _, ...snapshot } = keep.snapshot;
-    assert.deepEqual(snapshot, {
+    assert.ok(keep?.kind === 'storeCheckpoint');
+    const { schedule: _, ...checkpoint } = keep.checkpoint;
+    assert.deepEqual(checkpoint, {
       ...{ jobDigest: longEpochs.jobDigest, state: { digest: stored.digest, bytes: 10 } },
       ...{ step: 20, sums: sumsAfter(20), pauseSeconds: 3, at: play.now },
     });
@@ -219,30 +225,33 @@ describe('a checkpoint that members report', () => {
 
   it('closes no plan that is newer than the one that it answers', () => {
     const play = new JobDriver(longEpochs).gather(2);
-    play.dispatch({ kind: 'snapshotDue' });
-    takeSnapshot(play, 10, { plan: 0 });
-    assert.equal(planMessage(play.state)?.number, 1);
+    play.dispatch({ kind: 'checkpointDue' });
+    takeSnapshot(play, 10, { syncPoint: 0 });
+    assert.equal(syncPointMessage(play.state)?.number, 1);
   });
 
   it('without a stored state or sums is ignored, and its plan is closed', () => {
     for (const changes of [{ bytes: 0 }, { sums: null }]) {
       const play = new JobDriver(longEpochs).gather(2);
-      play.dispatch({ kind: 'snapshotDue' });
-      assert.deepEqual([takeSnapshot(play, 10, { plan: 1, ...changes }), planMessage(play.state)], [[], null]);
+      play.dispatch({ kind: 'checkpointDue' });
+      assert.deepEqual(
+        [takeSnapshot(play, 10, { syncPoint: 1, ...changes }), syncPointMessage(play.state)],
+        [[], null],
+      );
     }
   });
 
   it('counts for nothing once the job is over', () => {
     const play = new JobDriver(longEpochs).gather(2);
-    const { snapshot } = answerAll(play, 10);
-    assert.ok(snapshot);
+    const { checkpoint } = answerAll(play, 10);
+    assert.ok(checkpoint);
     const late = [0, 1].map((member) => aCheckpointReport(play.state, { step: 20, member }));
     play.dispatch({ kind: 'cancel', reason: 'enough' });
     assert.deepEqual(
       late.flatMap((taken, member) => say(play, taken, member)),
       [],
     );
-    assertIgnored(play, { kind: 'snapshotKept', digest: fileOf(10), snapshot });
+    assertIgnored(play, { kind: 'checkpointStored', digest: fileOf(10), checkpoint });
   });
 });
 
@@ -252,13 +261,13 @@ describe('the states that a checkpoint names', () => {
     const rising = [1, 2, 3, 4, 5, 6, 7, 8, 9];
     const play = new JobDriver(aPlan({ stages })).gather(2);
     play.reportAll(rising).reportAll(rising);
-    const { snapshot } = answerAll(play, 200);
-    const best = play.state.held?.digest;
-    assert.ok(snapshot && best);
+    const { checkpoint } = answerAll(play, 200);
+    const best = play.state.latestState?.digest;
+    assert.ok(checkpoint && best);
     const seen = play.effects.length;
     for (let epochs = 0; epochs <= schedulesKeptMax; epochs++) play.reportAll(rising).reportAll(rising);
-    assert.notEqual(play.state.held?.digest, best);
-    play.dispatch({ kind: 'snapshotKept', digest: fileOf(200), snapshot });
+    assert.notEqual(play.state.latestState?.digest, best);
+    play.dispatch({ kind: 'checkpointStored', digest: fileOf(200), checkpoint });
     assert.ok(play.state.restorePoints[0]?.states.includes(best));
     assert.ok(!digestsDropped(play.effects.slice(seen)).includes(best));
   });
@@ -266,15 +275,17 @@ describe('the states that a checkpoint names', () => {
   it('are there too where its answers come after the better epoch; when it cannot come any more, they are dropped', () => {
     const play = new JobDriver(longEpochs).gather(2);
     play.reportAll([5, 9]).reportAll([5, 9]);
-    const best = play.state.held?.digest;
+    const best = play.state.latestState?.digest;
     assert.ok(best);
     const late = [0, 1].map((member) => aCheckpointReport(play.state, { step: 200, member }));
     const seen = play.effects.length;
     play.reportAll([5, 9]).reportAll([5, 9]);
     assert.ok(!digestsDropped(play.effects.slice(seen)).includes(best));
-    const [keep] = late.flatMap((taken, i) => play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(i), taken }));
-    assert.ok(keep?.kind === 'keepSnapshot');
-    play.dispatch({ kind: 'snapshotKept', digest: fileOf(200), snapshot: keep.snapshot });
+    const [keep] = late.flatMap((taken, i) =>
+      play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(i), taken }),
+    );
+    assert.ok(keep?.kind === 'storeCheckpoint');
+    play.dispatch({ kind: 'checkpointStored', digest: fileOf(200), checkpoint: keep.checkpoint });
     assert.ok(play.state.restorePoints[0]?.states.includes(best));
     for (const step of [210, 220]) takeSnapshot(play, step);
     assert.ok(digestsDropped(play.effects).includes(best));
@@ -291,9 +302,9 @@ describe('the state of a checkpoint that is not complete', () => {
       const first = aCheckpointReport(play.state, { step: 4, member: 0 });
       say(play, first, 0);
       while (play.state.cursor.epoch < epochs) play.reportAll();
-      const kept = say(play, { ...first, bytes: 0 }, 1).some(({ kind }) => kind === 'keepSnapshot');
+      const kept = say(play, { ...first, bytes: 0 }, 1).some(({ kind }) => kind === 'storeCheckpoint');
       const dropped = digestsDropped(takeSnapshot(play, 4 * epochs + 1)).includes(first.digest);
-      assert.deepEqual([kept, dropped, play.state.pending.snapshots], [isAwaited, !isAwaited, []]);
+      assert.deepEqual([kept, dropped, play.state.pending.checkpoints], [isAwaited, !isAwaited, []]);
     });
   }
 
@@ -322,12 +333,12 @@ describe('a graceful shutdown', () => {
     assert.equal(play.kind(), 'storeHalted');
     play.reportAll();
     const keep = play.effects.at(-1);
-    assert.ok(keep?.kind === 'keepSnapshot');
-    const { step, sums, state } = keep.snapshot;
+    assert.ok(keep?.kind === 'storeCheckpoint');
+    const { step, sums, state } = keep.checkpoint;
     assert.deepEqual([step, sums.totals.correct, state.digest], [13, 13, stateAfter(13)]);
-    assert.equal(keep.snapshot.at, play.now);
+    assert.equal(keep.checkpoint.at, play.now);
     assert.deepEqual([play.state.phase, play.kind()], ['Training', 'storeHalted'], 'nobody trains meanwhile');
-    play.dispatch({ kind: 'snapshotKept', digest: fileOf(13), snapshot: keep.snapshot });
+    play.dispatch({ kind: 'checkpointStored', digest: fileOf(13), checkpoint: keep.checkpoint });
     assert.equal(play.state.phase, 'Cancelled');
     assert.equal(play.state.restorePoints[0]?.step, 13);
     assert.deepEqual(play.kinds().slice(-2), ['snapshotStored', 'jobCancelled']);
@@ -340,7 +351,7 @@ describe('a graceful shutdown', () => {
     haltAfter(play, 13);
     assert.equal(play.work('storeHalted').member, 0);
     play.reportAll();
-    assert.equal(play.effects.at(-1)?.kind, 'keepSnapshot');
+    assert.equal(play.effects.at(-1)?.kind, 'storeCheckpoint');
   });
 
   it('waits for the checkpoint of the epoch that has just ended', () => {
@@ -350,20 +361,20 @@ describe('a graceful shutdown', () => {
     assert.deepEqual(play.dispatch({ kind: 'stop', reason: 'SIGINT' }), []);
     assert.equal(play.state.phase, 'Evaluating');
     const effects = taken.flatMap((one, i) =>
-      play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(i), taken: one as SnapshotTaken__Output }),
+      play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(i), taken: one as CheckpointTaken__Output }),
     );
     const [keep] = effects;
-    assert.ok(keep?.kind === 'keepSnapshot');
-    play.dispatch({ kind: 'snapshotKept', digest: fileOf(100), snapshot: keep.snapshot });
+    assert.ok(keep?.kind === 'storeCheckpoint');
+    play.dispatch({ kind: 'checkpointStored', digest: fileOf(100), checkpoint: keep.checkpoint });
     assert.equal(play.state.phase, 'Cancelled');
   });
 
   it('is not brought about by an older checkpoint than that of the epoch', () => {
     const play = new JobDriver(longEpochs).gather(2);
-    const { snapshot } = answerAll(play, 10);
-    assert.ok(snapshot);
+    const { checkpoint } = answerAll(play, 10);
+    assert.ok(checkpoint);
     play.reportAll().dispatch({ kind: 'stop', reason: 'SIGINT' });
-    play.dispatch({ kind: 'snapshotKept', digest: fileOf(10), snapshot });
+    play.dispatch({ kind: 'checkpointStored', digest: fileOf(10), checkpoint });
     assert.equal(play.state.phase, 'Evaluating');
   });
 
@@ -389,20 +400,20 @@ describe('a graceful shutdown', () => {
 
   it('waits for a checkpoint of just that step that is being stored', () => {
     const play = new JobDriver(longEpochs).gather(2);
-    const taken = [0, 1].map((member) => aCheckpointReport(play.state, { step: 10, member, plan: 1 }));
+    const taken = [0, 1].map((member) => aCheckpointReport(play.state, { step: 10, member, syncPoint: 1 }));
     const [keep] = taken.flatMap((one, member) => say(play, one, member));
-    assert.ok(keep?.kind === 'keepSnapshot');
+    assert.ok(keep?.kind === 'storeCheckpoint');
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
     haltAfter(play, 10);
     assert.equal(play.kind(), 'halt');
-    play.dispatch({ kind: 'snapshotKept', digest: fileOf(10), snapshot: keep.snapshot });
+    play.dispatch({ kind: 'checkpointStored', digest: fileOf(10), checkpoint: keep.checkpoint });
     assert.equal(play.state.phase, 'Cancelled');
   });
 
   it('does not wait for a checkpoint that a member one step behind never takes', () => {
     const play = new JobDriver(longEpochs).gather(2);
-    const taken = aCheckpointReport(play.state, { step: 10, member: 0, plan: 1 });
-    play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
+    const taken = aCheckpointReport(play.state, { step: 10, member: 0, syncPoint: 1 });
+    play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
     for (const [member, appliedStep] of [10, 9].entries()) {
       const { sums } = aCheckpointReport(play.state, { step: appliedStep, member });

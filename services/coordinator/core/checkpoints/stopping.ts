@@ -41,7 +41,7 @@ export function isAllStored(state: JobState): boolean {
  */
 export function isStoredUpTo(state: JobState, step: number): 'stored' | 'being stored' | null {
   if (step <= newestStep(state)) return 'stored';
-  return state.pending.writing.some((snapshot) => snapshot.step === step) ? 'being stored' : null;
+  return state.pending.writing.some((checkpoint) => checkpoint.step === step) ? 'being stored' : null;
 }
 
 /** Makes a checkpoint of the state that one member has stored while all of them are halted. */
@@ -51,14 +51,14 @@ export function checkpointOfHalt(
   { train, stored }: { readonly train: TrainWork; readonly stored: Checkpoint['state'] },
 ): Decision {
   const { jobDigest } = state.plan;
-  const sums = train.soFar ?? noSums;
+  const sums = train.priorSums ?? noSums;
   const step = train.firstStep - 1;
-  const snapshot: Checkpoint = {
+  const checkpoint: Checkpoint = {
     ...{ jobDigest, state: { ...stored, digest: stored.digest as Digest }, step, sums },
     ...{ schedule: scheduleOf(state), pauseSeconds: 0, at: now },
   };
-  const pending = { ...state.pending, writing: [...state.pending.writing, snapshot] };
-  return { state: { ...state, pending }, effects: [{ kind: 'keepSnapshot', snapshot }] };
+  const pending = { ...state.pending, writing: [...state.pending.writing, checkpoint] };
+  return { state: { ...state, pending }, effects: [{ kind: 'storeCheckpoint', checkpoint }] };
 }
 
 function isTraining({ directive }: JobState): boolean {

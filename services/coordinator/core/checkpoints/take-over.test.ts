@@ -63,11 +63,11 @@ function playReplaced(at: ReadonlySet<number>): JobDriver {
   return play;
 }
 
-function outcomeOf({ stages, test, held, cursor, generation }: JobState) {
+function outcomeOf({ stages, test, latestState, cursor, generation }: JobState) {
   const results = stages.map(({ stage, key, ended, steps, epochsDone, best }) => ({
     ...{ stage, key, ended, steps, epochsDone, best },
   }));
-  return { results, test, held, step: cursor.step, generation: generation?.number };
+  return { results, test, latestState, step: cursor.step, generation: generation?.number };
 }
 
 describe('a coordinator that is replaced', () => {
@@ -98,29 +98,29 @@ describe('a coordinator that is replaced', () => {
 
   it('stores a checkpoint that members report again', () => {
     const play = new JobDriver(plan).gather(members);
-    play.dispatch({ kind: 'snapshotDue' });
+    play.dispatch({ kind: 'checkpointDue' });
     const answers = Array.from({ length: members }, (_, member) => aCheckpointReport(play.state, { step: 2, member }));
-    play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken: answers[0] as (typeof answers)[0] });
+    play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken: answers[0] as (typeof answers)[0] });
     replaced(play);
     const effects = answers.flatMap((taken, i) =>
-      play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(i), taken }),
+      play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(i), taken }),
     );
     assert.deepEqual(
       effects.map(({ kind }) => kind),
-      ['keepSnapshot'],
+      ['storeCheckpoint'],
     );
   });
 
   it('opens another plan though nobody answers for the one before', () => {
     const play = new JobDriver(plan).gather(members);
-    play.dispatch({ kind: 'snapshotDue' });
+    play.dispatch({ kind: 'checkpointDue' });
     replaced(play);
-    const due = play.dispatch({ kind: 'snapshotDue' });
+    const due = play.dispatch({ kind: 'checkpointDue' });
     assert.deepEqual(
       due.map(({ kind }) => kind),
-      ['plan'],
+      ['syncPoint'],
     );
-    assert.equal(play.state.openPlan?.number, 2);
+    assert.equal(play.state.syncPoint?.number, 2);
   });
 
   it('continues looking for stages that were trained before', () => {

@@ -11,9 +11,9 @@ export function onTookOver(state: JobState, now: number): Decision {
   // The previous process stored the job's outcome but did not announce it.
   if (isTerminal(state)) return { state, effects: [{ kind: 'ended' }] };
   const { term, engine, reuseKnown } = state;
-  // Members still execute an open checkpoint plan, but their reports are lost, so the plan might never close.
-  const openPlan = state.openPlan?.kind === 'halt' ? state.openPlan : null;
-  const unanswered: JobState = { ...dropPendingCheckpoints(state), openPlan };
+  // Members still execute an open checkpoint sync point, but their reports are lost, so it might never close.
+  const syncPoint = state.syncPoint?.kind === 'halt' ? state.syncPoint : null;
+  const unanswered: JobState = { ...dropPendingCheckpoints(state), syncPoint };
   // Members may report their end-of-epoch checkpoint only after the next directive.
   const known = state.directive?.work.kind === 'train' ? withSchedule(unanswered) : unanswered;
   const next = record(known, now, { kind: 'coordinatorReplaced', term });

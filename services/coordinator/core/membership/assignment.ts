@@ -28,6 +28,6 @@ function targetLoads(previous: Owners | null, members: readonly string[], shards
   const base = Math.floor(shards / members.length);
   const extra = shards % members.length;
   const hosted = (member: string): number => (previous ?? []).filter((owner) => owner === member).length;
-  const byHosted = [...members].sort((a, b) => hosted(b) - hosted(a) || (a < b ? -1 : 1));
-  return new Map(byHosted.map((member, i) => [member, base + (i < extra ? 1 : 0)]));
+  const byOwned = [...members].sort((a, b) => hosted(b) - hosted(a) || (a < b ? -1 : 1));
+  return new Map(byOwned.map((member, i) => [member, base + (i < extra ? 1 : 0)]));
 }

@@ -32,7 +32,7 @@ it('the directive for each kind of work has all required fields', () => {
     { train: play.work('train').train },
     { evaluate },
     { store: { member: 0 } },
-    { rank: { restoreDigest: '' } },
+    { rankBlocks: { restoreDigest: '' } },
   ];
   for (const [i, work] of works.entries()) {
     assert.deepEqual(directiveFor(play.state, incarnationOf(1)), { ...head, revision: i + 1, ...work });
@@ -64,6 +64,6 @@ for (const [event, finish, failure] of [
 
 it('a plan for a checkpoint outlasts the directive under which it was made', () => {
   const play = training(2);
-  play.dispatch({ kind: 'snapshotDue' });
-  assert.equal(play.reportAll().state.openPlan?.kind, 'snapshot');
+  play.dispatch({ kind: 'checkpointDue' });
+  assert.equal(play.reportAll().state.syncPoint?.kind, 'checkpoint');
 });

@@ -9,13 +9,13 @@ import { rankedNames } from '../state/ranking.ts';
 import type { DirectiveState, JobState, Work } from '../state/state.ts';
 import { stateTransferMessage } from './state-transfer.ts';
 
-/** Replaces the current directive. Results of the former one are dropped, and so is a plan to halt it. */
+/** Replaces the current directive. Results of the former one are dropped, and so is a sync point that halts it. */
 export function issueDirective(state: JobState, work: Work): Decision {
   const directive: DirectiveState = { revision: state.directivesIssued + 1, work };
   const pending = { ...state.pending, results: {} };
   const to = directedMembers({ ...state, directive });
-  const openPlan = state.openPlan?.kind === 'halt' ? null : state.openPlan;
-  const directed: JobState = { ...state, directive, directivesIssued: directive.revision, pending, openPlan };
+  const syncPoint = state.syncPoint?.kind === 'halt' ? null : state.syncPoint;
+  const directed: JobState = { ...state, directive, directivesIssued: directive.revision, pending, syncPoint };
   return { state: directed, effects: [{ kind: 'direct', to }] };
 }
 
@@ -27,7 +27,7 @@ export function directiveFor(state: JobState, incarnation: string): Directive | 
   const { revision, generation, train } = preparation;
   return {
     ...{ term, revision, generation: generationMessage(generation), rankedBlocks: rankedNames(state) },
-    prepare: { train: { ...train, restoring: [], handOver: null } },
+    prepare: { train: { ...train, restoring: [], transfer: null } },
   };
 }
 
@@ -47,12 +47,12 @@ export function directiveMessage(state: JobState): Directive | null {
   switch (work.kind) {
     case 'train': {
       const restoring = work.train.restoring.map((one) => indexOf(generation, one));
-      const handOver =
-        generation && work.train.handOver && stateTransferMessage(state, generation, work.train.handOver);
-      return { ...head, train: { ...work.train, restoring, handOver } };
+      const transfer =
+        generation && work.train.transfer && stateTransferMessage(state, generation, work.train.transfer);
+      return { ...head, train: { ...work.train, restoring, transfer } };
     }
     case 'pass':
-      return { ...head, prepare: { train: { ...work.train, restoring: [], handOver: null }, isDealt: true } };
+      return { ...head, prepare: { train: { ...work.train, restoring: [], transfer: null }, isFirstPass: true } };
     case 'halt':
       return { ...head, halt: { reason: work.reason } };
     case 'evaluate': {
@@ -73,9 +73,9 @@ export function directiveMessage(state: JobState): Directive | null {
     case 'store':
     case 'storeHalted':
       return { ...head, store: { member: work.member } };
-    case 'rank': {
-      const { kind: _, ...rank } = work;
-      return { ...head, rank };
+    case 'rankBlocks': {
+      const { kind: _, ...rankBlocks } = work;
+      return { ...head, rankBlocks };
     }
     case 'finish':
       return { ...head, finish: { outcome: work.outcome, reason: work.reason } };

@@ -23,7 +23,7 @@ describe('the first pass', () => {
   it('is assigned to all trainers; afterward one trainer per shard trains and the others are released', () => {
     const play = gathered(3);
     assert.deepEqual([play.kind(), membersOf(play), wantedOf(play)], ['pass', [0, 1, 2], 3]);
-    assert.equal(directiveMessage(play.state)?.prepare?.isDealt, true);
+    assert.equal(directiveMessage(play.state)?.prepare?.isFirstPass, true);
     play.reportAll();
     assert.deepEqual([play.kind(), membersOf(play), wantedOf(play)], ['halt', [0], 1]);
     assertMatches(
@@ -75,7 +75,7 @@ describe('the first pass', () => {
     const stages = [aStage(), aStage({ name: 'block', ranked: 1 })];
     const kept = gathered(1, { stages }).runToEnd().cachedStages().slice(0, 1);
     const play = new JobDriver(aPlan({ ...sharing, replicas: 3, stages }), kept).gather(3);
-    assert.deepEqual([play.kind(), membersOf(play)], ['rank', [0]]);
+    assert.deepEqual([play.kind(), membersOf(play)], ['rankBlocks', [0]]);
   });
 
   it('is skipped without a shared cache', () => {

@@ -7,10 +7,10 @@ import { assignShards } from './assignment.ts';
 /** Forms the next generation from these members, moving as few shards as possible. */
 export function formGeneration(state: JobState, members: readonly Member[], firstStep: number): JobState {
   const before = state.generation;
-  const hosts = before?.shardOwners.map((owner) => before.members[owner]?.incarnation ?? '') ?? null;
+  const previousOwners = before?.shardOwners.map((owner) => before.members[owner]?.incarnation ?? '') ?? null;
   const incarnations = members.map(({ incarnation }) => incarnation);
   // In the first pass there may be more members than shards.
-  const owners = assignShards(hosts, incarnations.slice(0, state.plan.shards), state.plan.shards);
+  const owners = assignShards(previousOwners, incarnations.slice(0, state.plan.shards), state.plan.shards);
   const generation: Generation = {
     number: (before?.number ?? 0) + 1,
     members: members.map(({ incarnation, name, node }) => ({ incarnation, name, ...(node && { node }) })),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { HandOver as StateTransfer } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
+import type { StateTransfer } from '@thaw/proto/gen/thaw/v1/StateTransfer.ts';
 import { aPlan, incarnationOf, JobDriver, sumsAfter } from '../../testing/builders.ts';
 import { lose, membersOf, training } from '../../testing/driver-actions.ts';
 import { directiveMessage } from './directive.ts';
@@ -9,7 +9,7 @@ const partBytes = 1000;
 
 /** Member 0 has trained alone up to this step, and those numbered from 5 on join it. */
 function joined(count: number, { stateBytes = 3500, step = 2, shards = 8 } = {}): JobDriver {
-  const play = training(1 + count, { handOverBytes: partBytes, shards });
+  const play = training(1 + count, { transferPartBytes: partBytes, shards });
   for (let index = 1; index <= count; index++)
     play.dispatch({ kind: 'lost', from: incarnationOf(index), reason: 'gone' });
   stand(play, 0, step, stateBytes);
@@ -23,9 +23,9 @@ function stand(play: JobDriver, index: number, appliedStep: number, stateBytes =
 }
 
 function told({ state }: JobDriver): StateTransfer {
-  const { handOver } = directiveMessage(state)?.train ?? {};
-  assert.ok(handOver, `found ${state.directive?.work.kind}; expected a state that is handed over`);
-  return handOver;
+  const { transfer } = directiveMessage(state)?.train ?? {};
+  assert.ok(transfer, `found ${state.directive?.work.kind}; expected a state that is handed over`);
+  return transfer;
 }
 
 describe('a state transfer', () => {
@@ -38,7 +38,7 @@ describe('a state transfer', () => {
   it('is held by the members that confirmed it, and all get the same directive', () => {
     const play = joined(2);
     const before = directiveMessage(play.state);
-    play.handedOver(5);
+    play.stateReceived(5);
     assert.deepEqual(directiveMessage(play.state), before);
     lose(play, 0);
     stand(play, 5, 4);
@@ -48,8 +48,8 @@ describe('a state transfer', () => {
   });
 
   it('is confirmed once, and only by those who receive it', () => {
-    assert.deepEqual(joined(2).handedOver(0, 5, 5).work('train').train.handOver?.done, [incarnationOf(5)]);
-    assert.equal(training(2).handedOver(1).work('train').train.handOver, null);
+    assert.deepEqual(joined(2).stateReceived(0, 5, 5).work('train').train.transfer?.done, [incarnationOf(5)]);
+    assert.equal(training(2).stateReceived(1).work('train').train.transfer, null);
   });
 
   it('retains only the leaving member that holds it', () => {
@@ -76,7 +76,7 @@ describe('a state transfer', () => {
     play.dispatch({ kind: 'scale', replicas: 3 });
     play.join(1, 7).prepared();
     assert.deepEqual([play.kind(), play.state.generation?.members.length], ['train', 2]);
-    play.handedOver(5);
+    play.stateReceived(5);
     assert.equal(play.state.generation?.members.length, 3);
   });
 
@@ -84,11 +84,11 @@ describe('a state transfer', () => {
     const play = joined(1);
     play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [0, 5]]);
-    assert.deepEqual(membersOf(play.handedOver(5)), [5]);
+    assert.deepEqual(membersOf(play.stateReceived(5)), [5]);
   });
 
   it('retains the member that holds it when scaling down', () => {
-    const play = new JobDriver(aPlan({ replicas: 2, trainersMin: 1, handOverBytes: partBytes })).gather(2);
+    const play = new JobDriver(aPlan({ replicas: 2, trainersMin: 1, transferPartBytes: partBytes })).gather(2);
     lose(play, 0);
     stand(play, 1, 2);
     play.reportAll().join(1, 0).prepared().reportAll();

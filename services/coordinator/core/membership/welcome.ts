@@ -13,7 +13,7 @@ export function welcomeMessage({ uid, term, runToken, plan }: JobState, natsUrl:
     natsUrl,
     jobDigest: artifacts.job,
     graphDigest: artifacts.graph,
-    oldGraphDigest: artifacts.oldGraph ?? '',
+    previousGraphDigest: artifacts.previousGraph ?? '',
     manifestDigest: artifacts.manifest,
     weightsDigests: [...artifacts.weights],
     dataRoot: artifacts.dataRoot,

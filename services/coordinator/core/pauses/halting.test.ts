@@ -22,8 +22,8 @@ for (const [what, place] of [
   it(`a halted member that names ${what} gets the state from another`, () => {
     const play = setSteps(lose(training(3), 1), { 0: 2 });
     play.positions.set(incarnationOf(2), place);
-    const { firstStep, handOver } = play.reportAll().work('train').train;
-    assert.deepEqual([firstStep, handOver?.from, handOver?.to], [3, incarnationOf(0), [incarnationOf(2)]]);
+    const { firstStep, transfer } = play.reportAll().work('train').train;
+    assert.deepEqual([firstStep, transfer?.from, transfer?.to], [3, incarnationOf(0), [incarnationOf(2)]]);
   });
 }
 
@@ -58,7 +58,7 @@ it('a graceful shutdown has the state stored by the member that is ahead', () =>
 it('a checkpoint that is in progress is finished while the same members halt', () => {
   const play = training(2);
   const [first, second] = [0, 1].map((member) => ({
-    kind: 'snapshotTaken' as const,
+    kind: 'checkpointTaken' as const,
     from: incarnationOf(member),
     taken: aCheckpointReport(play.state, { step: 2, member }),
   }));
@@ -72,16 +72,16 @@ describe('members that have started to take steps', () => {
     const play = training(2);
     play.dispatch({ kind: 'reached', step: 1 });
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
-    assert.deepEqual([play.kind(), play.state.openPlan], ['halt', null]);
+    assert.deepEqual([play.kind(), play.state.syncPoint], ['halt', null]);
   });
 
   it('get the plan to halt under a number that no other plan has', () => {
     const play = training(2);
     play.dispatch({ kind: 'reached', step: 1 });
-    play.dispatch({ kind: 'snapshotDue' });
+    play.dispatch({ kind: 'checkpointDue' });
     play.dispatch({ kind: 'scale', replicas: 1 });
     assert.deepEqual(
-      [play.state.openPlan, play.state.plansIssued],
+      [play.state.syncPoint, play.state.syncPointsIssued],
       [{ number: 2, kind: 'halt', revision: 1, wanted: 2 }, 2],
     );
   });

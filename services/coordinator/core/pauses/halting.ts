@@ -139,11 +139,11 @@ function advanced({ train, reason }: Interrupted, leading: readonly MemberPositi
     train: {
       ...train,
       firstStep: first.appliedStep + 1,
-      soFar: first.sums,
+      priorSums: first.sums,
       restoreDigest: '',
       restoring: [],
       resetOptimizer: false,
-      handOver: null,
+      transfer: null,
     },
     holding: leading,
   };
@@ -158,7 +158,7 @@ function unchanged({ train, reason }: Interrupted, positions: readonly MemberPos
     ({ appliedStep, incarnation }) =>
       !isRestoredByAll && appliedStep === train.firstStep - 1 && !train.restoring.includes(incarnation),
   );
-  return { reason, train: { ...train, handOver: null }, holding };
+  return { reason, train: { ...train, transfer: null }, holding };
 }
 
 function resumeFrom(state: JobState, now: number, next: Continuation): Decision {
@@ -177,8 +177,8 @@ function resumeFrom(state: JobState, now: number, next: Continuation): Decision 
     return resumeTraining(state, now, { ...next, train: { ...train, restoring } });
   }
   const to = others.map(({ incarnation }) => incarnation);
-  const handOver = { from: holder.incarnation, to, done: [], bytes: holder.stateBytes };
-  return resumeTraining(state, now, { ...next, train: { ...restored(train), handOver } });
+  const transfer = { from: holder.incarnation, to, done: [], bytes: holder.stateBytes };
+  return resumeTraining(state, now, { ...next, train: { ...restored(train), transfer } });
 }
 
 function restoredByAll(train: TrainWork): TrainWork {

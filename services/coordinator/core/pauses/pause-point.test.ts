@@ -28,10 +28,10 @@ function trainEpoch(play: JobDriver, isWrittenLate = false): void {
     taken: aCheckpointReport(play.state, { step, member }),
   }));
   play.reportAll();
-  for (const one of taken) play.dispatch({ kind: 'snapshotTaken', ...one });
-  const keep = play.effects.findLast(({ kind }) => kind === 'keepSnapshot');
-  assert.ok(keep?.kind === 'keepSnapshot' && keep.snapshot.step === step);
-  const write = () => play.dispatch({ kind: 'snapshotKept', digest: file, snapshot: keep.snapshot });
+  for (const one of taken) play.dispatch({ kind: 'checkpointTaken', ...one });
+  const keep = play.effects.findLast(({ kind }) => kind === 'storeCheckpoint');
+  assert.ok(keep?.kind === 'storeCheckpoint' && keep.checkpoint.step === step);
+  const write = () => play.dispatch({ kind: 'checkpointStored', digest: file, checkpoint: keep.checkpoint });
   if (!isWrittenLate) write();
   while (play.kind() === 'evaluate' || (play.kind() === 'store' && play.state.phase === 'Storing')) {
     const { revision } = play.state.directive ?? {};
@@ -43,15 +43,15 @@ function trainEpoch(play: JobDriver, isWrittenLate = false): void {
 
 /** Notifies the core that the newest checkpoint has been read, after the pause. */
 function takeUp(play: JobDriver): void {
-  const keep = play.effects.findLast(({ kind }) => kind === 'keepSnapshot');
-  const snapshot = keep?.kind === 'keepSnapshot' ? keep.snapshot : null;
+  const keep = play.effects.findLast(({ kind }) => kind === 'storeCheckpoint');
+  const checkpoint = keep?.kind === 'storeCheckpoint' ? keep.checkpoint : null;
   const { plan, runToken, restorePoints } = play.state;
   play.dispatch({
-    kind: 'resumed',
+    kind: 'restored',
     plan,
     runToken,
-    isSameReign: true,
-    snapshot,
+    isSameProcess: true,
+    checkpoint,
     restorePoints,
     badSamples: [],
     damaged: [],
@@ -172,7 +172,7 @@ describe('a run whose epoch is judged before its checkpoint is stored', () => {
     const { lastStep: step } = play.work('train').train;
     const members = play.state.generation?.members ?? [];
     const taken = members.map(({ incarnation: from }, member) => {
-      return { kind: 'snapshotTaken' as const, from, taken: aCheckpointReport(play.state, { step, member }) };
+      return { kind: 'checkpointTaken' as const, from, taken: aCheckpointReport(play.state, { step, member }) };
     });
     play.reportAll();
     return taken;
@@ -235,9 +235,9 @@ describe('a run whose epoch is judged before its checkpoint is stored', () => {
     judge(stored);
     for (const one of taken) stored.dispatch(one);
     stored.dispatch({ kind: 'lost', from: incarnationOf(1), reason: 'killed' });
-    const [snapshot] = stored.state.pending.writing;
-    assert.ok(snapshot && stored.state.phase !== 'Suspended', 'the file is being written');
-    stored.dispatch({ kind: 'snapshotKept', digest: file, snapshot });
+    const [checkpoint] = stored.state.pending.writing;
+    assert.ok(checkpoint && stored.state.phase !== 'Suspended', 'the file is being written');
+    stored.dispatch({ kind: 'checkpointStored', digest: file, checkpoint });
     assert.deepEqual(
       [stored.state.phase, stored.state.restorePoints[0]?.step, judgements(stored)],
       ['Suspended', 4, 1],

@@ -21,26 +21,26 @@ export function canEndStep({ directive, generation, members, stopping, reachedSt
 }
 
 /** Plans a halt after a common step. `before`: the state before the decision that asks for it. */
-export function planHalt(state: JobState, before: Pick<JobState, 'wanted'>): Decision {
-  const { directive, openPlan, generation } = state;
-  if (!directive || openPlan?.kind === 'halt') return { state, effects: [] };
-  const number = state.plansIssued + 1;
+export function requestHalt(state: JobState, before: Pick<JobState, 'wanted'>): Decision {
+  const { directive, syncPoint, generation } = state;
+  if (!directive || syncPoint?.kind === 'halt') return { state, effects: [] };
+  const number = state.syncPointsIssued + 1;
   const { revision } = directive;
   const planned: JobState = {
     ...state,
-    plansIssued: number,
-    openPlan: { number, kind: 'halt', revision, wanted: before.wanted },
+    syncPointsIssued: number,
+    syncPoint: { number, kind: 'halt', revision, wanted: before.wanted },
   };
   return {
     state: planned,
-    effects: [{ kind: 'plan', to: generation?.members.map(({ incarnation }) => incarnation) ?? [] }],
+    effects: [{ kind: 'syncPoint', to: generation?.members.map(({ incarnation }) => incarnation) ?? [] }],
   };
 }
 
 /** Whether all remaining members have halted after the same step. Leaving members are not awaited. */
 export function hasStepEnded(state: JobState): boolean {
-  const { directive, generation, openPlan, pending } = state;
-  if (directive?.work.kind !== 'train' || openPlan?.kind !== 'halt') return false;
+  const { directive, generation, syncPoint, pending } = state;
+  if (directive?.work.kind !== 'train' || syncPoint?.kind !== 'halt') return false;
   const staying = chosenMembers(state).filter((member) => isTraining(state, member));
   const awaited = staying.length > 0 ? staying : (generation?.members ?? []);
   return awaited.every(({ incarnation }) => pending.results[incarnation]?.halted);
@@ -48,9 +48,9 @@ export function hasStepEnded(state: JobState): boolean {
 
 /** Resumes after a planned halt. The members of the next generation are selected only now. */
 export function onStepEnded(state: JobState, now: number): Decision {
-  const { openPlan } = state;
+  const { syncPoint } = state;
   const interrupted = interruptedBy(state);
-  invariant(interrupted !== null && openPlan?.kind === 'halt', 'training halted without an open halt plan');
-  const halting = { interrupted, chosen: chosenMembers(state), reason: changeText(state, openPlan) };
+  invariant(interrupted !== null && syncPoint?.kind === 'halt', 'training halted without an open halt plan');
+  const halting = { interrupted, chosen: chosenMembers(state), reason: changeText(state, syncPoint) };
   return onHaltedAsPlanned(state, now, halting);
 }

@@ -38,7 +38,15 @@ function isPreparationCurrent({ preparation }: JobState, { stage }: TrainWork, j
 
 function wholeEpoch(train: TrainWork): TrainWork {
   const { epochFirstStep: firstStep } = train;
-  return { ...train, firstStep, soFar: null, restoreDigest: '', restoring: [], resetOptimizer: false, handOver: null };
+  return {
+    ...train,
+    firstStep,
+    priorSums: null,
+    restoreDigest: '',
+    restoring: [],
+    resetOptimizer: false,
+    transfer: null,
+  };
 }
 
 export function onPrepared(state: JobState, from: string): Decision {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Digest } from '@thaw/common/data/digest.ts';
-import type { HandOver as StateTransfer } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
+import type { StateTransfer } from '@thaw/proto/gen/thaw/v1/StateTransfer.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import {
   aCheckpointReport,
@@ -15,7 +15,7 @@ import {
   sumsAfter,
 } from '../../testing/builders.ts';
 import { logged, lose, membersOf, setSteps, training } from '../../testing/driver-actions.ts';
-import { planMessage } from '../checkpoints/checkpoints.ts';
+import { syncPointMessage } from '../checkpoints/checkpoints.ts';
 import { chosenMembers } from '../membership/choose-members.ts';
 import { directiveMessage } from '../membership/directive.ts';
 import { scaleProblem } from '../membership/members.ts';
@@ -25,7 +25,7 @@ const gone = 'gone';
 
 /** The state transfer in the members' directive. */
 function stateTransferIn({ state }: JobDriver): StateTransfer | null | undefined {
-  return directiveMessage(state)?.train?.handOver;
+  return directiveMessage(state)?.train?.transfer;
 }
 
 /** Why each generation started. */
@@ -42,7 +42,7 @@ describe('a trainer that is lost while it trains', () => {
     setSteps(play, { 0: 2, 2: 2 }).reportAll();
     const { train } = play.work('train');
     assert.deepEqual(
-      [train.firstStep, train.lastStep, train.epochFirstStep, train.restoreDigest, train.soFar],
+      [train.firstStep, train.lastStep, train.epochFirstStep, train.restoreDigest, train.priorSums],
       [3, 4, 1, '', sumsAfter(2)],
     );
     assert.equal(play.state.cursor.step, 2);
@@ -64,7 +64,7 @@ describe('a trainer that is lost while it trains', () => {
   it('transfers the state to a member that is one step behind', () => {
     const play = setSteps(lose(training(3), 1), { 0: 2, 2: 3 }).reportAll();
     const next = play.work('train').train;
-    assert.deepEqual([next.firstStep, next.soFar, next.restoreDigest, next.restoring], [4, sumsAfter(3), '', []]);
+    assert.deepEqual([next.firstStep, next.priorSums, next.restoreDigest, next.restoring], [4, sumsAfter(3), '', []]);
     const { member, receiving, bytes } = stateTransferIn(play) ?? {};
     assert.deepEqual([member, receiving, bytes], [1, [0], 300], 'trainer-2 is the second member');
   });
@@ -120,21 +120,23 @@ describe('a trainer that is lost while it trains', () => {
 
   it('ends the checkpoints that are not complete, and asks for none of the former members', () => {
     const play = training(2);
-    play.dispatch({ kind: 'snapshotDue' });
-    const taken = aCheckpointReport(play.state, { step: 2, member: 0, plan: 1 });
-    play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
+    play.dispatch({ kind: 'checkpointDue' });
+    const taken = aCheckpointReport(play.state, { step: 2, member: 0, syncPoint: 1 });
+    play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });
     const effects = play.dispatch({ kind: 'lost', from: incarnationOf(1), reason: gone });
     const isDropped = (effect: Effect): boolean => effect.kind === 'discard' && effect.digest === taken.digest;
     assert.ok(!effects.some(isDropped), 'who trains the step again may store the same bytes again');
-    assert.equal(play.state.openPlan, null);
+    assert.equal(play.state.syncPoint, null);
     setSteps(play, { 0: 2 }).reportAll();
-    const [plan] = play.dispatch({ kind: 'snapshotDue' });
-    assert.deepEqual(plan, { kind: 'plan', to: [incarnationOf(0)] });
-    const next = aCheckpointReport(play.state, { step: 3, member: 0, plan: 2 });
-    const [keep] = play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken: next });
-    assert.ok(keep?.kind === 'keepSnapshot');
-    const { snapshot } = keep;
-    assert.ok(play.dispatch({ kind: 'snapshotKept', digest: stateAfter(99) as Digest, snapshot }).some(isDropped));
+    const [plan] = play.dispatch({ kind: 'checkpointDue' });
+    assert.deepEqual(plan, { kind: 'syncPoint', to: [incarnationOf(0)] });
+    const next = aCheckpointReport(play.state, { step: 3, member: 0, syncPoint: 2 });
+    const [keep] = play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken: next });
+    assert.ok(keep?.kind === 'storeCheckpoint');
+    const { checkpoint } = keep;
+    assert.ok(
+      play.dispatch({ kind: 'checkpointStored', digest: stateAfter(99) as Digest, checkpoint }).some(isDropped),
+    );
   });
 
   it('pauses below the least number of trainers, and continues by itself', () => {
@@ -162,10 +164,10 @@ describe('a trainer that is lost at other times', () => {
   it('leaves no checkpoint of an epoch that waits for its answer', () => {
     const play = training(2);
     const taken = aCheckpointReport(play.state, { step: 4, member: 0 });
-    play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
+    play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });
     lose(play.reportAll(), 1);
     assert.equal(play.kind(), 'evaluate');
-    assert.deepEqual(play.state.pending.snapshots, []);
+    assert.deepEqual(play.state.pending.checkpoints, []);
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
     assert.equal(play.reportAll().kind(), 'halt');
     setSteps(play, { 0: 4 }).reportAll();
@@ -178,7 +180,7 @@ describe('a trainer that is lost at other times', () => {
       .reportAll();
     assert.equal(play.kind(), 'store');
     lose(play, 0).reportAll();
-    assert.equal(play.state.held?.epoch, 0);
+    assert.equal(play.state.latestState?.epoch, 0);
     assert.equal(play.kind(), 'train');
   });
 
@@ -207,8 +209,8 @@ describe('a trainer that is lost at other times', () => {
     play.join(2, 5);
     assert.equal(play.state.phase, 'Gathering', 'nothing begins before it is known where');
     const { plan, runToken } = play.state;
-    const nothing = { snapshot: null, restorePoints: [], badSamples: [], damaged: [] };
-    play.dispatch({ kind: 'resumed', plan, runToken, isSameReign: true, ...nothing });
+    const nothing = { checkpoint: null, restorePoints: [], badSamples: [], damaged: [] };
+    play.dispatch({ kind: 'restored', plan, runToken, isSameProcess: true, ...nothing });
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [5, 6]]);
     assert.ok((play.state.generation?.number ?? 0) > 1, 'frames of before belong to no generation of now');
     play.runToEnd();
@@ -221,8 +223,8 @@ describe('a trainer that is lost at other times', () => {
     lose(play, 0);
     assert.deepEqual([play.state.phase, play.state.failure?.message], ['Cancelled', 'SIGINT']);
     const { plan, runToken } = play.state;
-    const nothing = { snapshot: null, restorePoints: [], badSamples: [], damaged: [] };
-    play.dispatch({ kind: 'resumed', plan, runToken, isSameReign: true, ...nothing });
+    const nothing = { checkpoint: null, restorePoints: [], badSamples: [], damaged: [] };
+    play.dispatch({ kind: 'restored', plan, runToken, isSameProcess: true, ...nothing });
     assert.equal(play.state.phase, 'Cancelled', 'what was under way comes too late');
   });
 });
@@ -236,18 +238,18 @@ describe('a job that was ended where a stage starts', () => {
       play.dispatch({ kind: 'stop', reason: 'SIGINT' });
       play.reportAll();
       setSteps(play, { 0: 4 }).reportAll().reportAll();
-      const keep = play.effects.findLast((effect) => effect.kind === 'keepSnapshot');
-      assert.ok(keep?.kind === 'keepSnapshot');
-      assert.equal(keep.snapshot.schedule.cursor.stage, 1);
+      const keep = play.effects.findLast((effect) => effect.kind === 'storeCheckpoint');
+      assert.ok(keep?.kind === 'storeCheckpoint');
+      assert.equal(keep.checkpoint.schedule.cursor.stage, 1);
       const again = new JobDriver(play.state.plan);
       const digest = stateAfter(99) as Digest;
       again.dispatch({
         ...{
-          kind: 'resumed',
+          kind: 'restored',
           plan: play.state.plan,
           runToken: 'b'.repeat(16),
-          isSameReign: false,
-          snapshot: keep.snapshot,
+          isSameProcess: false,
+          checkpoint: keep.checkpoint,
         },
         restorePoints: [{ digest, stage: 1, epoch: 1, step: 4, states: [] }],
         ...{ badSamples: [], damaged: [] },
@@ -345,16 +347,16 @@ describe('a change that can wait', () => {
     const play = stepping(3);
     const { directive } = play.state;
     const effects = play.dispatch({ kind: 'scale', replicas: 2 });
-    assert.deepEqual(effects, [{ kind: 'plan', to: [0, 1, 2].map(incarnationOf) }]);
+    assert.deepEqual(effects, [{ kind: 'syncPoint', to: [0, 1, 2].map(incarnationOf) }]);
     const halt = { revision: directive?.revision, nextShards: [4, 4, 0] };
-    assert.deepEqual(planMessage(play.state), { term: 1, number: 1, halt });
+    assert.deepEqual(syncPointMessage(play.state), { term: 1, number: 1, halt });
     assert.deepEqual([play.state.directive, membersOf(play)], [directive, [0, 1, 2]], 'they train on, all of them');
-    assert.deepEqual(play.dispatch({ kind: 'snapshotDue' }), [], 'no other plan follows');
+    assert.deepEqual(play.dispatch({ kind: 'checkpointDue' }), [], 'no other plan follows');
     endStep(play, 2);
     assert.ok(play.effects.some((effect) => effect.kind === 'release' && effect.to === incarnationOf(2)));
-    assert.deepEqual([membersOf(play), play.state.openPlan], [[0, 1], null]);
+    assert.deepEqual([membersOf(play), play.state.syncPoint], [[0, 1], null]);
     const { train } = play.work('train');
-    assert.deepEqual([train.firstStep, train.soFar], [3, sumsAfter(2)]);
+    assert.deepEqual([train.firstStep, train.priorSums], [3, sumsAfter(2)]);
     assert.equal(reasonsOf(play).at(-1), 'without trainer-2 (2 requested)');
   });
 
@@ -380,7 +382,7 @@ describe('a change that can wait', () => {
     const play = stepping(1);
     play.dispatch({ kind: 'scale', replicas: 3 });
     play.join(2, 1).prepared();
-    assert.deepEqual([play.kind(), play.state.openPlan?.kind], ['train', 'halt']);
+    assert.deepEqual([play.kind(), play.state.syncPoint?.kind], ['train', 'halt']);
     endStep(play, 2);
     const { member, receiving, bytes } = stateTransferIn(play) ?? {};
     assert.deepEqual([membersOf(play), member, receiving, bytes], [[0, 1, 2], 0, [1, 2], 200]);
@@ -391,7 +393,7 @@ describe('a change that can wait', () => {
     const play = stepping(2);
     play.dispatch({ kind: 'scale', replicas: 1 });
     play.reportAll();
-    assert.deepEqual([play.kind(), membersOf(play), play.state.openPlan], ['evaluate', [0, 1], null]);
+    assert.deepEqual([play.kind(), membersOf(play), play.state.syncPoint], ['evaluate', [0, 1], null]);
     play.reportAll();
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
   });
@@ -410,7 +412,7 @@ describe('a change that can wait', () => {
     const play = stepping(2);
     play.dispatch({ kind: 'scale', replicas: 1 });
     play.dispatch({ kind: 'tookOver' });
-    assert.equal(play.state.openPlan?.kind, 'halt');
+    assert.equal(play.state.syncPoint?.kind, 'halt');
     assert.deepEqual(membersOf(endStep(play, 2)), [0]);
   });
 });
@@ -464,7 +466,7 @@ describe('another number of trainers', () => {
     play.join(1, 1);
     setSteps(play, { 0: 2 }).reportAll().prepared();
     assert.deepEqual(membersOf(play), [0, 7], 'the guest takes the state over first');
-    play.handedOver(7);
+    play.stateReceived(7);
     assert.deepEqual(membersOf(play), [0, 1, 7]);
     play.dispatch({ kind: 'scale', replicas: 1 });
     assert.deepEqual(membersOf(play), [0, 7]);

@@ -21,7 +21,7 @@ import { type Decision, type Effect, followedBy } from '../state/events.ts';
 import { isDone, isWaiting, type JobState, type Member, type Work } from '../state/state.ts';
 import { readyReplicas, stillGathering } from './gathering.ts';
 import { halt, interruptedBy } from './halting.ts';
-import { canEndStep, planHalt } from './planned-halt.ts';
+import { canEndStep, requestHalt } from './planned-halt.ts';
 import { reconcileCacheWarmup } from './preparation.ts';
 import { onMemberLostAtPause, rollBackToCheckpoint } from './suspending.ts';
 
@@ -100,7 +100,7 @@ function regroup(state: JobState, before: JobState, now: number): Decision {
   const chosen = chosenMembers(state);
   const shouldStop = state.stopping !== null && (before.stopping === null || !('from' in directive.work));
   if (isGeneration(state, chosen) && !shouldStop) return { state, effects: [] };
-  if (canEndStep(state)) return planHalt(state, before);
+  if (canEndStep(state)) return requestHalt(state, before);
   return halt(state, now, {
     interrupted,
     chosen,

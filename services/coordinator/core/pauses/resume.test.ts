@@ -39,8 +39,8 @@ class Disk {
   state: JobState | null = null;
   now = 0;
 
-  keep(snapshot: Checkpoint): Digest {
-    const text = encodeCheckpoint(snapshot, []);
+  keep(checkpoint: Checkpoint): Digest {
+    const text = encodeCheckpoint(checkpoint, []);
     const digest: Digest = `sha256:${String(this.files.size + 1).padStart(64, '0')}`;
     this.files.set(digest, text);
     return digest;
@@ -57,14 +57,18 @@ function playFor(play: JobDriver, disk: Disk, { events, snapshotAt }: { events: 
     disk.now = play.now;
     return left > 0;
   };
-  const snapshot = (step: number): boolean => {
+  const checkpoint = (step: number): boolean => {
     for (const [member, { incarnation }] of (play.state.generation?.members ?? []).entries()) {
       const taken = aCheckpointReport(play.state, { step, member });
-      const effects = play.dispatch({ kind: 'snapshotTaken', from: incarnation, taken });
+      const effects = play.dispatch({ kind: 'checkpointTaken', from: incarnation, taken });
       if (!store()) return false;
       for (const effect of effects) {
-        if (effect.kind !== 'keepSnapshot') continue;
-        play.dispatch({ kind: 'snapshotKept', digest: disk.keep(effect.snapshot), snapshot: effect.snapshot });
+        if (effect.kind !== 'storeCheckpoint') continue;
+        play.dispatch({
+          kind: 'checkpointStored',
+          digest: disk.keep(effect.checkpoint),
+          checkpoint: effect.checkpoint,
+        });
         if (!store()) return false;
       }
     }
@@ -74,8 +78,8 @@ function playFor(play: JobDriver, disk: Disk, { events, snapshotAt }: { events: 
     if (play.kind() === 'train') {
       const { epochFirstStep, firstStep, lastStep } = play.work('train').train;
       const middle = epochFirstStep + snapshotAt;
-      if (middle >= firstStep && middle < lastStep && !snapshot(middle)) return false;
-      if (firstStep <= lastStep && !snapshot(lastStep)) return false;
+      if (middle >= firstStep && middle < lastStep && !checkpoint(middle)) return false;
+      if (firstStep <= lastStep && !checkpoint(lastStep)) return false;
     }
     for (const [from, report] of play.reports(script)) {
       play.dispatch({ kind: 'report', from, report });
@@ -98,11 +102,11 @@ function resume(disk: Disk, resumedPlan: JobPlan, replicas: number): JobDriver {
   play.state = { ...stored, term: stored.term + 1 };
   play.now = disk.now + stoodStill;
   play.dispatch({
-    kind: 'resumed',
+    kind: 'restored',
     plan: resumedPlan,
-    isSameReign: false,
+    isSameProcess: false,
     runToken: String(play.state.term).padStart(16, '0'),
-    snapshot: text ? decodeCheckpoint(text, 'test').snapshot : null,
+    checkpoint: text ? decodeCheckpoint(text, 'test').checkpoint : null,
     restorePoints: stored.restorePoints,
     badSamples: [],
     damaged: [],
@@ -122,8 +126,8 @@ function outcomeOf({ state }: JobDriver) {
     ]);
     return { stage, key, ended, firstStep, steps, epochsDone, figures, best };
   });
-  const { test, cursor, held } = state;
-  return { stages, test, held, step: cursor.step, epoch: cursor.epoch };
+  const { test, cursor, latestState } = state;
+  return { stages, test, latestState, step: cursor.step, epoch: cursor.epoch };
 }
 
 describe('a job that was stopped', () => {
@@ -165,15 +169,16 @@ describe('a job that was stopped', () => {
     playFor(play, disk, { events: 4, snapshotAt: 2 });
     disk.state = { ...(disk.state as JobState), reachedStep: 4 };
     const resumed = resume(disk, plan, 2);
-    const { firstStep, lastStep, epochFirstStep, soFar, restoreDigest, resetOptimizer } = resumed.work('train').train;
+    const { firstStep, lastStep, epochFirstStep, priorSums, restoreDigest, resetOptimizer } =
+      resumed.work('train').train;
     const taken = aCheckpointReport(resumed.state, { step: 3, member: 0 });
     assert.deepEqual(
-      { firstStep, lastStep, epochFirstStep, soFar, restoreDigest, resetOptimizer },
+      { firstStep, lastStep, epochFirstStep, priorSums, restoreDigest, resetOptimizer },
       {
         firstStep: 4,
         lastStep: 5,
         epochFirstStep: 1,
-        soFar: taken.sums,
+        priorSums: taken.sums,
         restoreDigest: taken.digest,
         resetOptimizer: false,
       },
@@ -243,20 +248,20 @@ describe('a job that was stopped', () => {
     const { state } = resumed;
     resumed.dispatch({ kind: 'report', from, report: { ...report, trained: aTrained(5) } });
     resumed.dispatch({
-      kind: 'snapshotTaken',
+      kind: 'checkpointTaken',
       from: incarnationOf(0),
       taken: aCheckpointReport(state, { step: 5, member: 0 }),
     });
     assert.deepEqual({ ...resumed.state, pending: null }, { ...state, pending: null });
-    assert.deepEqual(resumed.state.pending.snapshots, []);
+    assert.deepEqual(resumed.state.pending.checkpoints, []);
   });
 });
 
 describe('a job that is resumed', () => {
-  function takeUp(play: JobDriver, read: Partial<Extract<CoreEvent, { kind: 'resumed' }>> = {}): JobDriver {
-    const nothing = { snapshot: null, restorePoints: [], badSamples: [], damaged: [] };
+  function takeUp(play: JobDriver, read: Partial<Extract<CoreEvent, { kind: 'restored' }>> = {}): JobDriver {
+    const nothing = { checkpoint: null, restorePoints: [], badSamples: [], damaged: [] };
     const { plan: same, runToken } = play.state;
-    play.dispatch({ kind: 'resumed', plan: same, runToken, isSameReign: false, ...nothing, ...read });
+    play.dispatch({ kind: 'restored', plan: same, runToken, isSameProcess: false, ...nothing, ...read });
     return play;
   }
 
@@ -269,17 +274,17 @@ describe('a job that is resumed', () => {
 
   it('after it ended keeps its identity and counters, deletes nothing, and resets the rest', () => {
     const play = training(1).reportAll().reportAll();
-    play.dispatch({ kind: 'snapshotDue' });
+    play.dispatch({ kind: 'checkpointDue' });
     play.dispatch({ kind: 'scale', replicas: 3 });
     play.dispatch({ kind: 'cancel', reason: 'enough' });
     const kept = { write: 7, featureGain: { ...noFeatureGain, computed: 5 } };
-    const { uid, reign, engine, generation, eventSequence } = play.state;
+    const { uid, coordinatorId, engine, generation, eventSequence } = play.state;
     play.state = { ...play.state, ...kept, term: 2 };
     const [seen, runToken] = [play.effects.length, 'c'.repeat(16)];
     const { state, effects, now } = takeUp(play, { runToken });
     assert.deepEqual(state, {
-      ...initialState(state.plan, { uid, runToken, reign, term: 2 }),
-      ...{ ...kept, engine, generation, directivesIssued: 4, plansIssued: 1, startedAt: now, reuseKnown: true },
+      ...initialState(state.plan, { uid, runToken, coordinatorId, term: 2 }),
+      ...{ ...kept, engine, generation, directivesIssued: 4, syncPointsIssued: 1, startedAt: now, reuseKnown: true },
       ...{ eventSequence: eventSequence + 1, outbox: state.outbox, resumed: { times: 1, stepsRedone: 4, at: null } },
     });
     assert.deepEqual(effects.slice(seen), [{ kind: 'findStages' }]);
@@ -288,7 +293,7 @@ describe('a job that is resumed', () => {
   it('by the same coordinator wants as many trainers as its user has asked for since', () => {
     const play = training(1);
     play.dispatch({ kind: 'scale', replicas: 3 });
-    assert.equal(takeUp(play, { isSameReign: true }).state.reason, '1 of 3 trainers ready');
+    assert.equal(takeUp(play, { isSameProcess: true }).state.reason, '1 of 3 trainers ready');
   });
 
   it('before any trainer was ready looks for no stages, and logs no damage', () => {
@@ -300,10 +305,10 @@ describe('a job that is resumed', () => {
     const play = training(1);
     const state = { digest: 'sha256:state', bytes: 10 } as const;
     const taken = { step: 2, sums: sumsAfter(2), schedule: scheduleOf(play.state), at: play.now + 30_000 };
-    const snapshot = { ...taken, jobDigest: plan.jobDigest, state, pauseSeconds: 0 };
+    const checkpoint = { ...taken, jobDigest: plan.jobDigest, state, pauseSeconds: 0 };
     const restorePoints = [{ digest: state.digest, stage: 0, epoch: 0, step: 2, states: [] }];
     play.now += stoodStill;
-    assert.equal(takeUp(play, { snapshot, restorePoints }).state.reachedStep, 2);
+    assert.equal(takeUp(play, { checkpoint, restorePoints }).state.reachedStep, 2);
     assert.equal(play.join(1, 5).reportAll().state.stages[0]?.epochs[0]?.trainSeconds, 30 + 1);
   });
 
@@ -329,7 +334,7 @@ describe('a job that is resumed', () => {
     while (play.state.cursor.stage === 0) play.reportAll(script);
     const state = { digest: 'sha256:state', bytes: 10 } as const;
     const schedule = scheduleOf(play.state);
-    const snapshot = {
+    const checkpoint = {
       jobDigest: plan.jobDigest,
       state,
       step: 22,
@@ -340,7 +345,7 @@ describe('a job that is resumed', () => {
     };
     const restorePoints = [{ digest: state.digest, stage: 1, epoch: 4, step: 22, states: [] }];
     const best = { epoch: 2, validation: play.state.stages[0]?.epochs[2]?.validation };
-    assert.deepEqual(logged(takeUp(play, { snapshot, restorePoints, damaged: ['torn'] }), 'jobResumed'), [
+    assert.deepEqual(logged(takeUp(play, { checkpoint, restorePoints, damaged: ['torn'] }), 'jobResumed'), [
       {
         ...{ kind: 'jobResumed', term: 1, trainers: 2, stepsRedone: 0, stagesTotal: 2, damaged: ['torn'] },
         ...{ stage: 1, epoch: 4, epochInStage: 0, step: 22 },

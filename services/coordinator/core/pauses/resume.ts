@@ -1,5 +1,5 @@
 // Resumes a job after any kind of stop. Everything that training depends on comes from the newest checkpoint. Monotonic
-// counters (term, generation, directives, plans, events) continue from the stored state. Trainers join again, possibly
+// counters (term, generation, directives, sync points, events) continue from the stored state. Trainers join again, possibly
 // in a different number. A running coordinator takes the same path when every trainer that held the state is lost.
 
 import type { SetName } from '@thaw/common/data/manifest.ts';
@@ -14,42 +14,43 @@ import type { Checkpoint, SeenBadSamples } from '../state/state.ts';
 import { isTerminal, type JobState } from '../state/state.ts';
 import { stillGathering } from './gathering.ts';
 
-type Resumed = Extract<CoreEvent, { readonly kind: 'resumed' }>;
+type Restored = Extract<CoreEvent, { readonly kind: 'restored' }>;
 
-export function onResumed(state: JobState, now: number, event: Resumed): Decision {
+export function onRestored(state: JobState, now: number, event: Restored): Decision {
   // The job ended while the checkpoint was being read. A job that ended under an earlier process can be resumed.
-  if (event.isSameReign && isTerminal(state)) return { state, effects: [] };
-  const { plan, runToken, snapshot, restorePoints, damaged, isSameReign } = event;
-  invariant(snapshot === null || restorePoints.length > 0, 'a checkpoint must have a restore point');
-  const stepsRedone = Math.max(0, Math.max(state.cursor.step, state.reachedStep) - (snapshot?.step ?? 0));
-  const fresh = initialState(plan, { uid: state.uid, runToken, reign: state.reign, term: state.term });
-  const { term, write, engine, generation, directivesIssued, plansIssued, eventSequence, outbox, featureGain } = state;
+  if (event.isSameProcess && isTerminal(state)) return { state, effects: [] };
+  const { plan, runToken, checkpoint, restorePoints, damaged, isSameProcess } = event;
+  invariant(checkpoint === null || restorePoints.length > 0, 'a checkpoint must have a restore point');
+  const stepsRedone = Math.max(0, Math.max(state.cursor.step, state.reachedStep) - (checkpoint?.step ?? 0));
+  const fresh = initialState(plan, { uid: state.uid, runToken, coordinatorId: state.coordinatorId, term: state.term });
+  const { term, write, engine, generation, directivesIssued, syncPointsIssued, eventSequence, outbox, featureGain } =
+    state;
   const { engineChange } = state;
   // The new engine repeats every step after the checkpoint.
-  const firstStep = (snapshot?.step ?? 0) + 1;
+  const firstStep = (checkpoint?.step ?? 0) + 1;
   // A new run token means that the user has resumed the run.
   const isStillSuspended = state.suspended !== null && runToken === state.runToken;
   const restored: JobState = {
     ...fresh,
-    ...{ write, engine, generation, directivesIssued, plansIssued, eventSequence, outbox },
+    ...{ write, engine, generation, directivesIssued, syncPointsIssued, eventSequence, outbox },
     ...(featureGain && { featureGain }),
     ...(engineChange && { engineChange: { ...engineChange, step: Math.min(engineChange.step, firstStep) } }),
     ...(state.isPassOver && { isPassOver: state.isPassOver }),
-    ...(isSameReign && state.hasSlowExchangeLogged && { hasSlowExchangeLogged: true }),
-    ...(isSameReign && { wanted: state.wanted, members: state.members }),
+    ...(isSameProcess && state.hasSlowExchangeLogged && { hasSlowExchangeLogged: true }),
+    ...(isSameProcess && { wanted: state.wanted, members: state.members }),
     ...(isStillSuspended && { suspended: state.suspended, phase: 'Suspended' as const }),
     ...(isStillSuspended && state.paused && { paused: state.paused }),
     startedAt: now,
     pending: nothingPending,
     restorePoints,
     badSamples: badSamplesOf(event.badSamples),
-    reachedStep: snapshot?.step ?? 0,
+    reachedStep: checkpoint?.step ?? 0,
     resumed: {
       times: state.resumed.times + 1,
       stepsRedone: state.resumed.stepsRedone + stepsRedone,
-      at: snapshot && { state: snapshot.state.digest, sums: snapshot.sums, stoppedAt: snapshot.at },
+      at: checkpoint && { state: checkpoint.state.digest, sums: checkpoint.sums, stoppedAt: checkpoint.at },
     },
-    ...(snapshot && positionOf(snapshot)),
+    ...(checkpoint && positionOf(checkpoint)),
   };
   const search: Effect[] = engine !== null && !restored.reuseKnown ? [{ kind: 'findStages' }] : [];
   // A suspended job logs its resumption only when the user resumes it.

@@ -18,19 +18,19 @@ function storeAt(play: JobDriver, step: number): void {
   play.reportAll();
   assert.equal(play.kind(), 'storeHalted');
   play.reportAll();
-  const keep = play.effects.findLast(({ kind }) => kind === 'keepSnapshot');
-  assert.ok(keep?.kind === 'keepSnapshot');
-  play.dispatch({ kind: 'snapshotKept', digest: file, snapshot: keep.snapshot });
+  const keep = play.effects.findLast(({ kind }) => kind === 'storeCheckpoint');
+  assert.ok(keep?.kind === 'storeCheckpoint');
+  play.dispatch({ kind: 'checkpointStored', digest: file, checkpoint: keep.checkpoint });
 }
 
 /** Notifies the core that the newest checkpoint has been read. */
 function takeUp(play: JobDriver): void {
   assert.equal(play.effects.filter(({ kind }) => kind === 'takeUp').length, 1);
-  const keep = play.effects.findLast(({ kind }) => kind === 'keepSnapshot');
-  const snapshot = keep?.kind === 'keepSnapshot' ? keep.snapshot : null;
+  const keep = play.effects.findLast(({ kind }) => kind === 'storeCheckpoint');
+  const checkpoint = keep?.kind === 'storeCheckpoint' ? keep.checkpoint : null;
   const { plan, runToken, restorePoints } = play.state;
-  const read = { snapshot, restorePoints, badSamples: [], damaged: [] };
-  play.dispatch({ kind: 'resumed', plan, runToken, isSameReign: true, ...read });
+  const read = { checkpoint, restorePoints, badSamples: [], damaged: [] };
+  play.dispatch({ kind: 'restored', plan, runToken, isSameProcess: true, ...read });
 }
 
 function released(play: JobDriver): string[] {
@@ -51,7 +51,7 @@ describe('a job that is suspended', () => {
     play.dispatch({ kind: 'resume' });
     play.join(2, 3);
     const { train } = play.work('train');
-    assert.deepEqual([train.firstStep, train.restoreDigest, train.soFar], [3, stateAfter(2), sumsAfter(2)]);
+    assert.deepEqual([train.firstStep, train.restoreDigest, train.priorSums], [3, stateAfter(2), sumsAfter(2)]);
     play.runToEnd();
     assert.equal(play.state.phase, 'Exporting');
   });
@@ -65,8 +65,8 @@ describe('a job that is suspended', () => {
       play.dispatch({ kind: 'suspend', reason: 'for the night' });
       storeAt(play, 2);
       const { plan, runToken } = play.state;
-      const nothing = { snapshot: null, restorePoints: [], badSamples: [], damaged: [] };
-      play.dispatch({ kind: 'resumed', plan, runToken: token ?? runToken, isSameReign: false, ...nothing });
+      const nothing = { checkpoint: null, restorePoints: [], badSamples: [], damaged: [] };
+      play.dispatch({ kind: 'restored', plan, runToken: token ?? runToken, isSameProcess: false, ...nothing });
       assert.equal(play.state.phase, phase);
     });
   }
@@ -96,11 +96,12 @@ describe('a job that is suspended', () => {
   it('loses no step when an older checkpoint is stored while training halts', () => {
     const play = training(2);
     const answers = [0, 1].map((member) => aCheckpointReport(play.state, { step: 2, member }));
-    for (const [i, taken] of answers.entries()) play.dispatch({ kind: 'snapshotTaken', from: incarnationOf(i), taken });
+    for (const [i, taken] of answers.entries())
+      play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(i), taken });
     const [older] = play.state.pending.writing;
     assert.ok(older);
     play.dispatch({ kind: 'suspend', reason: '' });
-    play.dispatch({ kind: 'snapshotKept', digest: file, snapshot: older });
+    play.dispatch({ kind: 'checkpointStored', digest: file, checkpoint: older });
     assert.equal(play.state.phase, 'Training');
     storeAt(play, 3);
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Suspended', 3]);
@@ -209,12 +210,12 @@ describe('a trainer that asks to leave', () => {
     leave(play, 0);
     play.reportAll();
     assert.deepEqual([play.kind(), released(play)], ['train', []]);
-    play.handedOver(5);
+    play.stateReceived(5);
     assert.deepEqual([play.kind(), released(play)], ['halt', [incarnationOf(0)]]);
     play.positions.set(incarnationOf(5), { appliedStep: 2, sums: sumsAfter(2) });
     play.reportAll();
     const { train } = play.work('train');
-    assert.deepEqual([train.firstStep, train.soFar, train.restoring], [3, sumsAfter(2), []]);
+    assert.deepEqual([train.firstStep, train.priorSums, train.restoring], [3, sumsAfter(2), []]);
   });
 
   it('before training is released at once', () => {

@@ -14,11 +14,11 @@ function finishedAfter(epochs: number): JobDriver {
   const state = { digest: facts('d'), bytes: 10 } as Checkpoint['state'];
   const { step } = play.state.cursor;
   const sums = { count: 0, stepsSkipped: 0, learningRate: 0, totals: {} };
-  const snapshot = { jobDigest: '', state, step, sums, schedule: scheduleOf(play.state), pauseSeconds: 0, at: 0 };
+  const checkpoint = { jobDigest: '', state, step, sums, schedule: scheduleOf(play.state), pauseSeconds: 0, at: 0 };
   const point = { digest: state.digest, stage: 0, epoch: 0, step, states: [] };
   const plan = { ...play.state.plan, isToFinish: true as const };
-  const read = { snapshot, restorePoints: [point], badSamples: [], damaged: [] };
-  play.dispatch({ kind: 'resumed', plan, runToken: 'c'.repeat(16), isSameReign: false, ...read });
+  const read = { checkpoint, restorePoints: [point], badSamples: [], damaged: [] };
+  play.dispatch({ kind: 'restored', plan, runToken: 'c'.repeat(16), isSameProcess: false, ...read });
   return play.join(1, 5);
 }
 

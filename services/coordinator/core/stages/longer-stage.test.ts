@@ -23,7 +23,7 @@ describe('a stage that was trained for fewer epochs before', () => {
     const play = new JobDriver(planOf(4), shorter.cachedStages()).gather(1);
     const { train } = play.work('train');
     assert.deepEqual([train.epoch, train.firstStep, train.stageFirstStep, train.resetOptimizer], [2, 9, 1, false]);
-    assert.equal(train.restoreDigest, shorter.cachedStages()[0]?.held.digest);
+    assert.equal(train.restoreDigest, shorter.cachedStages()[0]?.latestState.digest);
     assert.deepEqual(play.kinds().slice(-3), ['stageStarted', 'stageContinued', 'generationStarted']);
     const whole = new JobDriver(planOf(4)).gather(1).runToEnd([5, 7, 6, 6]);
     play.runToEnd([5, 7, 6, 6]);

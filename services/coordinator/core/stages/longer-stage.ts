@@ -26,11 +26,11 @@ export function extendCachedStage(state: JobState, now: number, shorter: StageRe
   const stage = state.stages.length;
   const plan = state.plan.stages[stage];
   const judged = plan ? replayEpochs(plan, shorter.record, state.stages) : null;
-  const { record: trained, held, job } = shorter;
+  const { record: trained, latestState, job } = shorter;
   if (!plan || !judged || trained.endedAt === null) return null;
   const { firstStep, steps, epochsDone, epochs } = trained;
   const took = trained.endedAt - trained.startedAt;
-  const input = state.held ? inputAfter(state.stages, state.held) : null;
+  const input = state.latestState ? inputAfter(state.stages, state.latestState) : null;
   const opened: StageRecord = {
     ...{ ...trained, ...judged, stage, key: stageKey(state, stage, input), reused: null, endedAt: null, ended: null },
     startedAt: now - took,
@@ -39,11 +39,11 @@ export function extendCachedStage(state: JobState, now: number, shorter: StageRe
     ...state.cursor,
     stage,
     epochInStage: epochsDone - 1,
-    epoch: held.epoch,
+    epoch: latestState.epoch,
     step: firstStep + steps - 1,
   };
   const entered = record(
-    { ...state, stages: [...state.stages, opened], held, cursor: { ...cursor, stageFirstStep: firstStep } },
+    { ...state, stages: [...state.stages, opened], latestState, cursor: { ...cursor, stageFirstStep: firstStep } },
     now,
     {
       ...{ kind: 'stageStarted', stage, name: plan.name, metric: plan.metric },
@@ -51,7 +51,15 @@ export function extendCachedStage(state: JobState, now: number, shorter: StageRe
     },
   );
   return record(entered, now, {
-    ...{ kind: 'stageContinued', stage, job: job.name, uid: job.uid, epochs: epochsDone, lastEpoch: held.epoch, steps },
+    ...{
+      kind: 'stageContinued',
+      stage,
+      job: job.name,
+      uid: job.uid,
+      epochs: epochsDone,
+      lastEpoch: latestState.epoch,
+      steps,
+    },
     trainedAt: new Date(trained.endedAt).toISOString(),
     bestEpoch: judged.best.epoch,
     validation: epochs.find(({ epoch }) => epoch === judged.best.epoch)?.validation ?? null,

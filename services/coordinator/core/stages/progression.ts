@@ -68,7 +68,7 @@ function truncateToBestEpoch(state: JobState, now: number): JobState {
 /** Runs the baseline evaluations of the pretrained model one at a time, then starts the stages. */
 export function measureSource(state: JobState, now: number): Decision {
   if (state.plan.prompts && !state.baseline) return testSource(state);
-  if (state.plan.retention && !state.oldTask) return evaluatePreviousTask(state, { isBefore: true });
+  if (state.plan.retention && !state.previousTask) return evaluatePreviousTask(state, { isBefore: true });
   return startStages(state, now);
 }
 
@@ -93,9 +93,9 @@ function resumeEntry(state: JobState): Pick<Entry, 'resetOptimizer'> {
 /** Continues with the first unfinished stage, or with the final evaluation if all are finished. */
 function startStages(state: JobState, now: number): Decision {
   const current = state.stages.at(-1);
-  if (current && current.ended === null && state.held)
-    return nextEpoch(state, now, { restoreDigest: state.held.digest });
-  const isStored = state.stages.length > 0 || state.held !== null;
+  if (current && current.ended === null && state.latestState)
+    return nextEpoch(state, now, { restoreDigest: state.latestState.digest });
+  const isStored = state.stages.length > 0 || state.latestState !== null;
   // A rollback of the first stage needs its initial state.
   return mayRollBack(state) && !isStored ? storeState(state, 'the initial weights') : enterNextStage(state, now);
 }
@@ -115,7 +115,7 @@ function enterStage(state: JobState, now: number, stage: number): Decision {
   const plan = stagePlan(state, stage);
   const firstStep = state.cursor.step + 1;
   const previous = state.stages.at(-1);
-  const input = previous && state.held ? inputAfter(state.stages, state.held) : null;
+  const input = previous && state.latestState ? inputAfter(state.stages, state.latestState) : null;
   const entry = entryOf(state, plan);
   const epochsCacheKey = epochsKey(state, stage, input);
   const opened: StageRecord = {
@@ -162,7 +162,7 @@ function restoreOf(state: JobState, { digest, epoch }: StoredState): string {
   // Members hold only what they last trained or loaded: nothing from a cached stage, the weights used for block
   // ranking, or the served model that they tested. A rollback returns to the state of an earlier epoch.
   const work = state.directive?.work;
-  const hasTrained = work !== undefined && work.kind !== 'rank' && !(work.kind === 'evaluate' && work.isOfServed);
+  const hasTrained = work !== undefined && work.kind !== 'rankBlocks' && !(work.kind === 'evaluate' && work.isOfServed);
   return currentStage(state).reused === null && hasTrained && epoch === state.cursor.epoch ? '' : digest;
 }
 
@@ -171,7 +171,7 @@ function measureBlocks(state: JobState): Decision {
   const entry = entryOf(state, { onEnter: 'restoreBest' });
   const measuring: JobState = { ...state, phase: 'Evaluating', reason: 'ranking blocks for unfreezing' };
   const restoreDigest = initialDigest(state, entry);
-  return issueDirective(measuring, { kind: 'rank', restoreDigest });
+  return issueDirective(measuring, { kind: 'rankBlocks', restoreDigest });
 }
 
 /** Continues after all members have measured the same ranking. */
@@ -203,8 +203,8 @@ function trainEpoch(state: JobState, now: number, entry: Entry = continueEntry):
   const lastStep = epochFirstStep + stepsInEpoch(plan, epochInStage) - 1;
   invariant(at !== null || step + 1 === epochFirstStep, `epoch ${epoch} starts after step ${step}`);
   const cursor = at ? state.cursor : { ...state.cursor, epochStartedAt: now };
-  const steps = { firstStep: step + 1, lastStep, stageFirstStep, epochFirstStep, soFar: at?.sums ?? null };
-  const all = { restoring: [], snapshotMember: 0, handOver: null };
+  const steps = { firstStep: step + 1, lastStep, stageFirstStep, epochFirstStep, priorSums: at?.sums ?? null };
+  const all = { restoring: [], checkpointMember: 0, transfer: null };
   return directTraining({ ...state, cursor }, { stage, epoch, ...steps, ...entry, ...all });
 }
 
@@ -272,7 +272,7 @@ export function reissueWork(state: JobState, work: Exclude<Work, { train: unknow
       return issueDirective(state, { ...work, partOwners: ownersOf(state, work.split) });
     case 'store':
       return issueDirective(state, { ...work, member: 0 });
-    case 'rank':
+    case 'rankBlocks':
     case 'finish':
       return issueDirective(state, work);
     default:
@@ -348,7 +348,7 @@ export function rollBackStage(state: JobState, now: number, why: Omit<RolledBack
   const rolledBack: RolledBack = { ...why, toEpoch: entry.epoch === sourceEpoch ? null : entry.epoch };
   const undone: StageRecord = { ...stage, entry, rolledBack, best: best && { ...best, stored: null } };
   const stages = [...state.stages.slice(0, -1), undone];
-  return leaveStage({ ...state, stages, held: entry, bestHolders: [] }, now);
+  return leaveStage({ ...state, stages, latestState: entry, bestHolders: [] }, now);
 }
 
 function closeStage(state: JobState, now: number): JobState {
@@ -419,7 +419,7 @@ function chosen(state: JobState): Pick<Evaluation, 'stage' | 'restoreDigest' | '
 /** Releases the trainers and requests the export of the trained model. */
 export function exportResult(state: JobState): Decision {
   // Unfinished checkpoints are of no use once training is over.
-  const pending = { ...state.pending, schedules: [], snapshots: [] };
+  const pending = { ...state.pending, schedules: [], checkpoints: [] };
   const exporting: JobState = { ...state, pending, phase: 'Exporting', reason: 'writing the model and the report' };
   const { state: directed, effects } = issueDirective(exporting, {
     kind: 'finish',

@@ -37,7 +37,7 @@ describe('the previous task', () => {
     const play = new JobDriver(aWatchedPlan(null)).gather(2);
     assert.deepEqual([play.work('evaluate').split, play.state.stages.length], ['retention', 0]);
     play.reportAll([9]);
-    assert.equal(play.state.oldTask?.accuracy, 0.9);
+    assert.equal(play.state.previousTask?.accuracy, 0.9);
     assert.equal(play.kind(), 'train');
     play.reportAll();
     assert.equal(play.work('evaluate').split, 'validation');
@@ -79,7 +79,7 @@ describe('the previous task', () => {
   it('affects the stage cache key through its classifier', () => {
     const { state } = new JobDriver(aWatchedPlan(null)).gather(2);
     const { plan } = state;
-    const other = { ...plan, artifacts: { ...plan.artifacts, oldGraph: `sha256:${'8'.repeat(64)}` } };
+    const other = { ...plan, artifacts: { ...plan.artifacts, previousGraph: `sha256:${'8'.repeat(64)}` } };
     assert.notEqual(stageKey({ ...state, plan: other }, 0, null), stageKey(state, 0, null));
   });
 });

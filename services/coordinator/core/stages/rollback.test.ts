@@ -97,9 +97,9 @@ describe('a stage that costs the previous task more than the job allows', () => 
         restoreDigest: restored,
         resetOptimizer: next.optimizerState === 'reset',
         epochFirstStep: 17,
-        soFar: null,
-        snapshotMember: 0,
-        handOver: null,
+        priorSums: null,
+        checkpointMember: 0,
+        transfer: null,
         restoring: [],
       });
     }
@@ -162,8 +162,8 @@ describe('a stage that was rolled back before', () => {
   }
 
   it('needs the best state of the last accepted stage as well as the current state', () => {
-    const { held, record } = cached([head, all], [...good, ...bad])[1] as StageResult;
-    assert.deepEqual([held.digest, record.best?.stored], [stateOf(1), null]);
+    const { latestState, record } = cached([head, all], [...good, ...bad])[1] as StageResult;
+    assert.deepEqual([latestState.digest, record.best?.stored], [stateOf(1), null]);
     assert.deepEqual(statesAfter(cached([head, all], [...good, ...bad])), [stateOf(1), stateOf(0)]);
     assert.deepEqual(statesAfter(cached([head], good)), [stateOf(1), stateOf(0)]);
   });

@@ -28,7 +28,7 @@ function tested(play: JobDriver, right: number): JobDriver {
 it('takes its own weights back after the served ones, though they are those of the last epoch', () => {
   const play = atTest();
   assert.equal(play.work('evaluate').restoreDigest, 'sha256:served');
-  assert.equal(tested(play, 7).work('evaluate').restoreDigest, play.state.held?.digest);
+  assert.equal(tested(play, 7).work('evaluate').restoreDigest, play.state.latestState?.digest);
   assert.deepEqual([play.state.servedTest?.accuracy, play.state.test], [0.7, null]);
 });
 

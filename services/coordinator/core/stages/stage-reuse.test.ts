@@ -41,9 +41,9 @@ describe('a job whose first stages were trained before', () => {
         restoreDigest: restored,
         resetOptimizer: true,
         epochFirstStep: 8 * reused + 1,
-        soFar: null,
-        snapshotMember: 0,
-        handOver: null,
+        priorSums: null,
+        checkpointMember: 0,
+        transfer: null,
         restoring: [],
       });
       assert.equal(play.kinds().filter((kind) => kind === 'stageReused').length, reused);
@@ -98,10 +98,10 @@ describe('a job whose first stages were trained before', () => {
   it('is distinguished by every counter that a stage starts with', () => {
     const [first, second] = kept as [StageResult, StageResult];
     const key = keyAfter(first);
-    const { record, held } = first;
+    const { record, latestState } = first;
     const others: StageResult[] = [
-      { ...first, held: { ...held, digest: second.held.digest } },
-      { ...first, held: { ...held, epoch: held.epoch + 1 } },
+      { ...first, latestState: { ...latestState, digest: second.latestState.digest } },
+      { ...first, latestState: { ...latestState, epoch: latestState.epoch + 1 } },
       { ...first, record: { ...record, steps: record.steps + 1 } },
       { ...first, record: { ...record, best: second.record.best } },
     ];
@@ -220,13 +220,13 @@ describe('training', () => {
 });
 
 /** What must not depend on whether stages were reused. */
-function outcome({ cursor, held, stages: records, test }: JobState) {
+function outcome({ cursor, latestState, stages: records, test }: JobState) {
   const { epochStartedAt: _, ...place } = cursor;
   const told = records.map(({ startedAt: _s, endedAt: _e, reused: _r, epochs, ...rest }) => ({
     ...rest,
     epochs: epochs.map(({ trainSeconds: _t, ...figures }) => figures),
   }));
-  return { place, held, told, test };
+  return { place, latestState, told, test };
 }
 
 function keyAfter(result: StageResult): string | null {

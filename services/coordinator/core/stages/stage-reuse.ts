@@ -40,7 +40,7 @@ export function onStagesFound(
   return countBadSamples((shorter && extendCachedStage(next, now, shorter)) ?? next, now, badSamples);
 }
 
-function adopt(state: JobState, now: number, { job, record: trained, held, key }: StageResult): JobState {
+function adopt(state: JobState, now: number, { job, record: trained, latestState, key }: StageResult): JobState {
   const stage = state.stages.length;
   const { firstStep, steps, epochsDone, ended, best, startedAt, endedAt } = trained;
   invariant(endedAt !== null && best !== null, 'a cached stage must have ended');
@@ -50,11 +50,11 @@ function adopt(state: JobState, now: number, { job, record: trained, held, key }
     ...state.cursor,
     stage,
     epochInStage: epochsDone - 1,
-    epoch: lastEpochOf(trained, held),
+    epoch: lastEpochOf(trained, latestState),
     step: firstStep + steps - 1,
     stageFirstStep: firstStep,
   };
-  return record({ ...state, stages: [...state.stages, adopted], cursor, held }, now, {
+  return record({ ...state, stages: [...state.stages, adopted], cursor, latestState }, now, {
     kind: 'stageReused',
     stage,
     name: state.plan.stages[stage]?.name ?? '',

@@ -22,22 +22,27 @@ const undone = { best: { epoch: 20, value: 0, stored: null }, rolledBack: { toEp
 
 test('what comes next builds on the last stage that was not rolled back', () => {
   const stages = [aRecord(0), aRecord(1), aRecord(2, undone)];
-  const held = stored('held', 12);
-  const state = { stages, held, plan: aPlan() } as unknown as JobState;
-  assert.equal(entryOf(state, { onEnter: 'continue' }), held);
+  const latestState = stored('held', 12);
+  const state = { stages, latestState, plan: aPlan() } as unknown as JobState;
+  assert.equal(entryOf(state, { onEnter: 'continue' }), latestState);
   assert.equal(entryOf(state, { onEnter: 'restoreBest' })?.digest, 'sha256:best1');
   assert.deepEqual(chosenWeights(state), { stage: 1, epoch: 10, stored: stored('best1', 10) });
   const last = { ...state, plan: aPlan({ weights: 'last' }) };
-  assert.deepEqual(chosenWeights(last), { stage: 1, epoch: 12, stored: held });
-  assert.deepEqual([lastEpochOf(aRecord(1), held), lastEpochOf(aRecord(2, undone), held)], [12, 2]);
+  assert.deepEqual(chosenWeights(last), { stage: 1, epoch: 12, stored: latestState });
+  assert.deepEqual([lastEpochOf(aRecord(1), latestState), lastEpochOf(aRecord(2, undone), latestState)], [12, 2]);
   // Of three stages of 100 steps the last one ends with step 300.
-  assert.deepEqual(inputAfter(stages, held), { state: 'sha256:held', best: 'sha256:best1', epoch: 2, step: 300 });
-  assert.equal(inputAfter([aRecord(0, undone)], held).best, 'sha256:held');
+  assert.deepEqual(inputAfter(stages, latestState), {
+    state: 'sha256:held',
+    best: 'sha256:best1',
+    epoch: 2,
+    step: 300,
+  });
+  assert.equal(inputAfter([aRecord(0, undone)], latestState).best, 'sha256:held');
 });
 
 test('a cached stage needs its last state and its best one, once each', () => {
-  const result = (stage: number, held: string, given = {}) =>
-    ({ record: aRecord(stage, given), held: stored(held, 1) }) as StageResult;
+  const result = (stage: number, latestState: string, given = {}) =>
+    ({ record: aRecord(stage, given), latestState: stored(latestState, 1) }) as StageResult;
   assert.deepEqual(statesOf(result(1, 'held')), ['sha256:held', 'sha256:best1']);
   assert.deepEqual(statesOf(result(1, 'best1')), ['sha256:best1']);
   assert.deepEqual(statesOf(result(1, 'held', undone)), ['sha256:held']);

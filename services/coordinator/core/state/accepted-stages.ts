@@ -19,17 +19,20 @@ export function acceptedValue(stages: readonly StageRecord[], metric: string): n
 }
 
 /** The initial state of a stage that is entered now. Null means the pretrained model, which is not stored. */
-export function entryOf({ stages, held }: JobState, { onEnter }: Pick<StagePlan, 'onEnter'>): StoredState | null {
+export function entryOf(
+  { stages, latestState }: JobState,
+  { onEnter }: Pick<StagePlan, 'onEnter'>,
+): StoredState | null {
   const best = onEnter === 'restoreBest' ? lastAcceptedStage(stages)?.best?.stored : null;
-  return best ?? held;
+  return best ?? latestState;
 }
 
 /**
  * Number of a finished stage's last epoch, counted over the whole job. `held`: the state at the stage's end, which is
  * older if it was rolled back.
  */
-export function lastEpochOf({ rolledBack, epochs }: StageRecord, held: StoredState): number {
-  return rolledBack ? (epochs.at(-1)?.epoch ?? held.epoch) : held.epoch;
+export function lastEpochOf({ rolledBack, epochs }: StageRecord, latestState: StoredState): number {
+  return rolledBack ? (epochs.at(-1)?.epoch ?? latestState.epoch) : latestState.epoch;
 }
 
 export interface ChosenWeights {
@@ -40,9 +43,9 @@ export interface ChosenWeights {
 }
 
 /** The weights to test and export. Requires at least one accepted stage and none left to train. */
-export function chosenWeights({ stages, plan, held }: JobState): ChosenWeights {
+export function chosenWeights({ stages, plan, latestState }: JobState): ChosenWeights {
   const last = lastAcceptedStage(stages);
-  const stored = plan.weights === 'best' ? last?.best?.stored : held;
+  const stored = plan.weights === 'best' ? last?.best?.stored : latestState;
   invariant(last !== undefined && stored != null, 'an accepted stage must exist, with its best and last states stored');
   return { stage: last.stage, epoch: stored.epoch, stored };
 }

@@ -5,7 +5,7 @@
 import type { BestEpoch } from '@thaw/proto/gen/thaw/v1/BestEpoch.ts';
 import type { JobState, StoredState } from './state.ts';
 
-type Progress = Pick<JobState, 'stages' | 'held'>;
+type Progress = Pick<JobState, 'stages' | 'latestState'>;
 
 /** The current stage's best epoch if its state has yet to be stored, and otherwise null. */
 export function unstoredBestEpoch({ stages }: Pick<JobState, 'stages'>): number | null {
@@ -18,7 +18,7 @@ export function withStoredBest<T extends Progress>(progress: T, stored: StoredSt
   const stage = progress.stages.at(-1);
   if (!stage?.best || unstoredBestEpoch(progress) !== stored.epoch) return progress;
   const stages = [...progress.stages.slice(0, -1), { ...stage, best: { ...stage.best, stored } }];
-  return { ...progress, stages, held: stored };
+  return { ...progress, stages, latestState: stored };
 }
 
 export function holdsBest({ bestHolders }: Pick<JobState, 'bestHolders'>, incarnation: string): boolean {

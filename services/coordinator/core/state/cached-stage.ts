@@ -9,27 +9,27 @@ import type { StageResult } from './state.ts';
 import { currentStage, type JobState } from './state.ts';
 
 /** Digests of the states that a cached stage requires. */
-export function statesOf({ held, record }: StageResult): Digest[] {
-  const best = record.best?.stored?.digest ?? held.digest;
-  return best === held.digest ? [best] : [held.digest, best];
+export function statesOf({ latestState, record }: StageResult): Digest[] {
+  const best = record.best?.stored?.digest ?? latestState.digest;
+  return best === latestState.digest ? [best] : [latestState.digest, best];
 }
 
 /** Digests of the states that a job needs to continue after these cached stages (at least one). */
 export function statesAfter(results: readonly StageResult[]): Digest[] {
   const last = results.at(-1);
   const best = lastAcceptedStage(results.map(({ record }) => record))?.best?.stored;
-  return [...new Set([last?.held, best].flatMap((stored) => stored?.digest ?? []))];
+  return [...new Set([last?.latestState, best].flatMap((stored) => stored?.digest ?? []))];
 }
 
 /** Caches the stage that has just ended, or after which blocks were just ranked. */
 export function cacheStage(state: JobState): Effect[] {
   // A stage's key names one engine, but two may have trained it.
   if (state.engineChange) return [];
-  const { plan, uid, held } = state;
+  const { plan, uid, latestState } = state;
   const record = currentStage(state);
-  invariant(record.endedAt !== null && held !== null, 'a stage has ended and its last state is stored');
+  invariant(record.endedAt !== null && latestState !== null, 'a stage has ended and its last state is stored');
   const stageName = plan.stages[record.stage]?.name ?? '';
-  const result = { key: record.key, stageName, held };
+  const result = { key: record.key, stageName, latestState };
   // A reused stage still belongs to the job that trained it when blocks are ranked after it.
   const { reused } = record;
   const job = reused ? { name: reused.job, uid: reused.uid } : { name: plan.name, uid };

@@ -5,14 +5,14 @@ import { scheduleOf } from './checkpoint.ts';
 
 test('a schedule has what was measured before training, which a resumed run cannot measure again', () => {
   const { state } = new JobDriver(aPlan({ prompts: [] })).gather(2).runToEnd();
-  const { cursor, stages, held, startedAt, baseline } = state;
-  const oldTask = { loss: 0.5, accuracy: 0.75, macroF1: 0.7, count: 10 };
-  assert.deepEqual(scheduleOf({ ...state, oldTask } as typeof state), {
+  const { cursor, stages, latestState, startedAt, baseline } = state;
+  const previousTask = { loss: 0.5, accuracy: 0.75, macroF1: 0.7, count: 10 };
+  assert.deepEqual(scheduleOf({ ...state, previousTask } as typeof state), {
     cursor,
     stages,
-    held,
+    latestState,
     startedAt,
-    oldTask,
+    previousTask,
     baseline,
   });
 });

@@ -5,18 +5,25 @@
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { numericsVersion } from '@thaw/common/job/settings-digests.ts';
-import { reviveSums } from './epoch-sums.ts';
+import { migrateCheckpointFile } from './migrate.ts';
 import { referencedStates } from './references.ts';
 import type { Checkpoint, JobState, Schedule, SeenBadSamples } from './state.ts';
 
-/** Format version of a checkpoint file. Version 2 stores metrics by name. */
-const checkpointVersion = 2;
-const checkpointVersionsRead: readonly unknown[] = [1, checkpointVersion];
+/** Format version of a checkpoint file. migrate.ts converts older ones. */
+const checkpointVersion = 3;
+const checkpointVersionsRead: readonly unknown[] = [1, 2, checkpointVersion];
 const checkpointKind = 'thaw-snapshot';
 
-/** Extracts the schedule's progress for a checkpoint. `held` is the newest stored training state. */
-export function scheduleOf({ cursor, stages, held, startedAt, oldTask, baseline }: JobState): Schedule {
-  return { cursor, stages, held, startedAt, ...(oldTask && { oldTask }), ...(baseline && { baseline }) };
+/** Extracts the schedule's progress for a checkpoint. `latestState` is the newest stored training state. */
+export function scheduleOf({ cursor, stages, latestState, startedAt, previousTask, baseline }: JobState): Schedule {
+  return {
+    cursor,
+    stages,
+    latestState,
+    startedAt,
+    ...(previousTask && { previousTask }),
+    ...(baseline && { baseline }),
+  };
 }
 
 export function statesIn({ state, schedule }: Checkpoint): readonly Digest[] {
@@ -24,21 +31,21 @@ export function statesIn({ state, schedule }: Checkpoint): readonly Digest[] {
 }
 
 /** Serializes a checkpoint file. `badSamples` lists all unreadable samples so far. */
-export function encodeCheckpoint(snapshot: Checkpoint, badSamples: SeenBadSamples): string {
-  return JSON.stringify({ kind: checkpointKind, version: checkpointVersion, numericsVersion, snapshot, badSamples });
+export function encodeCheckpoint(checkpoint: Checkpoint, badSamples: SeenBadSamples): string {
+  return JSON.stringify({ kind: checkpointKind, version: checkpointVersion, numericsVersion, checkpoint, badSamples });
 }
 
 /** Parses a verified checkpoint file. Throws VersionUnknown for another format or numerics version. */
 export function decodeCheckpoint(
   text: string,
   what: string,
-): { readonly snapshot: Checkpoint; readonly badSamples: SeenBadSamples } {
-  const file = JSON.parse(text, reviveSums) as Record<string, unknown>;
+): { readonly checkpoint: Checkpoint; readonly badSamples: SeenBadSamples } {
+  const file = JSON.parse(text) as Record<string, unknown>;
   if (file.kind !== checkpointKind || !checkpointVersionsRead.includes(file.version)) {
     const found = `${file.kind ?? 'no kind'} version ${file.version ?? 'none'}`;
     throw new ThawError(
       'VersionUnknown',
-      `${what}: found ${found}; expected ${checkpointKind} version ${checkpointVersionsRead.join(' or ')}`,
+      `${what}: found ${found}; expected ${checkpointKind} version ${checkpointVersionsRead[0]} to ${checkpointVersion}`,
     );
   }
   if (file.numericsVersion !== numericsVersion) {
@@ -48,5 +55,6 @@ export function decodeCheckpoint(
         'finish the run with the Thaw version that started it',
     );
   }
-  return file as unknown as { snapshot: Checkpoint; badSamples: SeenBadSamples };
+  const current: unknown = file.version === checkpointVersion ? file : migrateCheckpointFile(file);
+  return current as { checkpoint: Checkpoint; badSamples: SeenBadSamples };
 }

@@ -6,12 +6,12 @@ import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { BestStored__Output } from '@thaw/proto/gen/thaw/v1/BestStored.ts';
+import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';
 import type { Failure__Output } from '@thaw/proto/gen/thaw/v1/Failure.ts';
 import type { Hello__Output } from '@thaw/proto/gen/thaw/v1/Hello.ts';
 import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
-import type { SnapshotTaken__Output } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
 import type { Checkpoint, JobState, RestorePoint, SeenBadSamples, StageResult } from './state.ts';
 
 export type CoreEvent =
@@ -19,16 +19,16 @@ export type CoreEvent =
   | { readonly kind: 'started' }
   /** Replaces `started` for an unfinished job that has run before. */
   | {
-      readonly kind: 'resumed';
+      readonly kind: 'restored';
       /** The plan as prepared again: the same job, perhaps with another number of trainers. */
       readonly plan: JobPlan;
       readonly runToken: string;
       /**
        * True if the same coordinator process continues, so the waiting trainers and the requested count are unchanged.
        */
-      readonly isSameReign: boolean;
+      readonly isSameProcess: boolean;
       /** The newest intact checkpoint; null when the job starts from the beginning. */
-      readonly snapshot: Checkpoint | null;
+      readonly checkpoint: Checkpoint | null;
       /** The checkpoint's own restore point, followed by older ones. */
       readonly restorePoints: readonly RestorePoint[];
       readonly badSamples: SeenBadSamples;
@@ -53,11 +53,11 @@ export type CoreEvent =
       readonly badSamples: BadSamples__Output['samples'];
     }
   /** The interval between two checkpoints has passed. */
-  | { readonly kind: 'snapshotDue' }
-  | { readonly kind: 'snapshotTaken'; readonly from: string; readonly taken: SnapshotTaken__Output }
+  | { readonly kind: 'checkpointDue' }
+  | { readonly kind: 'checkpointTaken'; readonly from: string; readonly taken: CheckpointTaken__Output }
   | { readonly kind: 'bestStored'; readonly stored: BestStored__Output }
-  /** The file of `keepSnapshot` is stored under this digest. */
-  | { readonly kind: 'snapshotKept'; readonly digest: Digest; readonly snapshot: Checkpoint }
+  /** The file of `storeCheckpoint` is stored under this digest. */
+  | { readonly kind: 'checkpointStored'; readonly digest: Digest; readonly checkpoint: Checkpoint }
   /** The heartbeats show that the exchange takes most of a step. */
   | { readonly kind: 'slowExchange'; readonly found: SlowExchange__Output }
   /** Some trainer has applied this step. */
@@ -91,14 +91,14 @@ export type Effect =
   | { readonly kind: 'release'; readonly to: string; readonly revision: number; readonly reason: string }
   /** Close the trainer's stream, should it still be open. */
   | { readonly kind: 'disconnect'; readonly to: string }
-  /** Read the newest checkpoint, because no trainer holds the state. Results in `resumed`. */
+  /** Read the newest checkpoint, because no trainer holds the state. Results in `restored`. */
   | { readonly kind: 'takeUp' }
   /** Send the current directive. The runtime resends it until it is acknowledged. */
   | { readonly kind: 'direct'; readonly to: readonly string[] }
-  /** Send the open plan. The runtime resends it until it is answered. */
-  | { readonly kind: 'plan'; readonly to: readonly string[] }
-  /** Store the checkpoint's file. Results in `snapshotKept`. */
-  | { readonly kind: 'keepSnapshot'; readonly snapshot: Checkpoint }
+  /** Send the open sync point. The runtime resends it until it is carried out. */
+  | { readonly kind: 'syncPoint'; readonly to: readonly string[] }
+  /** Store the checkpoint's file. Results in `checkpointStored`. */
+  | { readonly kind: 'storeCheckpoint'; readonly checkpoint: Checkpoint }
   /** Look up this job's stages in the cache. Results in `stagesFound`. */
   | { readonly kind: 'findStages' }
   /** Write a finished stage to the stage cache. */

@@ -9,7 +9,7 @@ export interface JobIdentity {
   /** 64 random bits in hexadecimal that mark the messages of this run. */
   readonly runToken: string;
   /** Id of the coordinator process: 64 random bits in hexadecimal. */
-  readonly reign: string;
+  readonly coordinatorId: string;
   readonly term: number;
 }
 
@@ -33,10 +33,10 @@ export function initialState(plan: JobPlan, identity: JobIdentity): JobState {
     directivesIssued: 0,
     cursor: { stage: 0, epochInStage: 0, epoch: 0, step: 0, stageFirstStep: 1, epochStartedAt: 0 },
     stages: [],
-    held: null,
+    latestState: null,
     restorePoints: [],
-    openPlan: null,
-    plansIssued: 0,
+    syncPoint: null,
+    syncPointsIssued: 0,
     resumed: { times: 0, stepsRedone: 0, at: null },
     reachedStep: 0,
     stopping: null,

@@ -6,7 +6,7 @@ import type { Generation, JobState, Pending, Result } from './state.ts';
 export const nothingPending: Pending = {
   results: {},
   schedules: [],
-  snapshots: [],
+  checkpoints: [],
   dropped: [],
   writing: [],
   testSums: null,

@@ -97,14 +97,14 @@ it('as many blocks as are ranked may be measured, with norms of zero and none th
 /** Plays a job up to the measurement. The best epoch of its first stage is the first one. */
 function measured(kept?: JobDriver['cachedStages']): JobDriver {
   const play = new JobDriver(plan, kept?.() ?? []).gather(2);
-  while (play.kind() !== 'rank') play.reportAll([6, 5]);
+  while (play.kind() !== 'rankBlocks') play.reportAll([6, 5]);
   return play;
 }
 
 describe('a job that trains ranked blocks', () => {
   it('measures them once, after the stage before, with its best weights', () => {
     const play = measured();
-    assert.deepEqual(play.work('rank'), { kind: 'rank', restoreDigest: stateOf(0) });
+    assert.deepEqual(play.work('rankBlocks'), { kind: 'rankBlocks', restoreDigest: stateOf(0) });
     assert.deepEqual(directiveMessage(play.state)?.rankedBlocks, []);
     play.runToEnd([6, 5]);
     assert.equal(play.kinds().filter((kind) => kind === 'blocksRanked').length, 1);
@@ -140,9 +140,9 @@ describe('a job that trains ranked blocks', () => {
         [5, 6],
       ]) {
         const play = new JobDriver(aPlan({ stages: [head, { ...one, onEnter }] })).gather(2);
-        while (play.kind() !== 'rank') play.reportAll(script);
+        while (play.kind() !== 'rankBlocks') play.reportAll(script);
         const best = script[0] === 6 ? 0 : 1;
-        assert.equal(play.work('rank').restoreDigest, best === 1 ? '' : stateOf(0));
+        assert.equal(play.work('rankBlocks').restoreDigest, best === 1 ? '' : stateOf(0));
         play.reportAll();
         assert.equal(play.work('train').train.restoreDigest, stateOf(onEnter === 'restoreBest' ? best : epoch));
       }
@@ -217,7 +217,7 @@ describe('a job whose blocks were ranked before', () => {
 
   it('measures again if the stage was cached without its order, and caches the order', () => {
     const again = new JobDriver(plan, kept.slice(0, 1)).gather(2);
-    assert.equal(again.work('rank').restoreDigest, stateOf(0));
+    assert.equal(again.work('rankBlocks').restoreDigest, stateOf(0));
     again.reportAll();
     const [first] = again.cachedStages();
     assert.deepEqual(first?.record.ranking, fresh.state.stages[0]?.ranking);

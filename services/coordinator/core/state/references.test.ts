@@ -15,7 +15,7 @@ const stages = (['continue', 'restoreBest', 'continue', 'restoreBest'] as const)
 
 function restoredBy(work: Work): string {
   if (work.kind === 'train') return work.train.restoreDigest;
-  return work.kind === 'evaluate' || work.kind === 'rank' ? work.restoreDigest : '';
+  return work.kind === 'evaluate' || work.kind === 'rankBlocks' ? work.restoreDigest : '';
 }
 
 /** Right predictions of ten in each epoch, on the validation set and on the previous task. */
@@ -38,7 +38,7 @@ it('no state is removed that is restored or exported later', () => {
         const seen = play.effects.length;
         play.reportAll(work.kind === 'evaluate' && work.split === 'retention' ? old : validation);
         for (const effect of play.effects.slice(seen)) if (effect.kind === 'discard') gone.add(effect.digest);
-        if (work.kind === 'store') gone.delete(play.state.held?.digest ?? '');
+        if (work.kind === 'store') gone.delete(play.state.latestState?.digest ?? '');
       }
       removed += gone.size;
       if (play.state.phase === 'Exporting') assert.ok(!gone.has(chosenWeights(play.state).stored.digest));
@@ -50,7 +50,7 @@ it('no state is removed that is restored or exported later', () => {
 const { state: bare } = new JobDriver(aPlan());
 const stored = (digest: string) => ({ digest });
 const stage = (best: string, more = {}) => ({ best: { stored: stored(best) }, ...more });
-const schedule = { stages: [stage('best')], held: stored('held') };
+const schedule = { stages: [stage('best')], latestState: stored('held') };
 const restoring = (restoreDigest: string) => ({ directive: { work: { kind: 'halt', train: { restoreDigest } } } });
 const undone = stage('undone', { rolledBack: {} });
 
@@ -58,7 +58,7 @@ for (const [what, holder, digests] of [
   ['a restore point', { restorePoints: [{ digest: 'file', states: ['own', 'best'] }] }, 'file own best'],
   ['halted training', restoring('restored'), 'restored'],
   ['training from the source', restoring(sourceState), ''],
-  ['the newest epoch', { held: stored('held') }, 'held'],
+  ['the newest epoch', { latestState: stored('held') }, 'held'],
   [
     'a stage after one that was undone',
     { stages: [stage('old'), stage('before'), undone, stage('best', { entry: stored('entry') })] },

@@ -12,10 +12,12 @@ import type { JobState, Work } from './state.ts';
  * the best state of the last earlier stage that was not rolled back (in case the current one is). Older states are
  * never needed, and a reused stage has no others.
  */
-export function referencedStates({ stages, held }: Pick<JobState, 'stages' | 'held'>): readonly Digest[] {
+export function referencedStates({ stages, latestState }: Pick<JobState, 'stages' | 'latestState'>): readonly Digest[] {
   const current = stages.at(-1);
   const before = lastAcceptedStage(stages.slice(0, -1));
-  return [held, current?.best?.stored, before?.best?.stored, current?.entry].flatMap((stored) => stored?.digest ?? []);
+  return [latestState, current?.best?.stored, before?.best?.stored, current?.entry].flatMap(
+    (stored) => stored?.digest ?? [],
+  );
 }
 
 /** Digests of all stored states and checkpoints that the job needs, also those that unfinished checkpoints refer to. */
@@ -23,9 +25,9 @@ export function referenced(state: JobState): ReadonlySet<string> {
   const { restorePoints, pending, directive } = state;
   const points = restorePoints.flatMap(({ digest, states }) => [digest, ...states]);
   const awaited = pending.schedules.flatMap(({ schedule }) => referencedStates(schedule));
-  const written = pending.writing.flatMap((snapshot) => [
-    snapshot.state.digest,
-    ...referencedStates(snapshot.schedule),
+  const written = pending.writing.flatMap((checkpoint) => [
+    checkpoint.state.digest,
+    ...referencedStates(checkpoint.schedule),
   ]);
   const restored = restoredBy(directive?.work);
   return new Set([...points, ...restored, ...awaited, ...written, ...referencedStates(state)]);
@@ -43,7 +45,7 @@ export function discards(before: JobState, after: JobState): readonly Effect[] {
     before.restorePoints === after.restorePoints &&
     before.directive === after.directive &&
     before.stages === after.stages &&
-    before.held === after.held &&
+    before.latestState === after.latestState &&
     before.pending.schedules === after.pending.schedules &&
     before.pending.writing === after.pending.writing;
   if (isSame) return [];

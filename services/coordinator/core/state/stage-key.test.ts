@@ -9,14 +9,14 @@ import { epochsKey, stageKey } from './stage-key.ts';
 const input = { state: 'last state', best: 'best state', epoch: 1, step: 8 };
 const { state } = training(1, {
   stages: [aStage(), aStage({ facts: 'of the stage', epochFacts: 'of its epochs' })],
-  artifacts: { ...aPlan().artifacts, oldGraph: 'old graph' },
+  artifacts: { ...aPlan().artifacts, previousGraph: 'old graph' },
 });
 
 test('the keys of a stage and its epochs cover everything that affects them, including the numerics version', () => {
   const { facts: job, dataDigest: data, artifacts } = state.plan;
   const { engineClass, probeDigest: probe } = aReady();
-  const { graph, oldGraph, weights } = artifacts;
-  const decisive = { input, numericsVersion, engineClass, probe, job, data, graph, oldGraph, weights };
+  const { graph, previousGraph, weights } = artifacts;
+  const decisive = { input, numericsVersion, engineClass, probe, job, data, graph, oldGraph: previousGraph, weights };
   assert.equal(stageKey(state, 1, input), digestOfJson({ ...decisive, kind: 'thaw-stage', stage: 'of the stage' }));
   assert.equal(epochsKey(state, 1, input), digestOfJson({ ...decisive, kind: 'thaw-epochs', stage: 'of its epochs' }));
 });
@@ -25,8 +25,8 @@ test('a stage that a GPU trained with the float64 update is not reused', () => {
   const engine = state.engine ?? assert.fail();
   const [engineClass, probe] = [{ ...engine.engineClass, device: 'GPU' }, engine.probeDigest];
   const { facts: job, dataDigest: data, artifacts } = state.plan;
-  const { graph, oldGraph, weights } = artifacts;
-  const decisive = { input, numericsVersion, engineClass, probe, job, data, graph, oldGraph, weights };
+  const { graph, previousGraph, weights } = artifacts;
+  const decisive = { input, numericsVersion, engineClass, probe, job, data, graph, oldGraph: previousGraph, weights };
   const onGpu = { ...state, engine: { ...engine, engineClass } };
   assert.notEqual(stageKey(onGpu, 1, input), digestOfJson({ ...decisive, kind: 'thaw-stage', stage: 'of the stage' }));
 });

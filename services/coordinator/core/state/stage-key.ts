@@ -42,7 +42,7 @@ function keyOf(
   const ranked = rankedSet(state, stage);
   invariant(engine !== null, 'the engine is known');
   const { engineClass, probeDigest, stageProbeDigests } = engine;
-  const { graph, oldGraph, weights } = plan.artifacts;
+  const { graph, previousGraph, weights } = plan.artifacts;
   return digestOfJson({
     ...stageFields,
     numericsVersion,
@@ -54,7 +54,7 @@ function keyOf(
     job: plan.facts,
     data: plan.dataDigest,
     graph,
-    ...(oldGraph !== undefined && { oldGraph }),
+    ...(previousGraph !== undefined && { oldGraph: previousGraph }),
     weights,
     // The blocks that the stage's `ranked(n)` resolves to.
     ...(ranked && { ranked }),
@@ -62,16 +62,21 @@ function keyOf(
 }
 
 /** The input of the stage after these finished ones (at least one). `held` is the state after them. */
-export function inputAfter(stages: readonly StageRecord[], held: StoredState): StageInput {
+export function inputAfter(stages: readonly StageRecord[], latestState: StoredState): StageInput {
   const last = stages.at(-1);
-  const best = lastAcceptedStage(stages) ? lastAcceptedStage(stages)?.best?.stored : held;
+  const best = lastAcceptedStage(stages) ? lastAcceptedStage(stages)?.best?.stored : latestState;
   invariant(last !== undefined && best != null, 'a finished stage has a stored best state');
   const { firstStep, steps } = last;
-  return { state: held.digest, best: best.digest, epoch: lastEpochOf(last, held), step: firstStep + steps - 1 };
+  return {
+    state: latestState.digest,
+    best: best.digest,
+    epoch: lastEpochOf(last, latestState),
+    step: firstStep + steps - 1,
+  };
 }
 
 export function inputOf(results: readonly StageResult[]): StageInput | null {
   const last = results.at(-1);
   const records = results.map(({ record }) => record);
-  return last ? inputAfter(records, last.held) : null;
+  return last ? inputAfter(records, last.latestState) : null;
 }

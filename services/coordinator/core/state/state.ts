@@ -20,16 +20,13 @@ import { isTerminalPhase, type JobFailure, type Phase } from '@thaw/common/resul
 import type { EngineChange, FeatureCacheReport } from '@thaw/common/results/report.ts';
 import type { TrialProgress } from '@thaw/common/sweep/trial-progress.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
+import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
-import type { SnapshotTaken__Output } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
 
-/**
- * Format version of the stored state. Version 9 stores metrics by name; version 10 stores the number of classes, whose
- * names are in the manifest.
- */
-export const jobStateVersion = 10;
+/** Format version of the stored state. migrate.ts converts older ones. */
+export const jobStateVersion = 11;
 /** Oldest format version of the stored state that can be read. */
 export const jobStateVersionMin = 8;
 
@@ -43,7 +40,7 @@ export interface JobState {
   /**
    * Random id of the coordinator process (16 hex digits). Identifies the writer when two processes claim the same term.
    */
-  readonly reign: string;
+  readonly coordinatorId: string;
   /** Number of states that this coordinator process has stored. */
   readonly write: number;
   readonly plan: JobPlan;
@@ -74,16 +71,16 @@ export interface JobState {
   readonly cursor: Cursor;
   readonly stages: readonly StageRecord[];
   /** The newest stored state. Trainers hold the same one if its epoch is the cursor's. */
-  readonly held: StoredState | null;
+  readonly latestState: StoredState | null;
   /** Incarnations of the members that have a copy of the current stage's best epoch. Absent in older states. */
   readonly bestHolders?: readonly string[];
   /** Set while the last stage is over but its final state is not stored, because the test comes first. */
   readonly storesAfterTest?: true;
   /** Stored checkpoints that the job can continue from, newest first. */
   readonly restorePoints: readonly RestorePoint[];
-  readonly openPlan: OpenPlan | null;
-  /** Highest plan number so far; it keeps growing when the job is resumed. */
-  readonly plansIssued: number;
+  readonly syncPoint: OpenSyncPoint | null;
+  /** Highest sync point number so far; it keeps growing when the job is resumed. */
+  readonly syncPointsIssued: number;
   readonly resumed: ResumeRecord;
   /**
    * The latest step of any trainer, at most a second old. Used to count the steps lost in a crash and to plan halts.
@@ -103,7 +100,7 @@ export interface JobState {
   /** A detector's confidence threshold. Absent until chosen, and if no validation detection was correct. */
   readonly confidenceThreshold?: number;
   /** Metrics of the pretrained model on its previous task. Absent in jobs without retention. */
-  readonly oldTask?: ClassifierMetrics;
+  readonly previousTask?: ClassifierMetrics;
   /** Test results of a language model before training. Absent in other jobs. */
   readonly baseline?: Baseline;
   /** Metrics of the served model on this run's test set. Absent until tested, or if no model is served. */
@@ -223,7 +220,7 @@ export type Work =
       readonly isOfBest?: true;
     }
   | { readonly kind: 'store'; readonly member: number }
-  | { readonly kind: 'rank'; readonly restoreDigest: string }
+  | { readonly kind: 'rankBlocks'; readonly restoreDigest: string }
   | { readonly kind: 'finish'; readonly outcome: string; readonly reason: string };
 
 export type EvaluatedSplit = 'validation' | 'test' | 'retention';
@@ -252,11 +249,11 @@ export interface TrainWork {
   /** First step of the epoch. Precedes `firstStep` when training resumes mid-epoch. */
   readonly epochFirstStep: number;
   /** Metric sums over the epoch's steps before `firstStep`; null if there are none. */
-  readonly soFar: EpochSums__Output | null;
+  readonly priorSums: EpochSums__Output | null;
   /** Index of the member that stores the checkpoint at the epoch's end. */
-  readonly snapshotMember: number;
+  readonly checkpointMember: number;
   /** The transfer of the state to members that lack it; null when all hold or restore it. */
-  readonly handOver: StateTransfer | null;
+  readonly transfer: StateTransfer | null;
 }
 
 /** A transfer of the state, before the first step, to members that lack it. Members are identified by incarnation. */
@@ -359,20 +356,20 @@ export function currentStage(state: JobState): StageRecord {
   return state.stages.at(-1) as StageRecord;
 }
 
-/** A plan is an action that all members perform after the same step. */
-export type OpenPlan = { readonly number: number } & (
-  | { readonly kind: 'snapshot'; readonly member: number }
+/** A sync point is an action that all members perform after the same step. */
+export type OpenSyncPoint = { readonly number: number } & (
+  | { readonly kind: 'checkpoint'; readonly member: number }
   /** `revision` is the directive to halt, and `wanted` the desired number of trainers before the change. */
   | { readonly kind: 'halt'; readonly revision: number; readonly wanted: number }
 );
 
 /** The job's progress (stage, epoch, step and stage results) as of the directive that contains the checkpoint's step. */
-export interface Schedule extends Pick<JobState, 'cursor' | 'stages' | 'held' | 'startedAt'> {
-  readonly oldTask?: NonNullable<JobState['oldTask']>;
+export interface Schedule extends Pick<JobState, 'cursor' | 'stages' | 'latestState' | 'startedAt'> {
+  readonly previousTask?: NonNullable<JobState['previousTask']>;
   readonly baseline?: NonNullable<JobState['baseline']>;
 }
 
-/** A training checkpoint. Stored keys, events and protobuf messages call it `snapshot`. */
+/** A training checkpoint. Job files, events and metric names call it `snapshot`. */
 export interface Checkpoint {
   readonly jobDigest: string;
   readonly state: { readonly digest: Digest; readonly bytes: number };
@@ -420,10 +417,10 @@ export interface Pending {
   /** The schedules that the newest training directives depend on, by revision; at most schedulesKeptMax. */
   readonly schedules: readonly { readonly revision: number; readonly schedule: Schedule }[];
   /** Checkpoints that await a member's report or the best epoch's state, with the reports by incarnation. */
-  readonly snapshots: readonly {
+  readonly checkpoints: readonly {
     readonly revision: number;
     readonly step: number;
-    readonly answers: Readonly<Record<string, SnapshotTaken__Output>>;
+    readonly reports: Readonly<Record<string, CheckpointTaken__Output>>;
   }[];
   /**
    * States stored for checkpoints that were abandoned. They are deleted with the next restore point, not at once: a
@@ -453,5 +450,5 @@ export interface StageResult {
    * The state at the stage's end, or for a rolled-back stage the one that it started with. The state of its best epoch is
    * in the record.
    */
-  readonly held: StoredState;
+  readonly latestState: StoredState;
 }

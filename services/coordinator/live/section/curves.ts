@@ -20,7 +20,7 @@ import type { LiveData } from '../live-data.ts';
 
 /** Charts over the epochs; null before the first epoch's end. They change only with the events of the run. */
 export function drawEpochs(
-  { plan, stages, test, oldTask }: JobState,
+  { plan, stages, test, previousTask }: JobState,
   epochs: readonly EpochMetrics[],
 ): EpochCharts | null {
   if (epochs.length === 0) return null;
@@ -32,7 +32,7 @@ export function drawEpochs(
   const { figures, legend } = epochCharts(run);
   const times = [seriesOf('time', 3, epochs, [])(({ seconds }) => seconds)];
   const time = { id: 'chart-seconds', series: times, yText: secondsText, ...chartsFrame(run) };
-  const retentionCharts = oldTask ? [previousTaskChart(run, oldTask)] : [];
+  const retentionCharts = previousTask ? [previousTaskChart(run, previousTask)] : [];
   return { figures: [...figures, ...retentionCharts, figure('Time per epoch', time)], legend };
 }
 

@@ -30,9 +30,9 @@ export function aWorld(taken: JobState, changes: Partial<CoordinatorPorts> = {},
       project: async ({ entry }) => void journal.push(`file ${entry.kind}`),
     },
     sessions: {
-      send: (to, { welcome, directive, plan }) => {
-        const what = plan
-          ? `plan ${plan.number}`
+      send: (to, { welcome, directive, syncPoint }) => {
+        const what = syncPoint
+          ? `syncPoint ${syncPoint.number}`
           : welcome
             ? 'welcome'
             : directive?.finish
@@ -53,8 +53,8 @@ export function aWorld(taken: JobState, changes: Partial<CoordinatorPorts> = {},
     },
     withdraw: async () => void journal.push('withdraw'),
     discard: () => async () => undefined,
-    loadCheckpoint: async () => ({ snapshot: null, restorePoints: [], badSamples: [], damaged: [] }),
-    snapshots: { keep: async () => `sha256:${'5'.repeat(64)}` },
+    loadCheckpoint: async () => ({ checkpoint: null, restorePoints: [], badSamples: [], damaged: [] }),
+    checkpoints: { keep: async () => `sha256:${'5'.repeat(64)}` },
     stages: { find: async () => ({ results: [], badSamples: [] }), keep: async () => undefined },
     ...changes,
   };

@@ -47,17 +47,17 @@ export const commands: Readonly<Record<string, Command>> = {
   stored: { usage: '[TRAINER…]', events: reports },
   halted: { usage: '[TRAINER…] step=STEP', events: halts },
   prepared: { usage: 'TRAINER…', events: (line, play) => sameReports(line, play, { prepared: {} }) },
-  handedOver: {
+  stateReceived: {
     usage: 'TRAINER… (those that have received the state)',
-    events: (line, play) => sameReports(line, play, { handedOver: {} }),
+    events: (line, play) => sameReports(line, play, { stateReceived: {} }),
   },
-  snapshotDue: { usage: '', events: () => [{ kind: 'snapshotDue' }] },
-  snapshotTaken: { usage: '[TRAINER…] step=STEP digest=DIGEST', events: checkpointsTaken },
+  checkpointDue: { usage: '', events: () => [{ kind: 'checkpointDue' }] },
+  checkpointTaken: { usage: '[TRAINER…] step=STEP digest=DIGEST', events: checkpointsTaken },
   bestStored: {
     usage: 'epoch=EPOCH (from 0)',
     events: ({ options }, { state }) => [{ kind: 'bestStored', stored: aBestReport(state, numberIn(options.epoch)) }],
   },
-  snapshotKept: { usage: '(its file is stored)', events: snapshotKept },
+  checkpointStored: { usage: '(its file is stored)', events: checkpointStored },
   lost: {
     usage: 'TRAINER…',
     events: (line) => trainersIn(line).map((from) => ({ kind: 'lost', from, reason: 'no heartbeat' })),
@@ -69,7 +69,7 @@ export const commands: Readonly<Record<string, Command>> = {
   scale: { usage: 'COUNT', events: ({ words }) => [{ kind: 'scale', replicas: numberIn(words[0]) }] },
   suspend: { usage: '', events: () => [{ kind: 'suspend', reason: 'the machines are needed elsewhere' }] },
   resume: { usage: '', events: () => [{ kind: 'resume' }] },
-  resumed: { usage: '(the newest checkpoint is read)', events: checkpointRead },
+  restored: { usage: '(the newest checkpoint is read)', events: checkpointRead },
   stop: { usage: '', events: () => [{ kind: 'stop', reason: 'Ctrl-C' }] },
   tookOver: { usage: '(by another coordinator process)', events: takeOver },
   exported: { usage: '', events: () => [{ kind: 'exported', weightsDigest: 'sha256:weights' }] },
@@ -155,31 +155,35 @@ function halts(line: Line, play: JobDriver): readonly CoreEvent[] {
 }
 
 function checkpointsTaken(line: Line, play: JobDriver): readonly CoreEvent[] {
-  const { openPlan, generation } = play.state;
+  const { syncPoint, generation } = play.state;
   const { step, digest } = line.options;
   return senders(line, play).map((from) => {
     const member = generation?.members.findIndex(({ incarnation }) => incarnation === from) ?? 0;
-    const changes = { plan: openPlan?.number ?? 0, ...(digest && { stateDigest: digest }) };
+    const changes = { plan: syncPoint?.number ?? 0, ...(digest && { stateDigest: digest }) };
     return {
-      kind: 'snapshotTaken',
+      kind: 'checkpointTaken',
       from,
       taken: aCheckpointReport(play.state, { step: numberIn(step), member, ...changes }),
     };
   });
 }
 
-function snapshotKept(_: Line, { state }: JobDriver): readonly CoreEvent[] {
+function checkpointStored(_: Line, { state }: JobDriver): readonly CoreEvent[] {
   const { writing } = state.pending;
   if (writing.length === 0) throw new Error('no checkpoint file is being written');
-  return writing.map((snapshot) => ({ kind: 'snapshotKept', digest: `sha256:file-${snapshot.step}`, snapshot }));
+  return writing.map((checkpoint) => ({
+    kind: 'checkpointStored',
+    digest: `sha256:file-${checkpoint.step}`,
+    checkpoint,
+  }));
 }
 
 function checkpointRead(_: Line, { state, effects }: JobDriver): readonly CoreEvent[] {
   const { plan, runToken, restorePoints } = state;
-  const written = effects.flatMap((effect) => (effect.kind === 'keepSnapshot' ? [effect.snapshot] : []));
-  const snapshot = written.findLast(({ step }) => step === restorePoints[0]?.step) ?? null;
-  const read = { snapshot, restorePoints, badSamples: [], damaged: [] };
-  return [{ kind: 'resumed', plan, runToken, isSameReign: true, ...read }];
+  const written = effects.flatMap((effect) => (effect.kind === 'storeCheckpoint' ? [effect.checkpoint] : []));
+  const checkpoint = written.findLast(({ step }) => step === restorePoints[0]?.step) ?? null;
+  const read = { checkpoint, restorePoints, badSamples: [], damaged: [] };
+  return [{ kind: 'restored', plan, runToken, isSameProcess: true, ...read }];
 }
 
 /** Round-trips the state through storage and increments the term, as a failover does. */

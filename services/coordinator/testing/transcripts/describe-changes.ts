@@ -25,7 +25,7 @@ export const stateStored = 'state stored';
 const none = 'none';
 
 function aspects(state: JobState): Readonly<Record<string, string>> {
-  const { members, generation, openPlan, directive, preparation } = state;
+  const { members, generation, syncPoint, directive, preparation } = state;
   const train = directive?.work.kind === 'train' ? directive.work.train : null;
   const { best = null, plateau = null } = state.stages.at(-1) ?? {};
   const { joining = [], prepared = [] } = preparation ?? {};
@@ -36,7 +36,7 @@ function aspects(state: JobState): Readonly<Record<string, string>> {
     members: listed(members.map(memberText)),
     preparing: listed(namesOf(members, (one) => joining.includes(one) && !prepared.includes(one))),
     generation: generation ? `${generation.number}, ${hostsText(generation)}` : none,
-    'open plan': openPlan ? `${openPlan.number}, a ${openPlan.kind === 'halt' ? 'halt' : 'checkpoint'}` : none,
+    'sync point': syncPoint ? `${syncPoint.number}, a ${syncPoint.kind === 'halt' ? 'halt' : 'checkpoint'}` : none,
     step: state.cursor.step > 0 ? `${state.cursor.step}` : none,
     'without the state': listed(namesOf(generation?.members, (one) => train !== null && isReceivingState(train, one))),
     'best epoch': best ? `accuracy ${best.value}${best.stored ? ', stored' : ''}` : none,
@@ -76,8 +76,8 @@ function rangesIn(numbers: readonly number[]): string {
 
 /** Names the members that have reported while others have not, or returns null. Reports are never stored. */
 function unstoredReports({ generation, pending }: JobState): string | null {
-  const [snapshot] = pending.snapshots;
-  const from = snapshot?.answers ?? pending.results;
+  const [checkpoint] = pending.checkpoints;
+  const from = checkpoint?.reports ?? pending.results;
   const names = namesOf(generation?.members, (one) => from[one] !== undefined);
   if (names.length === 0 || names.length === generation?.members.length) return null;
   return `reports in memory: ${names.join(', ')}`;

@@ -37,12 +37,12 @@ function effectText(state: JobState, effect: Effect): string | null {
       return 'end of its stream';
     case 'direct':
       return directiveText(state, effect.to);
-    case 'plan':
+    case 'syncPoint':
       return planText(state);
     case 'takeUp':
       return 'reads the newest checkpoint';
-    case 'keepSnapshot':
-      return `writes the file of the checkpoint after step ${effect.snapshot.step}`;
+    case 'storeCheckpoint':
+      return `writes the file of the checkpoint after step ${effect.checkpoint.step}`;
     case 'findStages':
       return 'looks for cached stages';
     case 'keepStage':
@@ -60,10 +60,10 @@ function effectText(state: JobState, effect: Effect): string | null {
   }
 }
 
-function planText({ openPlan }: JobState): string | null {
-  if (!openPlan) return null;
-  const what = openPlan.kind === 'halt' ? 'halt' : 'copy your state for a checkpoint';
-  return `plan ${openPlan.number}, ${what} after the first step in which all know the plan`;
+function planText({ syncPoint }: JobState): string | null {
+  if (!syncPoint) return null;
+  const what = syncPoint.kind === 'halt' ? 'halt' : 'copy your state for a checkpoint';
+  return `sync point ${syncPoint.number}, ${what} after the first step in which all know it`;
 }
 
 function directiveText(state: JobState, to: readonly string[]): string | null {
@@ -98,7 +98,7 @@ function workText(state: JobState, work: Work): string {
     case 'store':
     case 'storeHalted':
       return `${state.generation?.members[work.member]?.name} stores its state`;
-    case 'rank':
+    case 'rankBlocks':
       return 'rank the blocks for unfreezing';
     case 'finish':
       // Omit the members' digests at the end of a failure message.
@@ -109,12 +109,12 @@ function workText(state: JobState, work: Work): string {
 }
 
 function trainText(state: JobState, train: TrainWork): string {
-  const { firstStep, lastStep, restoreDigest, restoring, handOver } = train;
+  const { firstStep, lastStep, restoreDigest, restoring, transfer } = train;
   const steps = firstStep > lastStep ? 'report the epoch' : `train steps ${firstStep} to ${lastStep}`;
   const who = restoring.length > 0 ? `, which ${restoring.map(nameOf).join(', ')} still has to restore` : '';
   const text = restoreDigest === '' ? steps : `${steps} from ${stateNamed(state, restoreDigest)}${who}`;
-  if (!handOver) return text;
-  const [from, to] = [nameOf(handOver.from), handOver.to.map(nameOf).join(', ')];
+  if (!transfer) return text;
+  const [from, to] = [nameOf(transfer.from), transfer.to.map(nameOf).join(', ')];
   return `${text}; ${from} sends ${to} the state`;
 }
 

@@ -36,9 +36,9 @@ function assertExact(options: NetworkOptions, { members }: NetworkResult): void 
     let offset = 0;
     for (const [tensor, length] of options.tensorLengths.entries()) {
       const { exponent, sums } = bigSum(shards.map((shard) => shard.subarray(offset, offset + length)));
-      for (const { sums: held, outcomes } of members) {
+      for (const { sums: sumCount, outcomes } of members) {
         assert.equal(outcomes[step]?.exponents[tensor], exponent);
-        const found = Array.from(held[step]?.subarray(offset, offset + length) ?? [], BigInt);
+        const found = Array.from(sumCount[step]?.subarray(offset, offset + length) ?? [], BigInt);
         assert.deepEqual(found, sums);
       }
       offset += length;

@@ -8,7 +8,7 @@ import { geometryDefaults, geometryOf } from './geometry.ts';
 
 const tensorSet = 'ab'.repeat(32);
 const announcement: Announcement = {
-  ...{ acknowledgedPlan: 0, count: 1n, weight: 1n, loss: 0n, tensorSet, machine: 1n },
+  ...{ acknowledgedSyncPoint: 0, count: 1n, weight: 1n, loss: 0n, tensorSet, machine: 1n },
   ...{ maxima: Uint32Array.of(0x3f800000), statistics: new BigInt64Array(0) },
 };
 const buffers = () => ({ parts: new Int32Array(4), sums: new Int32Array(4) });
@@ -17,8 +17,8 @@ const buffers = () => ({ parts: new Int32Array(4), sums: new Int32Array(4) });
 function beforeTheSum() {
   const options = { geometry: geometryOf(4, 2), tensors: 1, tensorSet, shards: 2 };
   const claimed: number[] = [];
-  const exchange = createExchange({ ...options, self: 0, claim: (step) => claimed.push(step) });
-  const [announced] = createExchange({ ...options, self: 1 }).begin(1, announcement, buffers());
+  const exchange = createExchange({ ...options, rank: 0, claim: (step) => claimed.push(step) });
+  const [announced] = createExchange({ ...options, rank: 1 }).begin(1, announcement, buffers());
   assert.ok(announced?.kind === 'send');
   const identity = { runToken: 1n, incarnation: 2n, generation: 1, stage: 0, source: 1 };
   exchange.begin(1, announcement, buffers());
@@ -89,7 +89,7 @@ test('frames of other steps are refused, but for an announcement of the next one
 test('a member that trains other tensors is named', () => {
   const { lent } = beforeTheSum();
   for (const other of [{ tensorSet: 'cd'.repeat(32) }, { maxima: Uint32Array.of(1, 2) }]) {
-    const exchange = createExchange({ geometry: geometryOf(4, 2), tensors: 1, tensorSet, shards: 2, self: 0 });
+    const exchange = createExchange({ geometry: geometryOf(4, 2), tensors: 1, tensorSet, shards: 2, rank: 0 });
     exchange.begin(1, announcement, buffers());
     assert.throws(() => exchange.receive({ ...lent, isLent: false, ...announcing(other) }), {
       code: 'ProtocolViolation',
@@ -102,7 +102,7 @@ test('a member that trains other tensors is named', () => {
 function amongOthers(own: Partial<Announcement>, ...others: readonly Partial<Announcement>[]) {
   const members = 1 + others.length;
   const geometry = geometryOf(12, members, { ...geometryDefaults, sliceBytesMin: 4, frameBytes: 4, windowChunks: 1 });
-  const exchange = createExchange({ geometry, tensors: 1, tensorSet, shards: members, self: 0 });
+  const exchange = createExchange({ geometry, tensors: 1, tensorSet, shards: members, rank: 0 });
   const vectors = { parts: new Int32Array(12).fill(100), sums: new Int32Array(12) };
   const { lent } = beforeTheSum();
   exchange.begin(1, { ...announcement, ...own }, vectors);
@@ -168,22 +168,22 @@ test('overlapping or non-increasing steps, and parts without a scale, violate in
 
 test('of the announcements that come before the first step the newest is kept until its step begins', () => {
   const { lent } = beforeTheSum();
-  const exchange = createExchange({ geometry: geometryOf(4, 2), tensors: 1, tensorSet, shards: 2, self: 0 });
+  const exchange = createExchange({ geometry: geometryOf(4, 2), tensors: 1, tensorSet, shards: 2, rank: 0 });
   assert.deepEqual(refusals(exchange.receive(lent)), ['aheadStep']);
   for (const step of [4, 5, 3])
     exchange.receive({ ...lent, isLent: false, step, ...announcing({ count: BigInt(step) }) });
   exchange.begin(5, announcement, buffers());
-  assert.equal(exchange.heardFrom(1)?.count, 5n);
+  assert.equal(exchange.announcementFrom(1)?.count, 5n);
 });
 
 test('a step ends with the sums of all announcements, and with the lowest plan among them', () => {
   const figures = (
-    acknowledgedPlan: number,
+    acknowledgedSyncPoint: number,
     count: bigint,
     [weight, loss]: [number, number],
     ...statistics: bigint[]
   ) => ({
-    ...{ ...zeros, acknowledgedPlan, count, weight: toFixedPoint(weight), loss: toFixedPoint(loss) },
+    ...{ ...zeros, acknowledgedSyncPoint, count, weight: toFixedPoint(weight), loss: toFixedPoint(loss) },
     statistics: BigInt64Array.from(statistics),
   });
   // The first member has no shard, and so no statistics.
@@ -193,7 +193,7 @@ test('a step ends with the sums of all announcements, and with the lowest plan a
     figures(4, 7n, [0.25, 16], 10n, 20n),
   );
   const sums = { count: 9, weight: 0.75, loss: 24, statistics: BigInt64Array.of(11n, 18n) };
-  const outcome = { step: 1, exponents: Int32Array.of(0), nonFinite: [], acknowledgedPlan: 3, ...sums };
+  const outcome = { step: 1, exponents: Int32Array.of(0), nonFinite: [], acknowledgedSyncPoint: 3, ...sums };
   assert.deepEqual(effects.at(-1), { kind: 'done', outcome });
 });
 

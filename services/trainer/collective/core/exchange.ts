@@ -50,7 +50,7 @@ export type Borrow = (frame: Frame) => Borrowed | Refusal;
 
 export interface ExchangeOptions {
   readonly geometry: Geometry;
-  readonly self: number;
+  readonly rank: number;
   readonly tensors: number;
   readonly tensorSet: string;
   readonly shards: number;
@@ -75,7 +75,7 @@ export interface Exchange {
   tick(now: number): Effect[];
   waitingFor(): number[];
   /** A member's announcement for the current step; null until it arrives. */
-  heardFrom(member: number): Announcement | null;
+  announcementFrom(member: number): Announcement | null;
 }
 
 interface State {
@@ -90,10 +90,10 @@ interface State {
 }
 
 export function createExchange(options: ExchangeOptions): Exchange {
-  const { geometry, self } = options;
+  const { geometry, rank } = options;
   const state: State = {
     options,
-    order: sendOrder(geometry, self),
+    order: sendOrder(geometry, rank),
     current: null,
     previous: null,
     ahead: Array.from({ length: geometry.members }, () => null),
@@ -104,28 +104,28 @@ export function createExchange(options: ExchangeOptions): Exchange {
     begin: (step, announcement, buffers) => begin(state, step, { announcement, buffers }),
     quantized: (step, chunks) => onQuantized(state, step, chunks),
     isNextDue: () => isNextDue(state),
-    hasSum: ({ slice, chunk }) => state.current?.isHeld[chunkNumber(geometry, slice, chunk)] === 1,
+    hasSum: ({ slice, chunk }) => state.current?.hasSum[chunkNumber(geometry, slice, chunk)] === 1,
     receive: (frame, borrow = borrowNothing) => receive(state, frame, borrow),
     tick: (now) => tick(state, now),
     waitingFor: () => (state.current ? waitingFor(state.current) : []),
-    heardFrom: (member) => state.current?.heard[member]?.announcement ?? null,
+    announcementFrom: (member) => state.current?.received[member]?.announcement ?? null,
   };
 }
 
 function begin(state: State, step: number, own: { announcement: Announcement; buffers: StepBuffers }): Effect[] {
   const { options, ahead } = state;
-  const { geometry, self } = options;
+  const { geometry, rank } = options;
   const { current } = state;
   invariant(
     current === null || (current.done && step > current.step),
     `step ${step} started before the last one ended`,
   );
-  const record = newRecord(step, self, geometry, own.buffers);
+  const record = newRecord(step, rank, geometry, own.buffers);
   state.previous = current;
   state.current = record;
   state.progressed = true;
   const bytes = encodeAnnouncement(own.announcement);
-  record.heard[self] = { bytes, announcement: own.announcement };
+  record.received[rank] = { bytes, announcement: own.announcement };
   const effects: Effect[] = [];
   if (geometry.members > 1) effects.push(send('everyone', announcementFrame(step, bytes)));
   for (const [member, early] of ahead.entries()) {
@@ -178,9 +178,9 @@ function resendFirstAnnouncement({ previous }: State, record: StepRecord, member
 
 /** Records a member's announcement. Returns false for a duplicate. */
 function recordAnnouncement(state: State, record: StepRecord, member: number, bytes: Uint8Array): boolean {
-  const heard = record.heard[member];
-  if (heard) {
-    if (Buffer.compare(heard.bytes, bytes) === 0) return false;
+  const received = record.received[member];
+  if (received) {
+    if (Buffer.compare(received.bytes, bytes) === 0) return false;
     throw violation(`member ${member} announced step ${record.step} twice with different content`);
   }
   const copy = copyOf(bytes);
@@ -192,13 +192,13 @@ function recordAnnouncement(state: State, record: StepRecord, member: number, by
         `${announcement.maxima.length} tensors; this member trains ${tensorSet.slice(0, 12)} with ${tensors}`,
     );
   }
-  record.heard[member] = { bytes: copy, announcement };
+  record.received[member] = { bytes: copy, announcement };
   state.progressed = true;
   return true;
 }
 
 function scaleWhenAllAnnounced({ options, order }: State, record: StepRecord): Effect[] {
-  const all = record.heard.filter((heard): heard is ReceivedAnnouncement => heard !== null);
+  const all = record.received.filter((received): received is ReceivedAnnouncement => received !== null);
   if (record.scale || all.length < options.geometry.members) return [];
   const maxima = all.map(({ announcement }) => announcement.maxima);
   requireSameStatistics(record, all);
@@ -224,20 +224,22 @@ function scaleWhenAllAnnounced({ options, order }: State, record: StepRecord): E
  * because its parts provide flow control: without them, peers would overflow the broker's buffer for that receiver.
  * With two members, the sums provide flow control instead.
  */
-function contributorsOf(heard: readonly ReceivedAnnouncement[], { members, nodes, sender }: Geometry): number[] {
-  const everybody = [...heard.keys()];
-  const machines = new Set(heard.map(({ announcement }) => announcement.machine));
+function contributorsOf(received: readonly ReceivedAnnouncement[], { members, nodes, sender }: Geometry): number[] {
+  const everybody = [...received.keys()];
+  const machines = new Set(received.map(({ announcement }) => announcement.machine));
   const isOneMachine = nodes.length === 1 && machines.size === 1 && !machines.has(0n);
   if (members > 2 && sender === null && !isOneMachine) return everybody;
-  return everybody.filter((member) => heard[member]?.announcement.maxima.some((bits) => bits !== 0));
+  return everybody.filter((member) => received[member]?.announcement.maxima.some((bits) => bits !== 0));
 }
 
 /**
  * Throws when members announce statistics of different lengths. Either every shard measures in a step or none does; a
  * member without shards announces none.
  */
-function requireSameStatistics({ step }: StepRecord, heard: readonly ReceivedAnnouncement[]): void {
-  const lengths = new Set(heard.map(({ announcement }) => announcement.statistics.length).filter((size) => size > 0));
+function requireSameStatistics({ step }: StepRecord, received: readonly ReceivedAnnouncement[]): void {
+  const lengths = new Set(
+    received.map(({ announcement }) => announcement.statistics.length).filter((size) => size > 0),
+  );
   if (lengths.size <= 1) return;
   throw violation(
     `members announced step ${step} with ${[...lengths].join(' and ')} statistics; expected equal counts`,
@@ -256,7 +258,7 @@ function onQuantized(state: State, step: number, chunks: number): Effect[] {
     if (!isRelay) record.isPartReady[chunkNumber(record.geometry, location.slice, location.chunk)] = 1;
     sendParts(record, location.slice, effects);
     const part = record.parts.subarray(location.start, location.end);
-    if (isAdding(role)) contribute(record, { source: record.self, place: location, part }, effects);
+    if (isAdding(role)) contribute(record, { source: record.rank, place: location, part }, effects);
     else if (isSoleContributor(record)) storeOwnPart(record, location);
   }
   return finishWhenComplete(record, effects);
@@ -273,7 +275,7 @@ function receiveChunks(
   record: StepRecord,
   { frame, borrow }: { readonly frame: Frame; readonly borrow: Borrow },
 ): Effect[] {
-  const before = record.held;
+  const before = record.sumCount;
   const locations = chunksIn(state.options, frame);
   if (frame.phase === phases.part && !record.roles[frame.slice]?.children.includes(frame.source)) {
     throw violation(`member ${frame.source} sent a part of slice ${frame.slice}, which this member does not add`);
@@ -293,7 +295,7 @@ function receiveChunks(
     else receiveSum(record, location, chunk, effects);
   }
   if (!chunks.isStillValid()) return giveUp(state, frame);
-  state.progressed ||= record === state.current && (record.held > before || frame.phase === phases.part);
+  state.progressed ||= record === state.current && (record.sumCount > before || frame.phase === phases.part);
   return finishWhenComplete(record, effects);
 }
 
@@ -340,8 +342,8 @@ function sendSum(record: StepRecord, location: ChunkLocation, effects: Effect[])
 }
 
 function receiveSum(record: StepRecord, location: ChunkLocation, sum: Integers, effects: Effect[]): void {
-  const { geometry, isHeld } = record;
-  const isNew = !isHeld[chunkNumber(geometry, location.slice, location.chunk)];
+  const { geometry, hasSum } = record;
+  const isNew = !hasSum[chunkNumber(geometry, location.slice, location.chunk)];
   if (storeSum(record, location, sum)) sendParts(record, location.slice, effects);
   if (isNew && geometry.slices[location.slice]?.relays) sendSum(record, location, effects);
 }
@@ -356,14 +358,16 @@ function sendParts(record: StepRecord, slice: number, effects: Effect[]): void {
 
 /** Finishes the step once it has all sums and its scale. A sole contributor's data may precede the announcements. */
 function finishWhenComplete(record: StepRecord, effects: Effect[]): Effect[] {
-  if (!record.done && record.scale && record.held === record.geometry.chunks) effects.push(finish(record));
+  if (!record.done && record.scale && record.sumCount === record.geometry.chunks) effects.push(finish(record));
   return effects;
 }
 
 function finish(record: StepRecord): Effect {
   invariant(record.scale !== null, 'a step ended before its scale was known');
   record.done = true;
-  const announcements = record.heard.map((heard) => heard?.announcement).filter((heard) => heard !== undefined);
+  const announcements = record.received
+    .map((received) => received?.announcement)
+    .filter((received) => received !== undefined);
   return { kind: 'done', outcome: outcomeOf(record.step, record.scale, announcements) };
 }
 

@@ -148,13 +148,13 @@ export interface ChunkLocation extends ChunkBounds {
 }
 
 /** The order in which a member quantizes and sends its parts: chunk by chunk over all slices, its own slice last. */
-export function sendOrder(geometry: Geometry, self: number): ChunkLocation[] {
+export function sendOrder(geometry: Geometry, rank: number): ChunkLocation[] {
   const { slices } = geometry;
   const order: ChunkLocation[] = [];
   const rounds = Math.max(0, ...slices.map(({ chunks }) => chunks));
   for (let chunk = 0; chunk < rounds; chunk++) {
     for (let i = 1; i <= slices.length; i++) {
-      const index = (self + i) % slices.length;
+      const index = (rank + i) % slices.length;
       const slice = slices[index];
       if (slice && chunk < slice.chunks) order.push({ slice: index, chunk, ...chunkBounds(geometry, slice, chunk) });
     }

@@ -21,8 +21,8 @@ export function missingOf(record: StepRecord, attempt: number): Map<number, Miss
   };
   if (record.done) return missingByMember;
   if (!record.scale) {
-    for (const [member, heard] of record.heard.entries()) {
-      if (!heard) ask(member, { phase: phases.announce, slice: 0, chunk: 0 });
+    for (const [member, received] of record.received.entries()) {
+      if (!received) ask(member, { phase: phases.announce, slice: 0, chunk: 0 });
     }
     return missingByMember;
   }
@@ -40,13 +40,13 @@ export function waitingFor(record: StepRecord): number[] {
 
 /** Whether this member still lacks a frame that it would get from `source`. */
 export function isMissing(record: StepRecord, source: number, { phase, slice, chunk }: Missing): boolean {
-  if (phase === phases.announce) return !record.heard[source];
+  if (phase === phases.announce) return !record.received[source];
   const number = chunkNumber(record.geometry, slice, chunk);
-  return !(phase === phases.part ? record.arrived[number * record.geometry.members + source] : record.isHeld[number]);
+  return !(phase === phases.part ? record.arrived[number * record.geometry.members + source] : record.hasSum[number]);
 }
 
 function eachMissingPart(record: StepRecord, visit: (source: number, slice: number, chunk: number) => void): void {
-  const { geometry, self, roles, contributions } = record;
+  const { geometry, rank, roles, contributions } = record;
   for (const [slice, { chunks, firstChunk }] of geometry.slices.entries()) {
     if (!isAdding(roles[slice] as SliceRole)) continue;
     const sources = sourcesOf(record, slice) ?? [];
@@ -54,7 +54,7 @@ function eachMissingPart(record: StepRecord, visit: (source: number, slice: numb
     while (first < chunks && contributions[firstChunk + first] === sources.length) first++;
     for (let chunk = first; chunk < Math.min(chunks, first + geometry.windowChunks); chunk++) {
       for (const source of sources) {
-        if (source !== self && isMissing(record, source, { phase: phases.part, slice, chunk }))
+        if (source !== rank && isMissing(record, source, { phase: phases.part, slice, chunk }))
           visit(source, slice, chunk);
       }
     }
@@ -68,7 +68,7 @@ function eachMissingSum(record: StepRecord, visit: (parent: number, slice: numbe
     if (isOwner || parent === null) continue;
     const expected = isContributor(record) ? (record.sent[slice] as number) : chunks;
     for (let chunk = 0; chunk < expected; chunk++) {
-      if (!record.isHeld[chunkNumber(record.geometry, slice, chunk)]) visit(parent, slice, chunk);
+      if (!record.hasSum[chunkNumber(record.geometry, slice, chunk)]) visit(parent, slice, chunk);
     }
   }
 }
@@ -77,10 +77,10 @@ function eachMissingSum(record: StepRecord, visit: (parent: number, slice: numbe
  * The member to ask for a sum: its owner at first, then every other one in turn, since any that holds the sum may
  * answer. Across nodes only the owner or relay is asked, because the others cannot know whether the sum is on its way.
  */
-function holderOf({ geometry, self }: StepRecord, owner: number, attempt: number): number {
+function holderOf({ geometry, rank }: StepRecord, owner: number, attempt: number): number {
   if (attempt < ownerAttempts || geometry.nodes.length > 1) return owner;
   const others = Array.from({ length: geometry.members }, (_, i) => (owner + i) % geometry.members).filter(
-    (member) => member !== self,
+    (member) => member !== rank,
   );
   return others[(attempt - ownerAttempts + 1) % others.length] ?? owner;
 }

@@ -11,8 +11,8 @@ export interface Outcome {
   readonly count: number;
   readonly loss: number;
   readonly statistics: BigInt64Array;
-  /** The highest plan that every member has acknowledged. */
-  readonly acknowledgedPlan: number;
+  /** The highest sync point that every member has acknowledged. */
+  readonly acknowledgedSyncPoint: number;
 }
 
 export function outcomeOf(step: number, scale: Scale, announcements: readonly Announcement[]): Outcome {
@@ -26,6 +26,6 @@ export function outcomeOf(step: number, scale: Scale, announcements: readonly An
     count: Number(announcements.reduce((total, { count }) => total + count, 0n)),
     loss: sum('loss'),
     statistics: sumVectors(announcements.map(({ statistics }) => statistics).filter(({ length }) => length > 0)),
-    acknowledgedPlan: Math.min(...announcements.map(({ acknowledgedPlan }) => acknowledgedPlan)),
+    acknowledgedSyncPoint: Math.min(...announcements.map(({ acknowledgedSyncPoint }) => acknowledgedSyncPoint)),
   };
 }

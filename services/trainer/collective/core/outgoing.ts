@@ -26,7 +26,7 @@ export interface Sending {
 }
 
 export function ownAnnouncement(record: StepRecord): OutgoingFrame | null {
-  const own = record.heard[record.self];
+  const own = record.received[record.rank];
   return own ? announcementFrame(record.step, own.bytes) : null;
 }
 

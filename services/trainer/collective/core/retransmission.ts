@@ -10,7 +10,7 @@ import { chunkFrame, nackFrame, type OutgoingFrame, ownAnnouncement, type Sendin
 import { chunkNumber, isSoleContributor, type StepRecord } from './step-record.ts';
 
 export function handleNack(record: StepRecord, { source, slice: kind, payload }: Frame): Sending[] {
-  if (source === record.self) throw new ThawError('ProtocolViolation', `member ${source} sent a NACK to itself`);
+  if (source === record.rank) throw new ThawError('ProtocolViolation', `member ${source} sent a NACK to itself`);
   const listed = decodeNack(payload);
   const reply = (next: keyof typeof nackKinds, some: readonly Missing[]): Sending[] =>
     some.length > 0 ? [send(source, nackFrame(record.step, next, some))] : [];
@@ -18,7 +18,7 @@ export function handleNack(record: StepRecord, { source, slice: kind, payload }:
     return reply('request', record.done ? [] : listed.filter((one) => isMissing(record, source, one)));
   // Frames that are not available yet are sent normally once they are.
   const available = listed.map((one) =>
-    one.phase === phases.announce ? ownAnnouncement(record) : heldChunk(record, one),
+    one.phase === phases.announce ? ownAnnouncement(record) : availableChunk(record, one),
   );
   if (kind === nackKinds.query)
     return reply(
@@ -28,7 +28,7 @@ export function handleNack(record: StepRecord, { source, slice: kind, payload }:
   return available.flatMap((frame) => (frame ? [send(source, frame, true)] : []));
 }
 
-function heldChunk(record: StepRecord, { phase, slice, chunk }: Missing): OutgoingFrame | null {
+function availableChunk(record: StepRecord, { phase, slice, chunk }: Missing): OutgoingFrame | null {
   const chunks = record.geometry.slices[slice]?.chunks ?? 0;
   if (chunk >= chunks)
     throw new ThawError('ProtocolViolation', `a NACK asks for chunk ${chunk} of slice ${slice}, which has ${chunks}`);
@@ -37,6 +37,6 @@ function heldChunk(record: StepRecord, { phase, slice, chunk }: Missing): Outgoi
   // how far the peer has progressed.
   const isSent =
     chunk < (record.sent[slice] as number) || (isSoleContributor(record) && record.isPartReady[number] === 1);
-  const held = phase === phases.part ? isSent : record.isHeld[number];
-  return held ? chunkFrame(record, phase, locationAt(record.geometry, slice, chunk)) : null;
+  const sumCount = phase === phases.part ? isSent : record.hasSum[number];
+  return sumCount ? chunkFrame(record, phase, locationAt(record.geometry, slice, chunk)) : null;
 }

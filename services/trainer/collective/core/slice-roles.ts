@@ -14,16 +14,16 @@ export interface SliceRole {
 }
 
 /** A member's role in each slice. */
-export function rolesOf({ slices, members, nodes }: Geometry, self: number): SliceRole[] {
-  const isOther = (member: number): boolean => member !== self;
+export function rolesOf({ slices, members, nodes }: Geometry, rank: number): SliceRole[] {
+  const isOther = (member: number): boolean => member !== rank;
   const everyone = Array.from({ length: members }, (_, member) => member);
-  const neighbors = nodes.find((node) => node.includes(self)) ?? [];
+  const neighbors = nodes.find((node) => node.includes(rank)) ?? [];
   return slices.map(({ owners, relays }) => {
-    const isOwner = owners.includes(self);
+    const isOwner = owners.includes(rank);
     const parent = owners.find(isOther) ?? null;
     if (!relays) return { isOwner, parent, children: isOwner ? everyone.filter(isOther) : [] };
     const relay = relays[nodes.indexOf(neighbors)] as number;
-    if (relay !== self) return { isOwner, parent: relay, children: [] };
+    if (relay !== rank) return { isOwner, parent: relay, children: [] };
     return { isOwner, parent, children: [...(isOwner ? relays : []), ...neighbors].filter(isOther) };
   });
 }

@@ -6,10 +6,10 @@ import { missingOf, waitingFor } from './missing.ts';
 import { addPart, isInWindow, newRecord, storeSum, takeNextPart } from './step-record.ts';
 
 /** Three members, each with a slice of two chunks, and a window of one chunk. */
-function recordOf(self: number, contributors: readonly number[] | null = [0, 1, 2]) {
+function recordOf(rank: number, contributors: readonly number[] | null = [0, 1, 2]) {
   const options = { sliceBytesMin: 16, frameBytes: 8, windowChunks: 1, maxPendingBytes: 2 ** 20 };
   const buffers = { parts: Int32Array.from({ length: 12 }, () => 1), sums: new Int32Array(12) };
-  const record = newRecord(1, self, geometryOf(12, 3, options), buffers);
+  const record = newRecord(1, rank, geometryOf(12, 3, options), buffers);
   record.contributors = contributors;
   if (contributors) record.scale = {} as never;
   return record;
@@ -25,8 +25,8 @@ const asked = (record: ReturnType<typeof recordOf>, attempt = 0): readonly strin
 
 test("announcements are requested first, then the contributors' next parts", () => {
   const begun = recordOf(0, null);
-  begun.heard[0] = {} as never;
-  begun.heard[2] = {} as never;
+  begun.received[0] = {} as never;
+  begun.received[2] = {} as never;
   assert.deepEqual([asked(begun), waitingFor(begun)], [['1: announce 0.0'], [1]]);
   assert.deepEqual(asked(recordOf(0)), ['1: part 0.0', '2: part 0.0']);
   const record = recordOf(1, [1, 2]);
@@ -69,7 +69,7 @@ test('a part is sent once it is quantized and the previous one is acknowledged',
     [storeSum(record, place, Int32Array.of(7, 8)), storeSum(record, place, Int32Array.of(9, 9))],
     [true, false],
   );
-  assert.deepEqual([...record.sums.subarray(4, 6), record.held], [7, 8, 1]);
+  assert.deepEqual([...record.sums.subarray(4, 6), record.sumCount], [7, 8, 1]);
   assert.deepEqual([isInWindow(record, 1, 1), isInWindow(record, 2, 1)], [true, false]);
   assert.deepEqual([takeNextPart(record, 1), takeNextPart(record, 1)], [1, null]);
   storeSum(record, { slice: 1, chunk: 1, start: 6, end: 8 }, Int32Array.of(7, 8));
@@ -101,5 +101,5 @@ test('the sole contributor of two members uses its part as the sum, but waits fo
   assert.equal(addPart(record, 0, place, record.parts.subarray(0, 1)), true);
   assert.deepEqual([record.sums[0], isInWindow(record, 0, 1)], [5, false]);
   storeSum(record, place, Int32Array.of(5));
-  assert.deepEqual([record.held, isInWindow(record, 0, 1)], [1, true]);
+  assert.deepEqual([record.sumCount, isInWindow(record, 0, 1)], [1, true]);
 });

@@ -24,12 +24,12 @@ export interface ReceivedAnnouncement {
 export interface StepRecord extends StepBuffers {
   readonly step: number;
   /** This member's index in the generation (its rank). */
-  readonly self: number;
+  readonly rank: number;
   readonly geometry: Geometry;
   /** This member's role in each slice. */
   readonly roles: readonly SliceRole[];
   /** Each member's announcement; this member's own is present from the start. */
-  readonly heard: (ReceivedAnnouncement | null)[];
+  readonly received: (ReceivedAnnouncement | null)[];
   scale: Scale | null;
   /** Members that send parts, once everybody has announced. */
   contributors: readonly number[] | null;
@@ -38,9 +38,9 @@ export interface StepRecord extends StepBuffers {
   /** For each chunk, whether this member's part can be sent: it is quantized, and a relay has added its node's. */
   readonly isPartReady: Uint8Array;
   /** For each chunk, whether this member has the complete sum. */
-  readonly isHeld: Uint8Array;
+  readonly hasSum: Uint8Array;
   /** Number of chunks whose complete sum this member has. */
-  held: number;
+  sumCount: number;
   /** For each slice, the number of chunks that its owner has acknowledged. This advances the send window. */
   readonly acknowledged: Int32Array;
   /** Whether a part has been added, for each chunk and each source. */
@@ -52,22 +52,22 @@ export interface StepRecord extends StepBuffers {
   done: boolean;
 }
 
-export function newRecord(step: number, self: number, geometry: Geometry, buffers: StepBuffers): StepRecord {
+export function newRecord(step: number, rank: number, geometry: Geometry, buffers: StepBuffers): StepRecord {
   // Written field by field, because V8 gives an object that starts with a spread its own hidden class, which is slow.
   return {
     parts: buffers.parts,
     sums: buffers.sums,
     step,
-    self,
+    rank,
     geometry,
-    roles: rolesOf(geometry, self),
-    heard: Array.from({ length: geometry.members }, () => null),
+    roles: rolesOf(geometry, rank),
+    received: Array.from({ length: geometry.members }, () => null),
     scale: null,
     contributors: null,
     quantized: 0,
     isPartReady: new Uint8Array(geometry.chunks),
-    isHeld: new Uint8Array(geometry.chunks),
-    held: 0,
+    hasSum: new Uint8Array(geometry.chunks),
+    sumCount: 0,
     acknowledged: new Int32Array(geometry.slices.length),
     arrived: new Uint8Array(geometry.chunks * geometry.members),
     contributions: new Uint16Array(geometry.chunks),
@@ -82,8 +82,8 @@ export function chunkNumber({ slices }: Geometry, slice: number, chunk: number):
 }
 
 /** Whether the member itself sends parts. */
-export function isContributor({ contributors, self }: StepRecord): boolean {
-  return contributors?.includes(self) === true;
+export function isContributor({ contributors, rank }: StepRecord): boolean {
+  return contributors?.includes(rank) === true;
 }
 
 /** Whether this member's parts are the sums, because nobody else adds anything. */
@@ -93,7 +93,7 @@ export function isSoleContributor(record: StepRecord): boolean {
 
 /** Adds a part to a slice that this member sums, once per source. Returns true if it was the chunk's last part. */
 export function addPart(record: StepRecord, source: number, location: ChunkLocation, part: Integers): boolean {
-  const { self, geometry, arrived, contributions, parts, sums } = record;
+  const { rank, geometry, arrived, contributions, parts, sums } = record;
   const number = chunkNumber(geometry, location.slice, location.chunk);
   const bit = number * geometry.members + source;
   if (arrived[bit]) return false;
@@ -101,10 +101,10 @@ export function addPart(record: StepRecord, source: number, location: ChunkLocat
   const partsAdded = contributions[number] as number;
   contributions[number] = partsAdded + 1;
   if (partsAdded === 0) {
-    if (source !== self || isSoleContributor(record)) writeIntegers(sums.subarray(location.start, location.end), part);
+    if (source !== rank || isSoleContributor(record)) writeIntegers(sums.subarray(location.start, location.end), part);
   } else {
     // The local part stays in `parts` until a second part arrives, which saves a copy.
-    const hasOnlyLocalPart = partsAdded === 1 && source !== self && arrived[number * geometry.members + self];
+    const hasOnlyLocalPart = partsAdded === 1 && source !== rank && arrived[number * geometry.members + rank];
     const sum = sums.subarray(location.start, location.end);
     writeSum(sum, hasOnlyLocalPart ? parts.subarray(location.start, location.end) : sum, part);
   }
@@ -113,11 +113,11 @@ export function addPart(record: StepRecord, source: number, location: ChunkLocat
 
 /** The members whose parts of a slice this member adds, including itself; null until everybody has announced. */
 export function sourcesOf(
-  { geometry, roles, contributors, self }: StepRecord,
+  { geometry, roles, contributors, rank }: StepRecord,
   slice: number,
 ): readonly number[] | null {
   return contributors && geometry.slices[slice]?.relays
-    ? [self, ...(roles[slice] as SliceRole).children]
+    ? [rank, ...(roles[slice] as SliceRole).children]
     : contributors;
 }
 
@@ -127,7 +127,7 @@ export function sourcesOf(
  */
 export function complete(record: StepRecord, { slice, chunk, start, end }: ChunkLocation): boolean {
   const number = chunkNumber(record.geometry, slice, chunk);
-  if (record.isHeld[number] || record.contributions[number] !== sourcesOf(record, slice)?.length) return false;
+  if (record.hasSum[number] || record.contributions[number] !== sourcesOf(record, slice)?.length) return false;
   const { isOwner, parent: coOwner } = record.roles[slice] as SliceRole;
   if (!isOwner) {
     copyBytes(record.parts.subarray(start), record.sums.subarray(start, end));
@@ -150,7 +150,7 @@ export function storeOwnPart(record: StepRecord, { slice, chunk, start, end }: C
 /** Stores a sum received from its owner or a peer, unless already present. Returns true if the send window advanced. */
 export function storeSum(record: StepRecord, location: ChunkLocation, sum: Integers): boolean {
   const number = chunkNumber(record.geometry, location.slice, location.chunk);
-  if (!record.isHeld[number]) {
+  if (!record.hasSum[number]) {
     writeIntegers(record.sums.subarray(location.start, location.end), sum);
     markSumComplete(record, number);
   }
@@ -165,8 +165,8 @@ function acknowledge({ acknowledged }: StepRecord, slice: number, chunk: number)
 }
 
 function markSumComplete(record: StepRecord, number: number): void {
-  record.isHeld[number] = 1;
-  record.held += 1;
+  record.hasSum[number] = 1;
+  record.sumCount += 1;
 }
 
 /** Returns the slice's next chunk and marks it as sent; null if it is not ready yet or is beyond the window. */

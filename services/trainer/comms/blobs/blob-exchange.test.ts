@@ -227,7 +227,7 @@ function claims(coordinator: string, address: string, digest: string): Promise<v
   const client = connectBlobs(coordinator);
   const holder = { incarnation: 'f'.repeat(16), name: 'claimant', address };
   return new Promise((resolve, reject) => {
-    client.hold({ holder, held: [digest], fetching: [] }, (error) => {
+    client.hold({ holder, stored: [digest], fetching: [] }, (error) => {
       client.close();
       if (error) reject(error);
       else resolve();

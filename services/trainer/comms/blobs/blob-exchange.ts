@@ -76,10 +76,10 @@ export async function openBlobExchange(options: BlobExchangeOptions): Promise<Bl
   const advertise = (): void => {
     const advertisement = {
       holder: self,
-      held: [...cachedDigests].slice(-advertisedBlobsMax),
+      stored: [...cachedDigests].slice(-advertisedBlobsMax),
       fetching: [...growing.keys()],
     };
-    if (advertisement.held.length + advertisement.fetching.length === 0) return;
+    if (advertisement.stored.length + advertisement.fetching.length === 0) return;
     // A failure does not matter, because the list is sent again.
     coordinator.hold(advertisement, () => undefined);
   };

@@ -85,7 +85,7 @@ async function attempt(digest: string, blob: GrowingBlob, options: Attempt): Pro
 
 function locate(digest: string, { coordinator, self, failed }: Attempt): Promise<LocateReply__Output> {
   return new Promise((resolve, reject) => {
-    coordinator.locate({ digest, asker: self, failed }, (error: ServiceError | null, reply?: LocateReply__Output) => {
+    coordinator.locate({ digest, caller: self, failed }, (error: ServiceError | null, reply?: LocateReply__Output) => {
       if (error || !reply) return reject(error);
       if (isComplete(reply.pieceDigests, reply.totalBytes)) return resolve(reply);
       const found = `found ${reply.pieceDigests.length} bytes of digests for the ${reply.totalBytes} bytes of ${digest}`;

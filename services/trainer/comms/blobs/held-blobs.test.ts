@@ -33,7 +33,7 @@ async function aTrainer(context: TestContext, blobs: number) {
 test('the newest 32 blobs are advertised to the coordinator', async (context) => {
   const { exchange, said, digests } = await aTrainer(context, 33);
   for (const digest of digests) await exchange.fetch(digest);
-  assert.deepEqual([said.at(-1)?.held, said.at(-1)?.fetching], [digests.slice(1), []]);
+  assert.deepEqual([said.at(-1)?.stored, said.at(-1)?.fetching], [digests.slice(1), []]);
 });
 
 test('a file of the cache is served only once this trainer has verified it', async (context) => {

@@ -82,20 +82,20 @@ export class Device {
   /** Uploads a TF_Tensor. An int32 tensor stays on the host, where TensorFlow's functions expect it. */
   copy(tensor: Pointer, spec: TensorSpec): DeviceTensor {
     const { library } = this;
-    const onHost = this.#tensor(
+    const onCpu = this.#tensor(
       this.#checked((status) => library.TFE_NewTensorHandle(tensor, status)),
       spec,
     );
-    if (spec.dtype === 'int32') return onHost;
+    if (spec.dtype === 'int32') return onCpu;
     try {
       const copy = (status: Pointer) =>
-        library.TFE_TensorHandleCopyToDevice(onHost.handle, this.#context, this.#name, status);
+        library.TFE_TensorHandleCopyToDevice(onCpu.handle, this.#context, this.#name, status);
       return this.#tensor(
         this.#evictingIfFull(() => this.#checked(copy)),
         spec,
       );
     } finally {
-      onHost.dispose();
+      onCpu.dispose();
     }
   }
 

@@ -78,20 +78,20 @@ function rowStart({ entries, entryOfRow, firstRows }: PaddedLayout, row: number)
 }
 
 /** The host's values of each entry, as 32-bit elements. An entry without values is all zeros on the device. */
-export type HostVectors = readonly (Float32Array | Int32Array | undefined)[];
+export type CpuVectors = readonly (Float32Array | Int32Array | undefined)[];
 
 /** Splits a vector in the unpadded layout into views of its entries. */
-export function entriesOf({ entries }: TensorLayout, vector: Float32Array | Int32Array): HostVectors {
+export function entriesOf({ entries }: TensorLayout, vector: Float32Array | Int32Array): CpuVectors {
   return entries.map(({ offset, length }) => vector.subarray(offset, offset + length));
 }
 
 /** Fills `padded`, the rows of a chunk, from the host's vectors. */
-export function pad(layout: PaddedLayout, chunk: Chunk, vectors: HostVectors, padded: ArrayBufferView): void {
+export function pad(layout: PaddedLayout, chunk: Chunk, vectors: CpuVectors, padded: ArrayBufferView): void {
   for (const [rows, values] of overlaps(layout, chunk, vectors, padded)) copyBytes(rows.fill(0, values.length), values);
 }
 
 /** Copies `padded`, the rows of a chunk, into the host's vectors. */
-export function unpad(layout: PaddedLayout, chunk: Chunk, vectors: HostVectors, padded: ArrayBufferView): void {
+export function unpad(layout: PaddedLayout, chunk: Chunk, vectors: CpuVectors, padded: ArrayBufferView): void {
   for (const [target, source] of unpaddedParts(layout, chunk, vectors, padded)) copyBytes(target, source);
 }
 
@@ -99,7 +99,7 @@ export function unpad(layout: PaddedLayout, chunk: Chunk, vectors: HostVectors, 
 export function unpaddedParts(
   layout: PaddedLayout,
   chunk: Chunk,
-  vectors: HostVectors,
+  vectors: CpuVectors,
   padded: ArrayBufferView,
 ): (readonly [target: Int32Array, source: Int32Array])[] {
   return Array.from(overlaps(layout, chunk, vectors, padded), ([rows, values]) => [
@@ -112,7 +112,7 @@ export function unpaddedParts(
 function* overlaps(
   { firstRows, entryOfRow }: PaddedLayout,
   { firstRow, rows }: Chunk,
-  vectors: HostVectors,
+  vectors: CpuVectors,
   padded: ArrayBufferView,
 ): Generator<readonly [rows: Int32Array, values: Int32Array]> {
   const endRow = firstRow + rows;

@@ -80,9 +80,9 @@ export function buildGraph(
   let count = 0;
   let largest: readonly number[] = [];
   const nodeOf = (output: NodeOutput, half?: HalfType): Node => {
-    const rank = library.TF_GraphGetTensorNumDims(graph, output, status);
-    const shape = new BigInt64Array(Math.max(rank, 0));
-    library.TF_GraphGetTensorShape(graph, output, shape, rank, status);
+    const dimensions = library.TF_GraphGetTensorNumDims(graph, output, status);
+    const shape = new BigInt64Array(Math.max(dimensions, 0));
+    library.TF_GraphGetTensorShape(graph, output, shape, dimensions, status);
     requireSuccess(library);
     const dtype = half ? 'float32' : dataType(library.TF_OperationOutputType(output));
     return measured({ ...output, shape: Array.from(shape, Number), dtype, half });

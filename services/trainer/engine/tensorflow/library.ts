@@ -24,12 +24,12 @@ export interface Library {
   TF_DeleteStatus(status: Pointer): void;
   TF_GetCode(status: Pointer): number;
   TF_Message(status: Pointer): string;
-  TF_AllocateTensor(type: number, shape: BigInt64Array, rank: number, bytes: number): Pointer;
+  TF_AllocateTensor(type: number, shape: BigInt64Array, dimensions: number, bytes: number): Pointer;
   /** Creates a tensor over caller-owned bytes. TensorFlow copies them unless they are 64-byte aligned. */
   TF_NewTensor(
     type: number,
     shape: BigInt64Array,
-    rank: number,
+    dimensions: number,
     data: Uint8Array,
     bytes: number,
     deallocator: Pointer,
@@ -50,13 +50,25 @@ export interface Library {
   TF_SetAttrFloat(description: Pointer, name: string, value: number): void;
   TF_SetAttrString(description: Pointer, name: string, value: string, bytes: number): void;
   TF_SetAttrType(description: Pointer, name: string, type: number): void;
-  TF_SetAttrShape(description: Pointer, name: string, shape: BigInt64Array, rank: number): void;
+  TF_SetAttrShape(description: Pointer, name: string, shape: BigInt64Array, dimensions: number): void;
   TF_SetAttrTensor(description: Pointer, name: string, tensor: Pointer, status: Pointer): void;
   TF_FinishOperation(description: Pointer, status: Pointer): Pointer;
   TF_OperationOutputType(output: NodeOutput): number;
   TF_GraphGetTensorNumDims(graph: Pointer, output: NodeOutput, status: Pointer): number;
-  TF_GraphGetTensorShape(graph: Pointer, output: NodeOutput, shape: BigInt64Array, rank: number, status: Pointer): void;
-  TF_GraphSetTensorShape(graph: Pointer, output: NodeOutput, shape: BigInt64Array, rank: number, status: Pointer): void;
+  TF_GraphGetTensorShape(
+    graph: Pointer,
+    output: NodeOutput,
+    shape: BigInt64Array,
+    dimensions: number,
+    status: Pointer,
+  ): void;
+  TF_GraphSetTensorShape(
+    graph: Pointer,
+    output: NodeOutput,
+    shape: BigInt64Array,
+    dimensions: number,
+    status: Pointer,
+  ): void;
   TF_NewSessionOptions(): Pointer;
   /** `config`: a ConfigProto. */
   TF_SetConfig(options: Pointer, config: Uint8Array, bytes: number, status: Pointer): void;

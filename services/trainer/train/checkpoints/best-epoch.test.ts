@@ -7,7 +7,7 @@ import type { BestStored } from '@thaw/proto/gen/thaw/v1/BestStored.ts';
 import { createBestEpoch } from './best-epoch.ts';
 import { blobOf, slowUploads } from './testing/slow-uploads.ts';
 
-const [self, other] = [1, 0];
+const [rank, other] = [1, 0];
 
 /** A member whose epochs have ten steps. Its state after an epoch has that epoch's number of changes. */
 function aMember() {
@@ -19,7 +19,7 @@ function aMember() {
     const { changes } = state;
     return {
       apply: () => void weights.applied.push(changes),
-      moveToHost: () => undefined,
+      moveToCpu: () => undefined,
       dispose: () => void weights.disposed.push(changes),
     };
   };
@@ -38,7 +38,7 @@ function aMember() {
   };
   /** Follows the next directive. */
   const follow = (asked: Partial<BestEpoch__Output> | null): Promise<void> =>
-    best.follow({ revision: ++revision, best: asked && { epoch: 1, isTested: false, ...asked } }, self);
+    best.follow({ revision: ++revision, best: asked && { epoch: 1, isTested: false, ...asked } }, rank);
   train(1);
   return { best, train, follow, finish, state, seen, sent, failures, weights };
 }
@@ -47,7 +47,7 @@ const reportOf = (epoch: number, revision: number) => ({ revision, epoch, step: 
 
 test('the chosen member uploads the best epoch while training continues', async () => {
   const { best, train, follow, finish, sent } = aMember();
-  await follow({ member: self });
+  await follow({ member: rank });
   train(2);
   assert.equal(await Promise.race([best.uploaded(), turn('uploading')]), 'uploading');
   await finish();
@@ -57,10 +57,10 @@ test('the chosen member uploads the best epoch while training continues', async 
 
 test('the report is repeated with the newest revision until a directive no longer asks for the upload', async () => {
   const { best, follow, finish, sent, seen } = aMember();
-  await follow({ member: self });
-  await follow({ member: self });
+  await follow({ member: rank });
+  await follow({ member: rank });
   await finish();
-  await follow({ member: self });
+  await follow({ member: rank });
   best.report();
   await follow({ isTested: true });
   best.report();
@@ -73,7 +73,7 @@ test('another member keeps its copy without uploading it, and can take over late
   await best.uploaded();
   train(2);
   assert.deepEqual(seen.started, []);
-  await follow({ member: self });
+  await follow({ member: rank });
   await finish();
   assert.deepEqual(sent, [reportOf(1, 2)]);
 });
@@ -99,7 +99,7 @@ test('a superseded epoch is still reported if its upload has started, and is ski
   const { train, follow, finish, sent } = aMember();
   for (const epoch of [1, 2, 3]) {
     train(epoch);
-    await follow({ epoch, member: self });
+    await follow({ epoch, member: rank });
   }
   for (const _ of [1, 2, 3]) await finish();
   assert.deepEqual(sent, [reportOf(1, 1), reportOf(3, 3)]);
@@ -111,13 +111,13 @@ test("a member copies nothing unless its state is that epoch's, and cannot be as
   state.changes += 1;
   await follow({ member: other, isTested: true });
   assert.deepEqual([seen.copied, best.weights()], [[], null]);
-  await assert.rejects(follow({ member: self }), { code: 'Internal' });
+  await assert.rejects(follow({ member: rank }), { code: 'Internal' });
 });
 
 test('a failed upload fails the link', async () => {
   const { follow, finish, sent, failures } = aMember();
   const full = new ThawError('StorageFailed', 'disk full');
-  await follow({ member: self });
+  await follow({ member: rank });
   await finish(full);
   assert.deepEqual([failures, sent], [[full], []]);
 });

@@ -13,7 +13,7 @@ export interface BestEpoch {
   /** Notes that the current state is the end of an epoch, which a later directive may name as the best. */
   trained(end: EpochEnd): void;
   /** Copies, uploads or frees the best epoch, as a directive asks. Call it before the directive changes the state. */
-  follow(directive: Pick<Directive__Output, 'best' | 'revision'>, self: number): Promise<void>;
+  follow(directive: Pick<Directive__Output, 'best' | 'revision'>, rank: number): Promise<void>;
   /** Repeats the report of a finished upload, which a broken connection may have lost. */
   report(): void;
   /** Resolves when this member's upload, if it has one, is reported. */
@@ -57,7 +57,7 @@ export function createBestEpoch(
     trained(end) {
       lastEnd = { ...end, changes: stages.changes() };
     },
-    async follow({ best, revision }, self) {
+    async follow({ best, revision }, rank) {
       if (copy && copy.epoch !== best?.epoch) {
         copy.state?.release();
         copy.weights?.dispose();
@@ -72,7 +72,7 @@ export function createBestEpoch(
         copy.state?.release();
         copy.state = null;
       }
-      if (best.member !== self) return;
+      if (best.member !== rank) return;
       invariant(copy?.state != null, `this member has no copy of epoch ${best.epoch} to upload`);
       copy.revision = revision;
       report();

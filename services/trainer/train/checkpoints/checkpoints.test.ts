@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
-import type { SnapshotTaken } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
+import type { CheckpointTaken } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';
+import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { Observation } from '../../comms/messages.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import { createCheckpoints, type StepDone } from './checkpoints.ts';
@@ -14,21 +14,21 @@ const sums = { count: 3, stepsSkipped: 0, learningRate: 0.1, totals: { loss: 1, 
 /** Member 1, whose uploads complete when the test finishes them. Each checkpoint pauses it for 250 ms. */
 function aTrainer(size?: 'small') {
   const { uploads, state, seen, finish } = slowUploads(size);
-  const sent: SnapshotTaken[] = [];
+  const sent: CheckpointTaken[] = [];
   const failures: ThawError[] = [];
   const observed: Observation[] = [];
   const calls: string[] = [];
-  let plan: Plan__Output | null = null;
+  let syncPoint: SyncPoint__Output | null = null;
   let now = 0;
   const checkpoints = createCheckpoints({
     link: {
       board: { ...progressBoard(newBoardBuffer()), spendOn: (activity) => void calls.push(`spend on ${activity}`) },
-      plan: () => plan,
+      syncPoint: () => syncPoint,
       observe: (observation) => void observed.push(observation),
       fail: (error) => void failures.push(error),
-      send({ snapshotTaken }) {
+      send({ checkpointTaken }) {
         calls.push('send');
-        if (snapshotTaken) sent.push(snapshotTaken);
+        if (checkpointTaken) sent.push(checkpointTaken);
       },
     },
     stages: { digest: () => `state ${state.changes}`, encodedLength: () => 2 },
@@ -38,15 +38,15 @@ function aTrainer(size?: 'small') {
   });
   const after = (step: number, more: Partial<StepDone> = {}): Promise<void> => {
     state.changes = step;
-    const acknowledgedPlan = plan?.number ?? 0;
-    const usual = { term: 1, revision: 5, step, self: 1, acknowledgedPlan, endStoredBy: null, sums };
+    const acknowledgedSyncPoint = syncPoint?.number ?? 0;
+    const usual = { term: 1, revision: 5, step, rank: 1, acknowledgedSyncPoint, endStoredBy: null, sums };
     return checkpoints.afterStep({ ...usual, ...more });
   };
   const open = (number: number, member: number): void => {
-    plan = { term: 1, number, change: 'snapshot', snapshot: { member } };
+    syncPoint = { term: 1, number, change: 'checkpoint', checkpoint: { member } };
   };
   const halt = (number: number, revision: number): void => {
-    plan = { term: 1, number, change: 'halt', halt: { revision, nextShards: [] } };
+    syncPoint = { term: 1, number, change: 'halt', halt: { revision, nextShards: [] } };
   };
   return { checkpoints, after, open, halt, finish, state, seen, sent, failures, observed, calls };
 }
@@ -56,12 +56,12 @@ test('a plan runs once, after all members acknowledge it, and the chosen member 
   await after(1);
   open(7, 1);
   assert.equal(checkpoints.known(), 7);
-  await after(2, { acknowledgedPlan: 0 });
+  await after(2, { acknowledgedSyncPoint: 0 });
   await after(3);
   await after(4);
   assert.deepEqual([seen.copied, sent], [[3], []]);
   await finish();
-  const position = { term: 1, revision: 5, plan: 7, step: 3, sums };
+  const position = { term: 1, revision: 5, syncPoint: 7, step: 3, sums };
   assert.deepEqual(sent, [{ ...position, ...blobOf(3), stateDigest: 'state 3', pauseSeconds: 0.25 }]);
 });
 
@@ -78,7 +78,7 @@ test('the end of an epoch takes one checkpoint, even if a plan also requests one
   await after(9, { endStoredBy: 1 });
   await finish();
   assert.deepEqual(
-    sent.map(({ plan, digest }) => [plan, digest]),
+    sent.map(({ syncPoint, digest }) => [syncPoint, digest]),
     [[2, blobOf(9).digest]],
   );
 });
@@ -138,15 +138,15 @@ test('store() shares the queued upload of a checkpoint, and repeats it only if t
 test("a checkpoint's pause is measured, and its report follows that of the best epoch", async () => {
   const { after, observed, calls } = aTrainer();
   await after(1, { endStoredBy: 0 });
-  assert.deepEqual(observed, [{ kind: 'snapshot', pauseSeconds: 0.25, bytes: 2 }]);
+  assert.deepEqual(observed, [{ kind: 'checkpoint', pauseSeconds: 0.25, bytes: 2 }]);
   assert.deepEqual(calls, ['spend on checkpoints', 'report the best epoch', 'send']);
 });
 
 test('a halt needs all members to acknowledge it, applies only to its directive, and takes no checkpoint', async () => {
   const { checkpoints, after, halt, seen, sent } = aTrainer();
   halt(3, 5);
-  const isAgreed = (revision: number, acknowledgedPlan: number) =>
-    checkpoints.isHaltAgreed({ revision, acknowledgedPlan });
+  const isAgreed = (revision: number, acknowledgedSyncPoint: number) =>
+    checkpoints.isHaltAgreed({ revision, acknowledgedSyncPoint });
   assert.deepEqual([isAgreed(5, 2), isAgreed(5, 3), isAgreed(6, 3)], [false, true, false]);
   await after(1);
   assert.deepEqual([seen.copied, sent], [[], []]);
@@ -155,8 +155,8 @@ test('a halt needs all members to acknowledge it, applies only to its directive,
 test('a member with a newer plan reports its digest for the acknowledged one, and stores nothing', async () => {
   const { after, open, halt, seen, sent } = aTrainer();
   open(2, 1);
-  await after(1, { acknowledgedPlan: 1 });
+  await after(1, { acknowledgedSyncPoint: 1 });
   halt(3, 5);
-  await after(2, { acknowledgedPlan: 2 });
-  assert.deepEqual([seen.copied, sent.map(({ plan }) => plan)], [[], [1, 2]]);
+  await after(2, { acknowledgedSyncPoint: 2 });
+  assert.deepEqual([seen.copied, sent.map(({ syncPoint }) => syncPoint)], [[], [1, 2]]);
 });

@@ -1,11 +1,11 @@
 // Checkpoints and halts, which all members perform after the same step. Every member reports its state's digest, so a
 // mismatch is detected before the checkpoint is committed. The chosen member first uploads a copy of the state, while
-// training continues. Checkpoints are taken when the coordinator sends a plan, or at the end of an epoch. A plan may also
+// training continues. Checkpoints are taken when the coordinator sends a sync point, or at the end of an epoch. A sync point may also
 // halt training.
 
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { EpochSums } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
-import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
+import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import type { Blob } from '../../comms/messages.ts';
 import type { TrainedStages } from '../stage/training-stage.ts';
@@ -13,12 +13,12 @@ import type { BestEpoch } from './best-epoch.ts';
 import type { StateCopy, Uploads } from './uploads.ts';
 
 export interface Checkpoints {
-  /** The number of the highest plan that this member knows, and acknowledges. */
+  /** The number of the highest sync point that this member knows, and acknowledges. */
   known(): number;
   /** Takes a checkpoint if one is due. It replaces an earlier one whose upload has not started. */
   afterStep(done: StepDone): Promise<void>;
   /** Whether training halts after this step. It is derived from the announcements, so all members agree. */
-  isHaltAgreed(done: Pick<StepDone, 'revision' | 'acknowledgedPlan'>): boolean;
+  isHaltAgreed(done: Pick<StepDone, 'revision' | 'acknowledgedSyncPoint'>): boolean;
   /** Stores the current state. If this member has stored it or is storing it as a checkpoint, that upload is reused. */
   store(): Promise<Blob>;
 }
@@ -28,9 +28,9 @@ export interface StepDone {
   readonly revision: number;
   readonly step: number;
   /** The index of this member in the generation. */
-  readonly self: number;
-  /** The highest plan that every member has acknowledged. */
-  readonly acknowledgedPlan: number;
+  readonly rank: number;
+  /** The highest sync point that every member has acknowledged. */
+  readonly acknowledgedSyncPoint: number;
   /** The member that stores the state at the epoch's end; null before the epoch's last step. */
   readonly endStoredBy: number | null;
   /** Sums over the epoch so far. */
@@ -38,7 +38,7 @@ export interface StepDone {
 }
 
 export interface CheckpointOptions {
-  readonly link: Pick<CommsLink, 'board' | 'plan' | 'send' | 'observe' | 'fail'>;
+  readonly link: Pick<CommsLink, 'board' | 'syncPoint' | 'send' | 'observe' | 'fail'>;
   readonly stages: Pick<TrainedStages, 'digest' | 'encodedLength'>;
   readonly uploads: Uploads;
   readonly best: Pick<BestEpoch, 'report'>;
@@ -48,38 +48,38 @@ export interface CheckpointOptions {
 
 /** A failed upload fails the link immediately, because there may be no later checkpoint that could report it. */
 export function createCheckpoints({ link, stages, uploads, best, now }: CheckpointOptions): Checkpoints {
-  let lastExecutedPlan = 0;
+  let lastSyncPoint = 0;
   let newest: StateCopy | null = null;
 
   const take = async ({ term, revision, step, sums }: StepDone, isStoring: boolean): Promise<void> => {
     link.board.spendOn('checkpoints');
     const started = now();
-    const fields = { term, revision, step, plan: lastExecutedPlan, sums: { ...sums }, stateDigest: stages.digest() };
+    const fields = { term, revision, step, syncPoint: lastSyncPoint, sums: { ...sums }, stateDigest: stages.digest() };
     if (isStoring) {
       newest?.release();
       newest = await uploads.copy();
     }
     const pauseSeconds = (now() - started) / 1000;
-    link.observe({ kind: 'snapshot', pauseSeconds, bytes: stages.encodedLength() });
+    link.observe({ kind: 'checkpoint', pauseSeconds, bytes: stages.encodedLength() });
     const report = (stored: Blob): void => {
       best.report();
-      link.send({ snapshotTaken: { ...fields, ...stored, pauseSeconds } });
+      link.send({ checkpointTaken: { ...fields, ...stored, pauseSeconds } });
     };
     if (isStoring) newest?.upload().then(report, (thrown: unknown) => link.fail(toThawError(thrown)));
     else report({ digest: '', bytes: 0 });
   };
 
   return {
-    known: () => link.plan()?.number ?? 0,
+    known: () => link.syncPoint()?.number ?? 0,
     async afterStep(done) {
-      const { acknowledgedPlan, endStoredBy, self } = done;
-      const plan = acknowledgedPlan > lastExecutedPlan ? link.plan() : null;
-      lastExecutedPlan = Math.max(lastExecutedPlan, acknowledgedPlan);
-      if (endStoredBy !== null) await take(done, endStoredBy === self);
-      else if (plan && !(plan.halt && plan.number === acknowledgedPlan))
-        await take(done, plan.number === acknowledgedPlan && plan.snapshot?.member === self);
+      const { acknowledgedSyncPoint, endStoredBy, rank } = done;
+      const syncPoint = acknowledgedSyncPoint > lastSyncPoint ? link.syncPoint() : null;
+      lastSyncPoint = Math.max(lastSyncPoint, acknowledgedSyncPoint);
+      if (endStoredBy !== null) await take(done, endStoredBy === rank);
+      else if (syncPoint && !(syncPoint.halt && syncPoint.number === acknowledgedSyncPoint))
+        await take(done, syncPoint.number === acknowledgedSyncPoint && syncPoint.checkpoint?.member === rank);
     },
-    isHaltAgreed: (done) => isHaltAgreed(link.plan(), done),
+    isHaltAgreed: (done) => isHaltAgreed(link.syncPoint(), done),
     async store() {
       const copy = await uploads.copy();
       newest?.release();
@@ -90,10 +90,10 @@ export function createCheckpoints({ link, stages, uploads, best, now }: Checkpoi
 }
 
 function isHaltAgreed(
-  plan: Plan__Output | null,
-  { revision, acknowledgedPlan }: Pick<StepDone, 'revision' | 'acknowledgedPlan'>,
+  syncPoint: SyncPoint__Output | null,
+  { revision, acknowledgedSyncPoint }: Pick<StepDone, 'revision' | 'acknowledgedSyncPoint'>,
 ): boolean {
-  return plan?.halt?.revision === revision && acknowledgedPlan >= plan.number;
+  return syncPoint?.halt?.revision === revision && acknowledgedSyncPoint >= syncPoint.number;
 }
 
 /** Disables checkpoints, for training outside a job. */

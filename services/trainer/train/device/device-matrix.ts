@@ -4,7 +4,7 @@
 import { type Device, type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
 import { type DeviceKernel, deviceKernel } from '../../engine/device/device-kernel.ts';
 import {
-  type HostVectors,
+  type CpuVectors,
   type PaddedLayout,
   type Piece,
   pad,
@@ -32,11 +32,11 @@ export interface DeviceMatrix {
   /** Returns views of each piece. TensorFlow keeps a download in host memory for as long as its tensor. */
   piecesOf(chunks: Chunks): DeviceTensor[];
   /** Downloads a piece and disposes it. */
-  downloadPiece(index: number, piece: DeviceTensor, vectors: HostVectors): void;
-  uploadPiece(index: number, vectors: HostVectors): DeviceTensor;
+  downloadPiece(index: number, piece: DeviceTensor, vectors: CpuVectors): void;
+  uploadPiece(index: number, vectors: CpuVectors): DeviceTensor;
   /** Uploads the pieces that `uploaded` lacks, and disposes those that it has. */
-  upload(vectors: HostVectors, uploaded?: ReadonlyMap<number, DeviceTensor>): Chunks;
-  download(chunks: Chunks, vectors: HostVectors): void;
+  upload(vectors: CpuVectors, uploaded?: ReadonlyMap<number, DeviceTensor>): Chunks;
+  download(chunks: Chunks, vectors: CpuVectors): void;
   /** Runs a kernel on every chunk, and returns the last totals. */
   pass(pass: Pass): DeviceTensor;
   dispose(): void;

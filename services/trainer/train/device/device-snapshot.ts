@@ -6,7 +6,7 @@ import { freeBytes } from '@thaw/common/system/free-bytes.ts';
 import { type Device, type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
 import type { DeviceCache } from '../../engine/device/device-caches.ts';
 import {
-  type HostVectors,
+  type CpuVectors,
   type PaddedLayout,
   type Piece,
   paddedLayout,
@@ -27,7 +27,7 @@ export interface SnapshotTarget {
   /** The encoded state, which lacks the values of the matrices. */
   readonly encoded: Uint8Array<ArrayBuffer>;
   /** For each matrix, the views of `encoded` that receive its values. */
-  readonly vectors: readonly HostVectors[];
+  readonly vectors: readonly CpuVectors[];
 }
 
 /** 64 MiB. Each download first waits for the queued kernels, which can take as long as a step. */
@@ -36,7 +36,7 @@ const pieceRows = 2 ** 16;
 interface Download {
   readonly tensor: DeviceTensor;
   readonly piece: Piece;
-  readonly vectors: HostVectors;
+  readonly vectors: CpuVectors;
 }
 
 export function deviceSnapshots({ device, layout: whole }: DeviceMatrix): DeviceSnapshots {
@@ -48,7 +48,7 @@ export function deviceSnapshots({ device, layout: whole }: DeviceMatrix): Device
         slicing.run(...chunks).map((tensor, index) => ({
           tensor,
           piece: layout.pieces[index] as Piece,
-          vectors: vectors[matrix] as HostVectors,
+          vectors: vectors[matrix] as CpuVectors,
         })),
       );
       const fits = encoded.length <= device.caches.room();
@@ -66,12 +66,12 @@ export function evictableWeights({ caches }: Device, weights: WeightsSnapshot, b
     bytes: () => bytes,
     evict() {
       caches.delete(cache);
-      weights.moveToHost();
+      weights.moveToCpu();
       return true;
     },
   };
   if (bytes <= caches.room()) caches.add(cache);
-  else weights.moveToHost();
+  else weights.moveToCpu();
   return {
     ...weights,
     dispose() {

@@ -3,7 +3,7 @@
 
 import { type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
 import { type DeviceKernel, deviceKernel } from '../../engine/device/device-kernel.ts';
-import { type HostVectors, rowElements } from '../../engine/device/padded-layout.ts';
+import { type CpuVectors, rowElements } from '../../engine/device/padded-layout.ts';
 import { slotNames } from '../state/optimizers.ts';
 import { decodeState, encodeState, type StateSnapshot, type TensorState } from '../state/train-state.ts';
 import type { UpdateRule } from '../state/update-rule.ts';
@@ -35,7 +35,7 @@ export function deviceState(matrix: DeviceMatrix, { model, state, rule }: StepOp
   const names = matrix.layout.entries.map(({ name }) => name);
   const tensors = names.map((name) => state.get(name) as TensorState);
   const joining = joiningKernel(matrix);
-  const matrices = hostVectors(tensors, rule).map((vectors) => matrix.upload(vectors));
+  const matrices = cpuVectors(tensors, rule).map((vectors) => matrix.upload(vectors));
   const [checksums, snapshots] = [deviceChecksums(matrix), deviceSnapshots(matrix)];
   /** Makes a matrix the model's weights, and returns the chunks that replace its own. */
   const adopt = (chunks: Chunks): Chunks => {
@@ -64,13 +64,13 @@ export function deviceState(matrix: DeviceMatrix, { model, state, rule }: StepOp
     },
     checksum: () => checksums.of(matrices),
     snapshot() {
-      const encoded = encodeState(state, new Set(hostVectors(tensors, rule).flat() as Float32Array[]));
+      const encoded = encodeState(state, new Set(cpuVectors(tensors, rule).flat() as Float32Array[]));
       const views = decodeState(encoded, 'a snapshot');
       const targets = names.map((name) => views.get(name) as TensorState);
-      return snapshots.take(matrices, { encoded, vectors: hostVectors(targets, rule) });
+      return snapshots.take(matrices, { encoded, vectors: cpuVectors(targets, rule) });
     },
     download() {
-      for (const [index, values] of hostVectors(tensors, rule).entries())
+      for (const [index, values] of cpuVectors(tensors, rule).entries())
         matrix.download(matrices[index] as Chunks, values);
     },
     dispose: () => disposeAll([joining, checksums, snapshots, ...matrices.flat()]),
@@ -92,7 +92,7 @@ function joiningKernel({ device, layout: { entries, firstRows, chunks } }: Devic
 }
 
 /** All tensors of a stage get their average in the same step. */
-function hostVectors(tensors: readonly TensorState[], { optimizer }: UpdateRule): HostVectors[] {
+function cpuVectors(tensors: readonly TensorState[], { optimizer }: UpdateRule): CpuVectors[] {
   return [
     tensors.map(({ value }) => value),
     ...slotNames(optimizer).map((slot) => tensors.map(({ slots }) => slots.get(slot))),

@@ -14,7 +14,7 @@ import type { Replica } from '../rounds/replica.ts';
 import { snapshotOf, stateDigest, type TensorState, valuesOf } from '../state/train-state.ts';
 import { type Applied, becameNonFinite } from '../state/update-rule.ts';
 import { averagesOf } from '../state/weight-averages.ts';
-import { emptyShard } from '../step/host-step.ts';
+import { emptyShard } from '../step/cpu-step.ts';
 import type { ComputedShard, StepOptions, TrainingStep } from '../step/training-step.ts';
 import { deviceMatrix } from './device-matrix.ts';
 import { type DeviceOptimizer, deviceOptimizer } from './device-optimizer.ts';

@@ -12,9 +12,9 @@ import { singleMemberCollective, singleMemberGeneration } from '../../collective
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import { noCheckpoints } from '../checkpoints/checkpoints.ts';
 import { enterStage, type TensorState, type TrainState } from '../state/train-state.ts';
+import { cpuStep } from '../step/cpu-step.ts';
 import { trainEpoch } from '../step/epoch.ts';
 import type { EpochWork } from '../step/epoch-work.ts';
-import { hostStep } from '../step/host-step.ts';
 import { createStepGradients } from '../step/step-gradients.ts';
 import type { StepOptions } from '../step/training-step.ts';
 
@@ -59,7 +59,7 @@ async function trained({ optimizer, steps, localSteps, emaDecay, onNonFinite = '
     pretrained: new Map(),
     clipNorm: null,
   };
-  const step = hostStep({
+  const step = cpuStep({
     model: { writeWeights },
     program: { layout, gradients },
     rule: { ...rule, emaDecay: emaDecay ?? null, stage: { index: 0, name: 'only' } },
@@ -68,7 +68,7 @@ async function trained({ optimizer, steps, localSteps, emaDecay, onNonFinite = '
     shards,
   } as unknown as StepOptions);
   const [collective, generation] = [singleMemberCollective(), singleMemberGeneration(shards, 'alone')];
-  await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards });
+  await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: 'ab'.repeat(32), shards });
   const stage = { name: 'only', learningRate, warmupSteps: 0, curve: 'constant', localSteps };
   const board = progressBoard(newBoardBuffer());
   const shown: number[] = [];
@@ -89,7 +89,7 @@ async function trained({ optimizer, steps, localSteps, emaDecay, onNonFinite = '
     applied() {},
     generation,
     collective,
-    self: 0,
+    rank: 0,
   } as unknown as EpochWork).finally(() => collective.close());
   return { tensor: state.get('kernel') as TensorState, sums, shown };
 }

@@ -51,7 +51,7 @@ async function openStage(test: TestContext, changes: Fields, { memoryBytes = 2 *
   const { engineClass } = loaded.engine;
   const features = stageFeatures({ ...loaded, context, engineClass, store, counts, board, log: { info() {} } }).open(
     { index: 0, stages },
-    { program, oldTask: null },
+    { program, previousTask: null },
     { checkCanceled: async () => undefined, onFull: () => undefined },
   );
   test.after(() => loaded.model.dispose());

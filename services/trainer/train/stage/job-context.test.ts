@@ -32,13 +32,13 @@ for (const learned of [1, 2, 3]) {
   masks.push(packAnnotations({ ...size, mask: { ...size, classes: new Uint8Array(4).fill(1, 4 - learned) } }));
 }
 const replies = { ...sets, train: { ...sets.train, regions: masks.packed() } };
-const oldGraph = { layers: [{ weights: [{ name: 'old/kernel', shape: [2, 3] }] }] };
+const previousGraph = { layers: [{ weights: [{ name: 'old/kernel', shape: [2, 3] }] }] };
 
 /** Fetches a job whose weights lie in two blobs, the second of which has `more`. Blobs are named by what they hold. */
 async function fetched(context: TestContext, more: Weights, changes: Partial<Welcome__Output> = {}) {
   const cacheDirectory = await temporaryFolder(context);
   await writeFiles(cacheDirectory, { drawn: writeSafetensors(randomWeights(graph)), more: writeSafetensors(more) });
-  const described: Readonly<Record<string, object>> = { job, graph, oldGraph, chat: { ...job, task: 'chat' } };
+  const described: Readonly<Record<string, object>> = { job, graph, previousGraph, chat: { ...job, task: 'chat' } };
   const manifests: Readonly<Record<string, DataManifest['sets']>> = { manifest: sets, replies };
   const link = {
     fetch: async (name: string) =>
@@ -49,7 +49,7 @@ async function fetched(context: TestContext, more: Weights, changes: Partial<Wel
   } as unknown as CommsLink;
   const welcome = {
     ...{ jobDigest: 'job', graphDigest: 'graph', manifestDigest: 'manifest', weightsDigests: ['drawn', 'more'] },
-    ...{ oldGraphDigest: '', dataRoot: '/data', sharedFolder: '', stageGpuBytes: [], ...changes },
+    ...{ previousGraphDigest: '', dataRoot: '/data', sharedFolder: '', stageGpuBytes: [], ...changes },
   } as Welcome__Output;
   return fetchJob(link, welcome, { log: { warn: () => undefined }, cacheDirectory });
 }
@@ -69,7 +69,7 @@ test('a job has no previous-task model or shared folder unless the welcome names
 });
 
 test('the weights of the old classifier have to be there too', async (context) => {
-  await assert.rejects(fetched(context, new Map(), { oldGraphDigest: 'oldGraph' }), {
+  await assert.rejects(fetched(context, new Map(), { previousGraphDigest: 'previousGraph' }), {
     code: 'ModelInvalid',
     message: 'old/kernel: found shape none; expected 2x3',
   });

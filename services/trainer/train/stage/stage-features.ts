@@ -60,7 +60,7 @@ export interface StageFeatures {
   /** Whether batches are the samples' bytes instead of features. */
   readonly takesSamples: boolean;
   /** Features for the program that measures the previous task; null without retention. */
-  readonly oldTask: FeatureSource | null;
+  readonly previousTask: FeatureSource | null;
   /** Reads samples as the source does, for micro-batches that are mixed at the input. */
   readonly loadBlock: LoadBlock;
   /** Frees the programs; cached rows remain in the store. */
@@ -82,7 +82,7 @@ export interface StagePosition {
 export interface StagePrograms {
   readonly program: StageProgram;
   /** Measures the previous task; null without retention. */
-  readonly oldTask: StageProgram | null;
+  readonly previousTask: StageProgram | null;
 }
 
 export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
@@ -124,7 +124,7 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
   };
 
   return {
-    open({ index, stages }, { program, oldTask }, callbacks) {
+    open({ index, stages }, { program, previousTask }, callbacks) {
       // Until blocks are ranked, assume that a stage trains all of them, so no speculative boundary is cached.
       const cuts = stageCuts(
         graph,
@@ -138,7 +138,8 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
         ...(finer ? [finer] : []),
       ];
       const levels = levelsAt(graph, distinct(candidateBoundaries));
-      const [previousTaskLevel] = oldTask && context.oldGraph ? levelsAt(context.oldGraph, [oldTask.partition]) : [];
+      const [previousTaskLevel] =
+        previousTask && context.previousGraph ? levelsAt(context.previousGraph, [previousTask.partition]) : [];
       const toCome = [...upcomingBoundaries(cuts, index), ...otherJobBoundaries];
       const level = levels.find(({ partition }) => sameBoundary(partition, program.partition))?.level ?? null;
       const onChoice = (choice: FeatureChoice): void => options.log.info({ level: choice.level }, choiceText(choice));
@@ -177,17 +178,17 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
           routes: [{ from: null, passes: [], start: one.startFeatures }],
           inputLevel: null,
         });
-      const onHost = windows ? featuresOfWindows(source, windows) : source;
+      const onCpu = windows ? featuresOfWindows(source, windows) : source;
       const { device } = model;
       const shape = [windowsOfSample(graph), program.partition.boundaryFloats] as const;
       const countHits = (samples: number): void => addMemoryHits(options.counts, level as Level, samples * shape[0]);
-      const resident = device && level && residentFeatures(onHost, { device, shape, countHits });
+      const resident = device && level && residentFeatures(onCpu, { device, shape, countHits });
       const takesSamples = Boolean(device) && !level && !windows;
       const sampleOptions = { ...options, program, loadRows, blockSize, rowBytes: reader.rowBytes };
       return {
-        source: takesSamples ? sampleBatches(source, sampleOptions) : (resident ?? onHost),
+        source: takesSamples ? sampleBatches(source, sampleOptions) : (resident ?? onCpu),
         takesSamples,
-        oldTask: oldTask && previousTaskSource(oldTask),
+        previousTask: previousTask && previousTaskSource(previousTask),
         loadBlock,
         dispose: () => disposeAll([opened, buckets, resident]),
       };

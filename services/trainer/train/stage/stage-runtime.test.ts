@@ -109,7 +109,7 @@ function apply(runtime: StageRuntime, gradient: number, { step = 1, rate = 1 } =
   const { layout, statistics } = runtime;
   const sums = new Int32Array(layout.length).fill(gradient);
   const exponents = new Int32Array(layout.entries.length);
-  const totals = { count: 1, weight: 1, loss: 0, nonFinite: [], acknowledgedPlan: 0 };
+  const totals = { count: 1, weight: 1, loss: 0, nonFinite: [], acknowledgedSyncPoint: 0 };
   const moments = new Float32Array(statistics.moved.length).fill(2);
   const measured = { seconds: { announce: 0, reduce: 0 }, bytes: { sent: 0, received: 0 } };
   const said = measure(runtime, moments, 1);
@@ -286,7 +286,7 @@ for (const { order, later } of [
       return runtime.layout.entries.map(({ name }) => name).filter((name) => name.startsWith('backbone/'));
     };
     assert.deepEqual(await work(0), []);
-    stages.rank(order);
+    stages.setBlockOrder(order);
     const first = takeCounts(counts);
     assert.deepEqual([[...first.computed], first.decoded], [[['pixels', 6]], 6]);
     for (const index of [1, 2]) {
@@ -392,7 +392,7 @@ test('the open stage stays open, unless its optimizer is reset', async () => {
   assert.deepEqual(model.readWeights([bias]), before, 'no momentum is left');
 });
 
-function handOver(from: Stages, to: Stages): void {
+function transfer(from: Stages, to: Stages): void {
   const part = new Int32Array(from.encodedLength());
   for (const _ of writeParts(from.current(), part)) assert.equal([...readParts(to.takeOver, part)].length, 1);
   to.arrived();
@@ -408,7 +408,7 @@ for (const [sent, open] of [
     apply(sender.stages.enter(sent, entering), 1);
     const runtime = taker.stages.enter(open, entering);
     apply(runtime, 2);
-    handOver(sender.stages, taker.stages);
+    transfer(sender.stages, taker.stages);
     const [found, expected] = [taker, sender].map(({ stages, model }) => [
       stages.digest(),
       model.readWeights([...source.keys()]),
@@ -422,7 +422,7 @@ test('a state that fits the open stage does not keep what an earlier stage has t
   const [sender, taker] = [await theStages(), await theStages()];
   sender.stages.enter(0, entering);
   for (const index of [1, 0]) apply(taker.stages.enter(index, entering), 1);
-  handOver(sender.stages, taker.stages);
+  transfer(sender.stages, taker.stages);
   assert.equal(taker.stages.digest(), sender.stages.digest());
 });
 

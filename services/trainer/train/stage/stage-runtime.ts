@@ -2,14 +2,14 @@
 // to both the state and the engine, and checks that frozen tensors are unchanged.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { probeBiasRate } from '@thaw/common/job/linear-probe.ts';
+import { linearProbeBiasRate } from '@thaw/common/job/linear-probe.ts';
 import type { WeightRole } from '@thaw/common/layers/layer.ts';
 import { boundaryGrids, type Grid, inputGrids } from '@thaw/common/model/grid.ts';
 import { type StageStatistics, stageStatistics, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
 import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
 import { withRanked } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { probeWeights, standardizationOf } from '@thaw/common/model/standardization.ts';
+import { linearProbeWeights, standardizationOf } from '@thaw/common/model/standardization.ts';
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
@@ -26,7 +26,7 @@ import { deviceStep } from '../device/device-step.ts';
 import { sameBytes } from '../probe/determinism.ts';
 import { updateRunningStatistics } from '../state/batch-statistics.ts';
 import { flipBit } from '../state/flipped-bit.ts';
-import { outlinedState } from '../state/state-parts.ts';
+import { allocateState } from '../state/state-parts.ts';
 import {
   decodeState,
   encodedLength,
@@ -40,7 +40,7 @@ import {
 } from '../state/train-state.ts';
 import type { UpdateRule } from '../state/update-rule.ts';
 import { settleAverages } from '../state/weight-averages.ts';
-import { hostStep } from '../step/host-step.ts';
+import { cpuStep } from '../step/cpu-step.ts';
 import type { TrainingStep } from '../step/training-step.ts';
 import type { BatchSource } from './batch-source.ts';
 import { type OpenedWeights, snapshotEvaluated, withEvaluated } from './evaluated-weights.ts';
@@ -54,7 +54,7 @@ export interface StageRuntime extends TrainingStage {
   readonly program: StageProgram;
   readonly features: BatchSource;
   /** Evaluates the previous task; null without retention. */
-  readonly oldTask: PreviousTaskProgram | null;
+  readonly previousTask: PreviousTaskProgram | null;
   readonly loadBlock: LoadBlock;
   /** Whether batches are the samples' bytes: on a device, in a stage without frozen layers. */
   readonly takesSamples: boolean;
@@ -117,7 +117,7 @@ export function createStages(options: StagesOptions): Stages {
   const close = (): void => {
     current?.step.release();
     current?.runtime.program.dispose();
-    current?.runtime.oldTask?.program.dispose();
+    current?.runtime.previousTask?.program.dispose();
     current?.features.dispose();
     current = null;
   };
@@ -140,12 +140,14 @@ export function createStages(options: StagesOptions): Stages {
     );
     const onFull = (fit: StoreFit): void => options.log.warn({ stage: stage.name, ...fit }, fitText(fit));
     const changing = [...trainable, ...statisticsNames(statistics.moved)];
-    const oldTask = context.oldGraph ? openPreviousTask(options, context.oldGraph, { stage, changing }) : null;
-    const features = options.features.open({ index, stages }, { program, oldTask }, { checkCanceled, onFull });
+    const previousTask = context.previousGraph
+      ? openPreviousTask(options, context.previousGraph, { stage, changing })
+      : null;
+    const features = options.features.open({ index, stages }, { program, previousTask }, { checkCanceled, onFull });
     const changed = (): void => {
       changes += 1;
     };
-    const parts = { context, model, index, stage, statistics, program, oldTask, features, state, changed };
+    const parts = { context, model, index, stage, statistics, program, previousTask, features, state, changed };
     const step = openStep(parts);
     const runtime = stageRuntime(parts, step);
     current = { index, runtime, step, features };
@@ -178,7 +180,7 @@ export function createStages(options: StagesOptions): Stages {
   };
 
   return {
-    rank(order) {
+    setBlockOrder(order) {
       if (order.length > 0) stages = context.job.stages.map((stage) => withRanked(stage, order));
     },
     enter(index, { resetOptimizer, revision: forRevision }) {
@@ -206,9 +208,9 @@ export function createStages(options: StagesOptions): Stages {
       if (state.size > 0) replaceState(new Map());
     },
     current: synced,
-    takeOver(outline) {
+    takeOver(structure) {
       current?.step.release();
-      const incoming = outlinedState(outline, state);
+      const incoming = allocateState(structure, state);
       const isOpenFor = (trainState: TrainState): boolean => current !== null && isEnteredAt(trainState, current.index);
       // If the open stage matches the incoming state, it stays open and only the values change.
       if (isOpenFor(incoming) && isOpenFor(state)) for (const [name, tensor] of incoming) state.set(name, tensor);
@@ -236,7 +238,7 @@ export function createStages(options: StagesOptions): Stages {
 /** This check runs in every epoch: reading back and comparing the 260 tensors of a MobileNetV2 takes 5 to 20 ms. */
 function assertFrozenIntact({ context, model }: StagesOptions, state: TrainState, stage: StageRuntime | null): true {
   const changing = new Set(stage ? changingNames(stage) : []);
-  const layers = [...model.graph.layers, ...(context.oldGraph?.layers ?? [])];
+  const layers = [...model.graph.layers, ...(context.previousGraph?.layers ?? [])];
   const names = new Set(layers.flatMap(({ weights }) => weights.map(({ name }) => name)));
   for (const name of [...names].filter((one) => !changing.has(one))) {
     const found = model.readWeights([name]).get(name) as Tensor;
@@ -262,7 +264,7 @@ interface RuntimeParts {
   readonly stage: ResolvedStage;
   readonly statistics: StageStatistics;
   readonly program: StageProgram;
-  readonly oldTask: StageProgram | null;
+  readonly previousTask: StageProgram | null;
   readonly features: StageFeatures;
   readonly state: TrainState;
   /** Called at every update of the state. */
@@ -270,7 +272,7 @@ interface RuntimeParts {
 }
 
 function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
-  const { context, model, stage, statistics, program, oldTask, features, state, changed } = parts;
+  const { context, model, stage, statistics, program, previousTask, features, state, changed } = parts;
   const { layout } = program;
   const hasLocalSteps = localStepsOf(stage) > 1;
   const steps = stepsPerEpoch(
@@ -284,7 +286,8 @@ function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
     program,
     layout,
     features: features.source,
-    oldTask: oldTask && features.oldTask ? { program: oldTask, features: features.oldTask } : null,
+    previousTask:
+      previousTask && features.previousTask ? { program: previousTask, features: features.previousTask } : null,
     loadBlock: features.loadBlock,
     takesSamples: features.takesSamples,
     grids: { input: inputGrids(context.graph), boundary: boundaryGrids(context.graph, program.partition.boundary) },
@@ -328,7 +331,7 @@ function openStep({ context, model, index, stage, statistics, program, state }: 
     statistics: { layout: statistics.moved, samplesMax: shards * microBatch, contributionsMax: shards },
   };
   const { device } = model;
-  return device ? deviceStep({ ...options, device, microBatch, bits: sumBitsOf(context) }) : hostStep(options);
+  return device ? deviceStep({ ...options, device, microBatch, bits: sumBitsOf(context) }) : cpuStep(options);
 }
 
 function updateRuleOf(
@@ -342,12 +345,14 @@ function updateRuleOf(
   const blocks = blocksOf(graph).reverse();
   const distance = (path: string): number => 1 + blocks.findIndex(({ layers }) => layers.includes(path));
   const entries = layout.entries.map(({ name }) => specs.get(name));
-  const probeWidth = standardizationOf(graph)?.outputShape.at(-1) ?? 1;
-  const [, probeBias] = index === 0 ? probeWeights(graph) : [];
+  const featureWidth = standardizationOf(graph)?.outputShape.at(-1) ?? 1;
+  const [, linearProbeBias] = index === 0 ? linearProbeWeights(graph) : [];
   return {
     optimizer: stage.optimizer,
     rateFactors: entries.map((entry) =>
-      entry?.spec.name === probeBias ? probeBiasRate(probeWidth) : stage.layerDecay ** distance(entry?.path ?? ''),
+      entry?.spec.name === linearProbeBias
+        ? linearProbeBiasRate(featureWidth)
+        : stage.layerDecay ** distance(entry?.path ?? ''),
     ),
     roles: entries.map((entry) => entry?.spec.role as WeightRole),
     l2: job.train.l2,
@@ -370,7 +375,7 @@ function sourceValues(source: Weights, names: readonly string[]): Weights {
 }
 
 /** The program and the features with which the previous task is evaluated. */
-export function previousTaskOf({ oldTask }: StageRuntime): PreviousTaskProgram {
-  invariant(oldTask !== null, 'only a job with retention evaluates the previous task');
-  return oldTask;
+export function previousTaskOf({ previousTask }: StageRuntime): PreviousTaskProgram {
+  invariant(previousTask !== null, 'only a job with retention evaluates the previous task');
+  return previousTask;
 }

@@ -32,14 +32,14 @@ export interface TransferableState {
   /** The state with its current values. The caller must not change it. */
   current(): TrainState;
   /** Replaces the state with one of the outlined structure, and returns it to be filled. */
-  takeOver(outline: Uint8Array): TrainState;
+  takeOver(structure: Uint8Array): TrainState;
   /** Called when the state from takeOver() is filled. */
   arrived(): void;
 }
 
 export interface TrainedStages<Stage extends TrainingStage = TrainingStage> extends TransferableState {
   /** Sets the order that `ranked(n)` selects from: all block names in unfreezing order. An empty list is ignored. */
-  rank(order: readonly string[]): void;
+  setBlockOrder(order: readonly string[]): void;
   /** Opens a stage, or reuses the open one. A directive newer than `revision` cancels its feature extraction. */
   enter(index: number, options: { readonly resetOptimizer: boolean; readonly revision: number }): Stage;
   /** Replaces the state with an encoded one, whose bytes training then modifies in place. `what` names it in errors. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { outlinedState, partLayout, readParts, writeParts } from './state-parts.ts';
+import { allocateState, partLayout, readParts, writeParts } from './state-parts.ts';
 import type { TensorState, TrainState } from './train-state.ts';
 
 /** Floats with the bits of these integers. */
@@ -22,8 +22,8 @@ const state: TrainState = new Map<string, TensorState>([
 function transferred(words: number, before: TrainState = new Map()) {
   const part = new Int32Array(words);
   let received: TrainState = new Map();
-  const receiver = readParts((outline) => {
-    received = outlinedState(outline, before);
+  const receiver = readParts((structure) => {
+    received = allocateState(structure, before);
     return received;
   }, part);
   let parts = 0;

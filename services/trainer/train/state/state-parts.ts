@@ -4,11 +4,11 @@
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { type TensorLayout, tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
-import type { HandOver__Output } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
+import type { StateTransfer__Output } from '@thaw/proto/gen/thaw/v1/StateTransfer.ts';
 import type { TensorState, TrainState } from './train-state.ts';
 
 /** A tensor's state without its values. `averagedIn` is the stage of its moving average, or null. */
-type Outline = readonly [
+type StateStructure = readonly [
   name: string,
   shape: readonly number[],
   slots: readonly string[],
@@ -17,16 +17,16 @@ type Outline = readonly [
 ];
 
 /** Encodes a state's outline. It is smaller than the state file's header, and only the same Thaw version reads it. */
-function outlineOf(state: TrainState): Uint8Array {
-  const tensors = Array.from(state, ([name, { shape, slots, updates, average }]): Outline => {
+function structureOf(state: TrainState): Uint8Array {
+  const tensors = Array.from(state, ([name, { shape, slots, updates, average }]): StateStructure => {
     return [name, shape, [...slots.keys()], updates, average?.stage ?? null];
   });
   return new TextEncoder().encode(JSON.stringify(tensors));
 }
 
 /** Allocates a state from its outline, to be filled later. Reuses the vectors of `before` where sizes match. */
-export function outlinedState(outline: Uint8Array, before: TrainState): TrainState {
-  const tensors = JSON.parse(new TextDecoder().decode(outline)) as readonly Outline[];
+export function allocateState(structure: Uint8Array, before: TrainState): TrainState {
+  const tensors = JSON.parse(new TextDecoder().decode(structure)) as readonly StateStructure[];
   return new Map(
     tensors.map(([name, shape, slots, updates, stage]): [string, TensorState] => {
       const length = shape.reduce((product, size) => product * size, 1);
@@ -57,24 +57,24 @@ const headerWords = 2;
 const bytesPerWord = Int32Array.BYTES_PER_ELEMENT;
 
 /** The layout of each part, as the collective takes it: one vector of 32-bit words. */
-export function partLayout({ bytes, partBytes }: Pick<HandOver__Output, 'bytes' | 'partBytes'>): TensorLayout {
+export function partLayout({ bytes, partBytes }: Pick<StateTransfer__Output, 'bytes' | 'partBytes'>): TensorLayout {
   const length = headerWords + Math.ceil(Math.min(bytes, partBytes) / bytesPerWord);
   return tensorLayout([{ name: 'state', shape: [length] }]);
 }
 
 /** Writes the parts of a state into `part`, and pauses after each so that the caller can send it. */
 export function* writeParts(state: TrainState, part: Int32Array): Generator<void> {
-  const outline = outlineOf(state);
-  part[0] = outline.length;
-  outlineIn(part).set(outline);
+  const structure = structureOf(state);
+  part[0] = structure.length;
+  structureIn(part).set(structure);
   yield* eachPiece(vectorsOf(state), part, (vector, words) => words.set(vector));
   yield;
 }
 
 /** Reads parts from `part` into the state that `allocate` returns, and pauses whenever the caller has to receive one. */
-export function* readParts(allocate: (outline: Uint8Array) => TrainState, part: Int32Array): Generator<void> {
+export function* readParts(allocate: (structure: Uint8Array) => TrainState, part: Int32Array): Generator<void> {
   yield;
-  const state = allocate(outlineIn(part).slice());
+  const state = allocate(structureIn(part).slice());
   yield* eachPiece(vectorsOf(state), part, (vector, words) => vector.set(words));
 }
 
@@ -84,7 +84,7 @@ function* eachPiece(
   part: Int32Array,
   copy: (vector: Int32Array, words: Int32Array) => void,
 ): Generator<void> {
-  let at = headerWords + Math.ceil(outlineIn(part).length / bytesPerWord);
+  let at = headerWords + Math.ceil(structureIn(part).length / bytesPerWord);
   for (const vector of vectors) {
     for (let start = 0; start < vector.length; ) {
       if (at === part.length) {
@@ -99,7 +99,7 @@ function* eachPiece(
   }
 }
 
-function outlineIn(part: Int32Array): Uint8Array {
+function structureIn(part: Int32Array): Uint8Array {
   const [bytes = 0] = part;
   const room = part.byteLength - headerWords * bytesPerWord;
   invariant(bytes <= room, `the outline of the state takes ${bytes} bytes; a part has ${room}`);

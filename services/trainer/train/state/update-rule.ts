@@ -73,12 +73,12 @@ export function applyUpdate(
   const { gradientNorm, penalty } = measure(tensors);
   const factor = clipFactor(rule, gradientNorm);
   for (const [index, tensor] of tensors.entries()) {
-    const { held, name } = tensor;
-    held.updates += 1;
+    const { current, name } = tensor;
+    current.updates += 1;
     const nonFinite = updateTensor(rule.optimizer, {
-      value: held.value,
-      slots: held.slots,
-      update: held.updates,
+      value: current.value,
+      slots: current.slots,
+      update: current.updates,
       learningRate: learningRate * (rule.rateFactors[index] as number),
       decay: rule.roles[index] === 'kernel' ? decayOf(rule.optimizer) : 0,
       squareFactor: rule.squareFactor,
@@ -89,7 +89,7 @@ export function applyUpdate(
     });
     // Optimizer slots are checked too, because an infinite slot would silently stop its tensor from training.
     if (nonFinite !== null) throw becameNonFinite(name, nonFinite, options);
-    if (rule.emaDecay !== null) updateAverage(held, { stage: rule.stage.index, decay: rule.emaDecay });
+    if (rule.emaDecay !== null) updateAverage(current, { stage: rule.stage.index, decay: rule.emaDecay });
   }
   return { learningRate, gradientNorm, penalty };
 }
@@ -103,7 +103,7 @@ function clipFactor({ clipNorm }: UpdateRule, gradientNorm: number): number | nu
 interface Trained {
   readonly name: string;
   /** The tensor's values and optimizer slots in the training state. */
-  readonly held: TensorState;
+  readonly current: TensorState;
   /** Sums of this tensor's gradient: all-reduced integers, or a shard's floats. */
   readonly sums: Int32Array | Float32Array;
   /** The dequantization factor. The mean gradient is sums x scale / weight. */
@@ -120,11 +120,11 @@ function tensorOf(
   { name, offset, length }: LayoutEntry,
   { index, rule, reduced }: { index: number; rule: UpdateRule; reduced: Gradient },
 ): Trained {
-  const held = state.get(name);
-  invariant(held !== undefined, `${name} is trained but not in the state`);
+  const current = state.get(name);
+  invariant(current !== undefined, `${name} is trained but not in the state`);
   return {
     name,
-    held,
+    current,
     sums: ('sums' in reduced ? reduced.sums : reduced.gradient).subarray(offset, offset + length),
     scale: 'sums' in reduced ? 2 ** -(reduced.exponents[index] as number) : 1,
     weight: reduced.weight,
@@ -145,7 +145,7 @@ function measure(tensors: readonly Trained[]): Omit<Applied, 'learningRate'> {
   for (const tensor of tensors) {
     let tensorPenalty = 0;
     for (const range of blocksOf(tensor.sums.length)) {
-      if (isPenalized(tensor)) value.set(tensor.held.value.subarray(range.start, range.end));
+      if (isPenalized(tensor)) value.set(tensor.current.value.subarray(range.start, range.end));
       tensorPenalty = readGradient(tensor, range, tensorPenalty);
       squares = kernels.addSquares(bytesIn(range), squares);
     }

@@ -57,7 +57,7 @@ function adapting(values: Values, { views = 1, check = (_revision: number): void
   const work = {
     directive: { stage: 1, epoch: 2, firstStep: 7 },
     generation: { shardOwners: shards.map(() => 0) },
-    ...{ self: 0, revision: 9 },
+    ...{ rank: 0, revision: 9 },
     context: {
       job: { task: 'imageClassification', train: { seed: 3 }, data: { views, augment: [] } },
       manifest: { sets: { train: { ids: all.map((_, i) => `sample ${i}`) } } },

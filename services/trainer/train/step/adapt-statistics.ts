@@ -14,7 +14,7 @@ import type { EngineModel, MomentsProgram } from '../../engine/engine.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import { trainRefs } from '../stage/train-refs.ts';
 import { invalidStatistics, pooledMoments, type StatisticsRule, shardStatistics } from '../state/batch-statistics.ts';
-import { hostedShards } from './epoch-work.ts';
+import { ownedShards } from './epoch-work.ts';
 import type { MeasureWork } from './feature-statistics.ts';
 
 export interface AdaptWork extends MeasureWork {
@@ -30,7 +30,7 @@ export async function adaptStatistics(work: AdaptWork): Promise<Float64Array> {
   const { adapted } = runtime.statistics;
   const rule = adaptRule(context, adapted);
   const program = model.momentsProgram({ statistics: adapted, blockSize });
-  const shards = hostedShards(work);
+  const shards = ownedShards(work);
   const step = directive.firstStep - 1;
   const blocks = shards.map((shard) => shardBlocks(work, shard));
   link.board.enter('features', blocks.flat(2).length);
@@ -44,7 +44,9 @@ export async function adaptStatistics(work: AdaptWork): Promise<Float64Array> {
     program.dispose();
   }
   link.board.enter('exchange');
-  const result = await link.interruptible(collective.exchange({ step, acknowledgedPlan: 0, shards: contributions }));
+  const result = await link.interruptible(
+    collective.exchange({ step, acknowledgedSyncPoint: 0, shards: contributions }),
+  );
   const where = `stage "${runtime.stage.name}", adapting batch normalization`;
   const data = { stage: directive.stage, step: directive.firstStep };
   if (result.count === 0) throw new ThawError('TooManyBadSamples', `${where}: no sample could be read`, { data });

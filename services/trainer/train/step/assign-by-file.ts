@@ -36,9 +36,9 @@ export function assignByFile(
 function firstWithRoom(file: number, members: readonly number[], capacityLeft: readonly number[]): number {
   let [first, highest] = [0, -1];
   for (const [member, hash] of members.entries()) {
-    const rank = mixed(mixed(file) ^ hash);
-    if ((capacityLeft[member] as number) <= 0 || rank <= highest) continue;
-    [first, highest] = [member, rank];
+    const score = mixed(mixed(file) ^ hash);
+    if ((capacityLeft[member] as number) <= 0 || score <= highest) continue;
+    [first, highest] = [member, score];
   }
   return first;
 }

@@ -12,9 +12,9 @@ function tested(token: number, badSamples = 0): Tested {
 }
 
 /** What a new trainer reports where the test would find `found`. */
-function reported(cacheDirectory: string, found: Tested, { weights = 'a', self = 0 } = {}): Promise<Tested> {
+function reported(cacheDirectory: string, found: Tested, { weights = 'a', rank = 0 } = {}): Promise<Tested> {
   const findings = new DigestCache({ cacheDirectory, name: 'probe' });
-  return baselineCache({ cacheDirectory, findings, ofJob: { weights } })({ self }, async () => found);
+  return baselineCache({ cacheDirectory, findings, ofJob: { weights } })({ rank }, async () => found);
 }
 
 test('the next trainer reuses a baseline evaluation, unless the job or its share differs', async (context) => {
@@ -22,7 +22,7 @@ test('the next trainer reuses a baseline evaluation, unless the job or its share
   assert.deepEqual(await reported(cache, tested(1)), tested(1));
   assert.deepEqual(await reported(cache, tested(2)), tested(1));
   assert.deepEqual(await reported(cache, tested(3), { weights: 'b' }), tested(3));
-  assert.deepEqual(await reported(cache, tested(4), { self: 1 }), tested(4));
+  assert.deepEqual(await reported(cache, tested(4), { rank: 1 }), tested(4));
 });
 
 test('an evaluation is repeated if it had bad samples or its file is corrupt', async (context) => {

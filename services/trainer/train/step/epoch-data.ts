@@ -8,7 +8,7 @@ import type { JobContext } from '../stage/job-context.ts';
 import type { StageRuntime } from '../stage/stage-runtime.ts';
 import { rowsNewIn, trainRefs } from '../stage/train-refs.ts';
 import { epochBatches } from './epoch-batches.ts';
-import { type Assignment, type EpochData, hostedShards } from './epoch-work.ts';
+import { type Assignment, type EpochData, ownedShards } from './epoch-work.ts';
 import { inViews } from './evaluation.ts';
 
 export interface FillWork extends Assignment {
@@ -23,7 +23,7 @@ export function epochData(work: FillWork): EpochData {
 /** Computes the features that the stage will read and the cache lacks, up to the cache's budget. */
 export async function fillFeatures(work: FillWork): Promise<void> {
   const { context, directive, runtime } = work;
-  const batches = epochBatches(work, hostedShards(work));
+  const batches = epochBatches(work, ownedShards(work));
   const read: number[] = [];
   for (let step = directive.firstStep; step <= directive.lastStep; step++) {
     for (const { index } of batches.cached(step)) read.push(index);
@@ -38,10 +38,10 @@ export async function fillFeatures(work: FillWork): Promise<void> {
 }
 
 /** The samples of a split that this member will evaluate, unless the membership changes first. */
-function evaluatedRefs({ context, generation, self }: FillWork, set: 'validation' | 'test'): SampleRef[] {
+function evaluatedRefs({ context, generation, rank }: FillWork, set: 'validation' | 'test'): SampleRef[] {
   const [samples, blockSize] = [context.manifest.sets[set].ids.length, blockSizeOf(context.graph)];
   const parts = evaluationParts(samples, blockSize, evaluationPartCount(samples, blockSize, context.job));
-  const owned = partsOwnedBy(self, assignParts(parts.length, generation.members.length), parts);
+  const owned = partsOwnedBy(rank, assignParts(parts.length, generation.members.length), parts);
   return [...owned.values()].flat().map((index) => ({ set, index, view: 0 }));
 }
 

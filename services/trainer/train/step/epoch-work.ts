@@ -14,7 +14,7 @@ import type { StepGradients } from './step-gradients.ts';
 export interface Membership {
   readonly generation: Generation;
   /** This member's index in the generation. */
-  readonly self: number;
+  readonly rank: number;
   /** The revision of the directive. */
   readonly revision: number;
 }
@@ -24,8 +24,8 @@ export interface Assignment extends Membership {
   readonly directive: Train__Output;
 }
 
-export function hostedShards({ generation, self }: Pick<Membership, 'generation' | 'self'>): number[] {
-  return [...generation.shardOwners.keys()].filter((shard) => generation.shardOwners[shard] === self);
+export function ownedShards({ generation, rank }: Pick<Membership, 'generation' | 'rank'>): number[] {
+  return [...generation.shardOwners.keys()].filter((shard) => generation.shardOwners[shard] === rank);
 }
 
 export interface EpochData {
@@ -54,7 +54,7 @@ export interface EpochWork extends Assignment {
 /** A round that has been all-reduced and applied. All fields but `samples` and the bytes are equal on every member. */
 export interface RoundOutcome {
   readonly round: Round;
-  readonly reduced: Pick<StepResult, 'count' | 'loss' | 'bytes' | 'acknowledgedPlan'>;
+  readonly reduced: Pick<StepResult, 'count' | 'loss' | 'bytes' | 'acknowledgedSyncPoint'>;
   /** The round's metric sums by name, such as the number of correct predictions. Null if its sums must not count. */
   readonly metrics: Readonly<Record<string, number>> | null;
   /** The learning rate of the last step. */

@@ -10,8 +10,8 @@ import { anEpoch, haltingPlan, microBatch, noGradients, perEpoch, seed, shards }
 test('an epoch resumed after any step uses the same samples and reaches the same sums', async () => {
   const whole = anEpoch();
   const { appliedStep, sums } = await whole.trained;
-  for (const { step, sums: soFar } of whole.done) {
-    const rest = anEpoch({ steps: [step + 1, perEpoch], soFar: soFar as EpochSums__Output });
+  for (const { step, sums: priorSums } of whole.done) {
+    const rest = anEpoch({ steps: [step + 1, perEpoch], priorSums: priorSums as EpochSums__Output });
     const found = await rest.trained;
     assert.deepEqual([found.appliedStep, found.sums], [appliedStep, sums]);
     const taken = shards.length * (perEpoch - step);
@@ -27,8 +27,8 @@ test('an epoch ends after the step whose announcements agree to halt, and the re
   const { trained, seen, done } = anEpoch({ plan: (step) => (step < 2 ? 0 : haltingPlan) });
   assert.equal((await trained).appliedStep, 2);
   assert.deepEqual(seen.applied, [1, 2]);
-  const soFar = done.at(-1)?.sums as EpochSums__Output;
-  const { appliedStep, sums } = await anEpoch({ steps: [3, perEpoch], soFar }).trained;
+  const priorSums = done.at(-1)?.sums as EpochSums__Output;
+  const { appliedStep, sums } = await anEpoch({ steps: [3, perEpoch], priorSums }).trained;
   assert.deepEqual([appliedStep, sums.count], [perEpoch, 19]);
 });
 
@@ -39,10 +39,10 @@ test('gradients precomputed during a membership change are reused', async () => 
   assert.equal(appliedStep, 1);
   await computeNext();
   assert.deepEqual([halted.seen.batches.length, halted.contributed.length], [2 * shards.length, 1]);
-  const soFar = halted.done.at(-1)?.sums as EpochSums__Output;
-  const rest = anEpoch({ gradients, steps: [2, perEpoch], soFar });
+  const priorSums = halted.done.at(-1)?.sums as EpochSums__Output;
+  const rest = anEpoch({ gradients, steps: [2, perEpoch], priorSums });
   assert.equal((await rest.trained).sums.count, 19);
-  const undisturbed = anEpoch({ steps: [2, perEpoch], soFar });
+  const undisturbed = anEpoch({ steps: [2, perEpoch], priorSums });
   await undisturbed.trained;
   assert.deepEqual(rest.contributed, undisturbed.contributed);
   assert.deepEqual(rest.seen.batches, undisturbed.seen.batches.slice(shards.length));
@@ -53,7 +53,7 @@ test('each step reports the acknowledged plan, and the last one also the member 
   const { trained, done } = anEpoch({ plan: (step) => (step < 2 ? 0 : 4) });
   await trained;
   assert.deepEqual(
-    done.map(({ step, acknowledgedPlan, endStoredBy }) => [step, acknowledgedPlan, endStoredBy]),
+    done.map(({ step, acknowledgedSyncPoint, endStoredBy }) => [step, acknowledgedSyncPoint, endStoredBy]),
     [
       [1, 0, null],
       [2, 4, null],

@@ -27,24 +27,24 @@ export interface EpochResult {
 }
 
 export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
-  const { directive, runtime, checkpoints, term, revision, self } = work;
+  const { directive, runtime, checkpoints, term, revision, rank } = work;
   const localSteps = localStepsOf(runtime.stage);
   const epoch = await startEpoch(work);
-  let sums = directive.soFar ?? noSums;
+  let sums = directive.priorSums ?? noSums;
   let appliedStep = directive.firstStep - 1;
   let reducedBytes = 0;
   for (const round of roundsOf(directive, localSteps)) {
     const observer = roundObserver(epoch, round);
     const outcome = await (localSteps === 1 ? trainStep(epoch, round) : trainRound(epoch, round, observer));
-    const { acknowledgedPlan, bytes } = outcome.reduced;
+    const { acknowledgedSyncPoint, bytes } = outcome.reduced;
     sums = addRound(work, sums, outcome);
     appliedStep = round.last;
     reducedBytes += bytes.sent + bytes.received;
     work.applied(appliedStep, sums);
     observer.finished(outcome, epoch.clock.lap());
-    const endStoredBy = appliedStep === directive.lastStep ? directive.snapshotMember : null;
-    await checkpoints.afterStep({ term, revision, self, step: appliedStep, acknowledgedPlan, endStoredBy, sums });
-    if (checkpoints.isHaltAgreed({ revision, acknowledgedPlan })) break;
+    const endStoredBy = appliedStep === directive.lastStep ? directive.checkpointMember : null;
+    await checkpoints.afterStep({ term, revision, rank, step: appliedStep, acknowledgedSyncPoint, endStoredBy, sums });
+    if (checkpoints.isHaltAgreed({ revision, acknowledgedSyncPoint })) break;
   }
   if (appliedStep === directive.lastStep) requireSamples(work, sums);
   const computeNext = async (): Promise<void> => {

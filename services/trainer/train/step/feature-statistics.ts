@@ -15,7 +15,7 @@ import type { ShardContribution } from '../../collective/collective.ts';
 import { labelsOf } from '../../data/labels.ts';
 import { trainRefs } from '../stage/train-refs.ts';
 import { type FillWork, fillFeatures } from './epoch-data.ts';
-import { type EpochWork, hostedShards } from './epoch-work.ts';
+import { type EpochWork, ownedShards } from './epoch-work.ts';
 
 export interface MeasureWork extends FillWork, Pick<EpochWork, 'collective' | 'link'> {}
 
@@ -31,12 +31,12 @@ export async function measureFeatures(work: MeasureWork, layer: Layer): Promise<
   const { directive, collective, link, runtime } = work;
   await fillFeatures(work);
   const shards: ShardContribution[] = [];
-  for (const shard of hostedShards(work)) {
+  for (const shard of ownedShards(work)) {
     const statistics = toWords(await sumShard(work, layer, shard));
     shards.push({ shard, gradient: null, count: 0, weight: 0, loss: 0, statistics });
   }
   link.board.enter('exchange');
-  const exchange = collective.exchange({ step: directive.firstStep - 1, acknowledgedPlan: 0, shards });
+  const exchange = collective.exchange({ step: directive.firstStep - 1, acknowledgedSyncPoint: 0, shards });
   const { statistics } = await link.interruptible(exchange);
   if (!statistics.includes(notANumber)) return statisticsOf(statistics);
   throw new ThawError(

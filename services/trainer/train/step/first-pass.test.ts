@@ -21,7 +21,7 @@ interface Given {
 }
 
 /** A member's work in a stage over two shards, whose samples have two views by default. */
-function workOf(self: number, members: number, given: Given): FillWork {
+function workOf(rank: number, members: number, given: Given): FillWork {
   const { lastStep = perEpoch, data = { views: 2, augment: [] }, stretches = 1, sampleBytes } = given;
   const columns = (set: string, length: number) => ({
     ids: Array.from({ length }, (_, i) => String(i)),
@@ -53,14 +53,14 @@ function workOf(self: number, members: number, given: Given): FillWork {
       shardOwners: [0, members - 1],
       members: Array.from({ length: members }, (_, i) => ({ incarnation: `member ${i}` })),
     },
-    self,
+    rank,
   };
   return work as unknown as FillWork;
 }
 
 /** The samples that the first pass assigns to the member. */
-function dealt(self: number, members: number, given: Given = {}): string[] {
-  return assignedRefs(workOf(self, members, given)).map(refKey);
+function dealt(rank: number, members: number, given: Given = {}): string[] {
+  return assignedRefs(workOf(rank, members, given)).map(refKey);
 }
 
 test('each sample is assigned to one member, with all its views', () => {
@@ -68,7 +68,7 @@ test('each sample is assigned to one member, with all its views', () => {
   assert.equal(new Set(alone).size, alone.length);
   assert.equal(alone.length, 2 * 190 + validation);
   for (const members of [2, 3, 7]) {
-    const all = Array.from({ length: members }, (_, self) => dealt(self, members));
+    const all = Array.from({ length: members }, (_, rank) => dealt(rank, members));
     assert.deepEqual(all.flat().sort(), [...alone].sort());
     const sizes = all.map(({ length }) => length);
     assert.ok(Math.max(...sizes) - Math.min(...sizes) <= 2 * members, sizes.join());
@@ -77,14 +77,14 @@ test('each sample is assigned to one member, with all its views', () => {
 
 test('a flipped sample is assigned twice, however many views there are', () => {
   const data = { views: 8, augment: [{ kind: 'flip', axis: 'horizontal' }] };
-  const of = (self: number, members: number): string[] =>
-    dealt(self, members, { data }).filter((ref) => ref.startsWith('train'));
+  const of = (rank: number, members: number): string[] =>
+    dealt(rank, members, { data }).filter((ref) => ref.startsWith('train'));
   const alone = of(0, 1);
   assert.equal(new Set(alone).size, alone.length);
   assert.equal(new Set(alone.map((ref) => ref.split('/')[1])).size, 190);
   // Of three epochs' views, all are alike for a quarter of the samples.
   assert.ok(alone.length > 1.6 * 190 && alone.length < 1.9 * 190, String(alone.length));
-  assert.deepEqual([0, 1, 2].flatMap((self) => of(self, 3)).sort(), alone.sort());
+  assert.deepEqual([0, 1, 2].flatMap((rank) => of(rank, 3)).sort(), alone.sort());
 });
 
 test('a stage shorter than an epoch is assigned only the samples that it reads', () => {
@@ -99,7 +99,7 @@ test('all time ranges and views of a file are computed by one member, close toge
     const [set, index] = ref.split('/');
     return `${set}/${Math.floor(Number(index) / stretches)}`;
   };
-  const parts = members.map((self) => dealt(self, members.length, { stretches }).map(fileOf));
+  const parts = members.map((rank) => dealt(rank, members.length, { stretches }).map(fileOf));
   assert.equal(parts.flat().length, 2 * 190 + validation);
   const held = parts.flatMap((files) => [...new Set(files)]);
   assert.ok(held.length < new Set(held).size + members.length, `${held.length} files are read`);

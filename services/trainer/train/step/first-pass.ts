@@ -20,14 +20,14 @@ const groupBytesMax = defaultFetchLimits.windowBytes / 2;
 
 /** The samples that the first pass assigns to this member, in the order in which it computes them. */
 export function assignedRefs(work: FillWork): SampleRef[] {
-  const { context, generation, self } = work;
+  const { context, generation, rank } = work;
   const locations = samplesRead(work);
   const fileOf = fileNames(context);
   const members = generation.members.map(({ incarnation }) => incarnation);
   const views = remainingViews(work);
   const passes = Uint32Array.from(locations, ({ set }) => (set === 'train' ? views.length : 1));
   const owners = assignByFile(passes, (sample) => fileOf(locations[sample] as SamplePosition), members);
-  const own = locations.filter((_, sample) => owners[sample] === self);
+  const own = locations.filter((_, sample) => owners[sample] === rank);
   const refsOf = trainRefs(context);
   const newIn = rowsNewIn(context);
   return groupsOf(groupByFile(own, fileOf), context).flatMap((group) => {

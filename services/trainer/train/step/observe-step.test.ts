@@ -6,7 +6,7 @@ import type { RoundOutcome } from './epoch-work.ts';
 import { roundObserver } from './observe-step.ts';
 import type { RunningEpoch } from './running-epoch.ts';
 
-const reduced = { count: 8, loss: 4, bytes: { sent: 30, received: 12 }, acknowledgedPlan: 0 };
+const reduced = { count: 8, loss: 4, bytes: { sent: 30, received: 12 }, acknowledgedSyncPoint: 0 };
 
 function aTrainer(hasAccuracy = true) {
   const board = progressBoard(newBoardBuffer());

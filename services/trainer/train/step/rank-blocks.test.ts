@@ -23,7 +23,7 @@ import {
   smallPreprocessing,
 } from '../../testing/small-model.ts';
 import type { JobContext } from '../stage/job-context.ts';
-import { measureBlocks, type RankWork } from './rank-blocks.ts';
+import { measureBlocks, type RankBlocksWork } from './rank-blocks.ts';
 
 /** The image size does not matter here, and the JavaScript engine is slow per pixel. */
 const side = 4;
@@ -56,7 +56,7 @@ const pixelsOf = (refs: readonly SampleRef[], bad: number): Uint8Array => {
   return input;
 };
 
-async function measured(model: EngineModel, bad = -1, changes: Partial<RankWork> = {}) {
+async function measured(model: EngineModel, bad = -1, changes: Partial<RankBlocksWork> = {}) {
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(shards.length, 'alone');
   const link = {
@@ -67,7 +67,7 @@ async function measured(model: EngineModel, bad = -1, changes: Partial<RankWork>
   try {
     const ranked = await measureBlocks({
       revision: 1,
-      hosted: [0, 1, 2],
+      owned: [0, 1, 2],
       context,
       model,
       loadBlock: async (refs) => ({ input: pixelsOf(refs, bad), present: refs.map(({ index }) => index !== bad) }),
@@ -76,12 +76,12 @@ async function measured(model: EngineModel, bad = -1, changes: Partial<RankWork>
         collective.open({
           generation,
           stage: 1,
-          self: 0,
+          rank: 0,
           layout,
           tensorSet: tensorSetOf(layout),
           shards: shards.length,
         }),
-      link: link as unknown as RankWork['link'],
+      link: link as unknown as RankBlocksWork['link'],
       ...changes,
     });
     return { ...ranked, ticks: link.board.get('ticks') };
@@ -169,7 +169,7 @@ function withGradient(...gradient: number[]): EngineModel {
 }
 
 const reading =
-  (isPresent: boolean): RankWork['loadBlock'] =>
+  (isPresent: boolean): RankBlocksWork['loadBlock'] =>
   async (refs) => ({ input: new Uint8Array(), present: refs.map(() => isPresent) });
 
 test('no more than a block of each shard is measured', async () => {
@@ -192,7 +192,7 @@ test('nothing is ranked by a gradient that is not finite, or without a sample', 
 
 test('samples are measured in the order of the first epoch, and an empty shard reads nothing', async () => {
   const loaded: (readonly SampleRef[])[] = [];
-  const loadBlock: RankWork['loadBlock'] = (refs) => {
+  const loadBlock: RankBlocksWork['loadBlock'] = (refs) => {
     loaded.push(refs);
     return reading(true)(refs);
   };

@@ -5,7 +5,7 @@ import { learningRateAt } from '@thaw/common/schedule/learning-rate.ts';
 import { localStepsOf, type Round, roundsPerEpoch } from '@thaw/common/schedule/rounds.ts';
 import type { StepContribution, StepResult } from '../../collective/collective.ts';
 import type { EpochBatches } from './epoch-batches.ts';
-import { type EpochWork, hostedShards } from './epoch-work.ts';
+import { type EpochWork, ownedShards } from './epoch-work.ts';
 import { type StepClock, stepClock } from './step-clock.ts';
 
 export interface RunningEpoch extends EpochWork {
@@ -28,7 +28,7 @@ export async function startEpoch(work: EpochWork): Promise<RunningEpoch> {
   link.board.spendOn('features');
   await data.fill();
   clock.lap();
-  const shards = hostedShards(work);
+  const shards = ownedShards(work);
   const batches = new Map<string, EpochBatches>();
   const enter: RunningEpoch['enter'] = (part) => {
     clock.enter(part);
@@ -51,7 +51,7 @@ export async function startEpoch(work: EpochWork): Promise<RunningEpoch> {
     allReduce(round, local) {
       enter('exchange');
       const step = exchangeNumber(work, round);
-      return link.interruptible(collective.exchange({ step, acknowledgedPlan: checkpoints.known(), ...local }));
+      return link.interruptible(collective.exchange({ step, acknowledgedSyncPoint: checkpoints.known(), ...local }));
     },
   };
 }

@@ -4,7 +4,7 @@ import { philox } from '@thaw/common/random/stream.ts';
 import type { OpenOptions } from '../../collective/collective.ts';
 import { Superseded } from '../../comms/inbox.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
-import { outlinedState } from '../state/state-parts.ts';
+import { allocateState } from '../state/state-parts.ts';
 import { encodedLength, type TrainState } from '../state/train-state.ts';
 import { transferState } from './state-transfer.ts';
 
@@ -17,22 +17,22 @@ const members = [0, 1, 2, 3].map((i) => ({ incarnation: `${i}`, name: `trainer-$
 const transfer = { member: 2, receiving: [0, 3], bytes: encodedLength(sent), partBytes: 3000 };
 
 /** Runs one member's side. The sender appends to `parts`, and a receiver is superseded when they run out. */
-function takePart(self: number, parts: Int32Array[]) {
-  const member = { state: self === transfer.member ? sent : new Map(), hasArrived: false, opened: [] as OpenOptions[] };
+function takePart(rank: number, parts: Int32Array[]) {
+  const member = { state: rank === transfer.member ? sent : new Map(), hasArrived: false, opened: [] as OpenOptions[] };
   const done = transferState({
     transfer,
-    self,
+    rank,
     generation: { number: 2, members, shardOwners: [], firstStep: 11 },
     link: { board: progressBoard(newBoardBuffer()), interruptible: (work) => work },
     state: {
       current: () => member.state,
-      takeOver: (outline) => Object.assign(member, { state: outlinedState(outline, member.state) }).state,
+      takeOver: (outline) => Object.assign(member, { state: allocateState(outline, member.state) }).state,
       arrived: () => void Object.assign(member, { hasArrived: true }),
     },
     collective: {
       open: async (options) => void member.opened.push(options),
       async broadcast(number, words) {
-        if (self === transfer.member) parts.push(words.slice());
+        if (rank === transfer.member) parts.push(words.slice());
         else if (number > parts.length) throw new Superseded();
         else words.set(parts[number - 1] as Int32Array);
       },
@@ -48,8 +48,8 @@ test('the state reaches a receiver in parts, on a collective of the sender and t
   const { member, done } = takePart(3, parts);
   await done;
   assert.deepEqual([member.state, member.hasArrived, sender.member.hasArrived, parts.length], [sent, true, false, 3]);
-  const [{ generation, self, sender: from }] = member.opened as [OpenOptions];
-  assert.deepEqual([generation.members.map(({ incarnation }) => incarnation), self, from], [['0', '2', '3'], 2, 1]);
+  const [{ generation, rank, sender: from }] = member.opened as [OpenOptions];
+  assert.deepEqual([generation.members.map(({ incarnation }) => incarnation), rank, from], [['0', '2', '3'], 2, 1]);
 });
 
 test('a state whose last part is missing does not count as arrived', async () => {

@@ -19,10 +19,10 @@ import type { MicroBatch, ShardWork, StageProgram } from '../../../engine/engine
 import type { StepDone } from '../../checkpoints/checkpoints.ts';
 import type { JobContext } from '../../stage/job-context.ts';
 import type { StageRuntime } from '../../stage/stage-runtime.ts';
+import { emptyShard } from '../cpu-step.ts';
 import { trainEpoch } from '../epoch.ts';
 import { epochData } from '../epoch-data.ts';
 import type { EpochWork } from '../epoch-work.ts';
-import { emptyShard } from '../host-step.ts';
 import { createStepGradients, type StepGradients } from '../step-gradients.ts';
 
 export const microBatch = 4;
@@ -30,7 +30,7 @@ export const shards = [
   Uint32Array.from([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]),
   Uint32Array.from([10, 11, 12, 13, 14, 15, 16, 17, 18]),
 ];
-/** The plan number that requests a halt instead of a checkpoint. */
+/** The sync point number that requests a halt instead of a checkpoint. */
 export const haltingPlan = 9;
 export const perEpoch = stepsPerEpoch(
   shards.map(({ length }) => length),
@@ -52,8 +52,8 @@ interface Options {
   /** Overrides fields of the all-reduce result. */
   readonly agreed?: (step: number) => Partial<StepResult>;
   /** The sums of the epoch's steps before the first one. */
-  readonly soFar?: EpochSums__Output;
-  /** The plan that this member knows of after each step, and what all have acknowledged. */
+  readonly priorSums?: EpochSums__Output;
+  /** The sync point that this member knows of after each step, and what all have acknowledged. */
   readonly plan?: (step: number) => number;
   /** Ids of the validation set. */
   readonly validation?: readonly string[];
@@ -104,7 +104,7 @@ export function anEpoch(options: Options = {}) {
     loadBlock,
   });
   const collective = {
-    async exchange({ step, shards: local, acknowledgedPlan }) {
+    async exchange({ step, shards: local, acknowledgedSyncPoint }) {
       contributed.push(local);
       const total = (field: 'count' | 'weight' | 'loss') =>
         local.reduce((sum, contribution) => sum + contribution[field], 0);
@@ -119,7 +119,7 @@ export function anEpoch(options: Options = {}) {
         statistics: sumVectors(local.map(({ statistics = new BigInt64Array(0) }) => statistics)),
         seconds: { announce: 0, reduce: 0 },
         bytes: { sent: 1, received: 2 },
-        acknowledgedPlan,
+        acknowledgedSyncPoint,
         ...agreed(step),
       };
     },
@@ -155,15 +155,15 @@ export function anEpoch(options: Options = {}) {
   const context = aContext(options);
   const members = [{ incarnation: '0', name: 'trainer-0' }];
   const generation: Generation = { number: 1, members, shardOwners: [0, 0], firstStep: 1 };
-  const directive = { ...aDirective(steps, options.soFar), ...options.directive };
+  const directive = { ...aDirective(steps, options.priorSums), ...options.directive };
   const done: StepDone[] = [];
   const checkpoints: EpochWork['checkpoints'] = {
-    isHaltAgreed: ({ acknowledgedPlan }) => acknowledgedPlan === haltingPlan,
+    isHaltAgreed: ({ acknowledgedSyncPoint }) => acknowledgedSyncPoint === haltingPlan,
     known: () => options.plan?.(done.length + 1) ?? 0,
     afterStep: async (step) => void done.push(step),
   };
   const positions: (readonly [step: number, samples: number])[] = [];
-  const membership = { term: 1, revision: 1, generation, self: 0 };
+  const membership = { term: 1, revision: 1, generation, rank: 0 };
   const of = { ...membership, directive, context, runtime, collective, link, checkpoints };
   const trained = trainEpoch({
     ...of,
@@ -196,9 +196,9 @@ function aContext(options: Options): JobContext {
   } as unknown as JobContext;
 }
 
-function aDirective([firstStep, lastStep]: readonly [number, number], soFar: EpochSums__Output | null = null) {
-  const rest = { stage: 2, epoch: 5, stageFirstStep: 1, epochFirstStep: 1, snapshotMember: 0 };
-  return { ...rest, firstStep, lastStep, soFar } as Train__Output;
+function aDirective([firstStep, lastStep]: readonly [number, number], priorSums: EpochSums__Output | null = null) {
+  const rest = { stage: 2, epoch: 5, stageFirstStep: 1, epochFirstStep: 1, checkpointMember: 0 };
+  return { ...rest, firstStep, lastStep, priorSums } as Train__Output;
 }
 
 /** Wraps a source to record each fill, and how many samples each step prepares and prefetches. */

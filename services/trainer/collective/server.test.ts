@@ -7,8 +7,8 @@ import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { scriptedBroker } from '../nats/testing/scripted-broker.ts';
 import { collectiveClient } from './client.ts';
-import { startCollectiveHost } from './host.ts';
 import { machineMemory } from './machine-memory.ts';
+import { startCollectiveServer } from './server.ts';
 
 const identity = { uid: 'job', runToken: 'ab'.repeat(8), incarnation: 'cd'.repeat(8), name: 'trainer-0' };
 
@@ -24,7 +24,7 @@ test('a lost broker is retried for the configured time, and then every port is n
     broker.close();
     for (const { port1 } of channels) port1.close();
   });
-  const starting = startCollectiveHost(
+  const starting = startCollectiveServer(
     channels.map(({ port2 }) => port2),
     {
       natsUrl: `nats://127.0.0.1:${(broker.address() as AddressInfo).port}`,
@@ -42,7 +42,7 @@ async function aHost(context: TestContext, changes: { isMemoryShared?: boolean }
   const broker = await scriptedBroker(context);
   const channels = [new MessageChannel(), new MessageChannel()] as const;
   const said: string[] = [];
-  const starting = startCollectiveHost(
+  const starting = startCollectiveServer(
     channels.map(({ port2 }) => port2),
     {
       ...{ ...identity, ...changes, natsUrl: `nats://${broker.address}` },
@@ -69,7 +69,7 @@ function aCollective({ port1, port2 }: MessageChannel, pong: () => Promise<strin
   const sizes = { layout: tensorLayout([{ name: 'bias', shape: [3] }]), tensorSet: 'ab'.repeat(32), shards: 2 };
   const opening = (number: number, name: string, incarnation = 'ef'.repeat(8)): Promise<void> => {
     const generation = { number, members: [identity, { name, incarnation }], shardOwners: [0, 1], firstStep: 1 };
-    return collective.open({ ...sizes, generation, stage: 2, self: 0 });
+    return collective.open({ ...sizes, generation, stage: 2, rank: 0 });
   };
   return {
     ...{ collective, port1, opening },
@@ -82,7 +82,7 @@ function aCollective({ port1, port2 }: MessageChannel, pong: () => Promise<strin
     },
     /** Begins a step that nobody answers. */
     async begin(): Promise<void> {
-      void collective.exchange({ step: 1, acknowledgedPlan: 0, shards: [] });
+      void collective.exchange({ step: 1, acknowledgedSyncPoint: 0, shards: [] });
       await once(port2, 'message');
       await turn();
     },

@@ -21,7 +21,7 @@ const next = (token: number): number => (token === 4 ? 0 : token + 1);
 it('generates an answer to its end or the sequence length, and reports progress for each token', async () => {
   const ticks: (number | undefined)[] = [];
   const board = { tick: (samples?: number) => void ticks.push(samples) };
-  const asked = { seed: 1, self: 0, members: 1, board, checkCanceled: async () => undefined };
+  const asked = { seed: 1, rank: 0, members: 1, board, checkCanceled: async () => undefined };
   const prompts = [{ tokens: [5] }, { tokens: [1] }];
   const [ended, endless] = await completePrompts(counting, {
     ...asked,
@@ -36,13 +36,13 @@ it('generates an answer to its end or the sequence length, and reports progress 
 });
 
 const threePrompts = {
-  ...{ seed: 1, self: 0, members: 1, board: { tick: () => undefined }, checkCanceled: async () => undefined },
+  ...{ seed: 1, rank: 0, members: 1, board: { tick: () => undefined }, checkCanceled: async () => undefined },
   prompts: [{ tokens: [6] }, { tokens: [7] }, { tokens: [8] }],
   settings: { tokens: 60, chat: { end } },
 };
 
 it('assigns prompts to members round-robin', async () => {
-  const ofMember = (self: number) => completePrompts(counting, { ...threePrompts, self, members: 2 });
+  const ofMember = (rank: number) => completePrompts(counting, { ...threePrompts, rank, members: 2 });
   assert.deepEqual(await ofMember(0), [
     { prompt: 0, tokens: [7, 8, end] },
     { prompt: 2, tokens: [end] },
@@ -58,7 +58,7 @@ it('ends as soon as the work is no longer wanted', async () => {
 it("samples with the job's seed and the prompt's index, at temperature 0.8 and top-p 0.95", async () => {
   const logits = Float32Array.from({ length: 10 }, (_, token) => -token / 3);
   const model = { ...counting, generator: () => ({ read: () => logits, restart() {}, dispose() {} }) };
-  const asked = { ...threePrompts, seed: 7, self: 1, members: 2, settings: { tokens: 60 } };
+  const asked = { ...threePrompts, seed: 7, rank: 1, members: 2, settings: { tokens: 60 } };
   const stream = keyedStream(7, 'generate', 1);
   const tokens = Array.from({ length: 48 }, () => sampleToken(logits, { temperature: 0.8, topP: 0.95 }, stream));
   assert.deepEqual(await completePrompts(model, asked), [{ prompt: 1, tokens }]);

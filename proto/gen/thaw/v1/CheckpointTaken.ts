@@ -3,10 +3,10 @@
 import type { EpochSums as _thaw_v1_EpochSums, EpochSums__Output as _thaw_v1_EpochSums__Output } from '../../thaw/v1/EpochSums.ts';
 import type { Long } from '@grpc/proto-loader';
 
-export interface SnapshotTaken {
+export interface CheckpointTaken {
   'term'?: (number | string | Long);
   'revision'?: (number | string | Long);
-  'plan'?: (number);
+  'syncPoint'?: (number);
   'step'?: (number | string | Long);
   'digest'?: (string);
   'bytes'?: (number | string | Long);
@@ -15,10 +15,10 @@ export interface SnapshotTaken {
   'stateDigest'?: (string);
 }
 
-export interface SnapshotTaken__Output {
+export interface CheckpointTaken__Output {
   'term': (number);
   'revision': (number);
-  'plan': (number);
+  'syncPoint': (number);
   'step': (number);
   'digest': (string);
   'bytes': (number);

@@ -19,7 +19,7 @@ export interface Prompts {
   /** Tokenization settings. For chat prompts, generation continues to the end of the answer. */
   readonly settings: TextSettings;
   /** This member's index; prompts are assigned round-robin. */
-  readonly self: number;
+  readonly rank: number;
   readonly members: number;
   /** Ticked for each token, because a long answer would otherwise exceed the trainer's progress timeout. */
   readonly board: Pick<ProgressBoard, 'tick'>;
@@ -28,12 +28,12 @@ export interface Prompts {
 }
 
 export async function completePrompts(model: EngineModel, request: Prompts): Promise<Completion[]> {
-  const { prompts, seed, settings, self, members, board, checkCanceled } = request;
+  const { prompts, seed, settings, rank, members, board, checkCanceled } = request;
   const maxNewTokens = settings.chat ? quotedTokens(settings) : completionTokens;
   const stopTokens = settings.chat ? stopTokensOf(settings.chat) : [];
   const completions: Completion[] = [];
   for (const [prompt, { tokens: promptTokens }] of prompts.entries()) {
-    if (prompt % members !== self) continue;
+    if (prompt % members !== rank) continue;
     const stream = keyedStream(seed, 'generate', prompt);
     const tokens: number[] = [];
     for (const token of generateTokens(model, promptTokens, { ...defaultSampling, tokens: maxNewTokens, stream })) {

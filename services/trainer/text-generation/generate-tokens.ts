@@ -5,7 +5,7 @@ import type { RandomStream } from '@thaw/common/random/stream.ts';
 import type { EngineModel, Generator as Reader } from '../engine/engine.ts';
 import { type SamplingParams, sampleToken } from './sample-token.ts';
 
-export interface GenerationOptions extends SamplingParams {
+export interface GenerateOptions extends SamplingParams {
   /** Number of tokens to generate. */
   readonly tokens: number;
   readonly stream: RandomStream;
@@ -19,7 +19,7 @@ export interface GenerationOptions extends SamplingParams {
 export function* generateTokens(
   model: EngineModel,
   prompt: readonly number[],
-  options: GenerationOptions,
+  options: GenerateOptions,
 ): Generator<number> {
   const sequenceLength = Math.min(contextLengthOf(model.graph), prompt.length + options.tokens);
   const generator = model.generator({ places: sequenceLength });

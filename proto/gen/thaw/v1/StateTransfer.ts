@@ -2,14 +2,14 @@
 
 import type { Long } from '@grpc/proto-loader';
 
-export interface HandOver {
+export interface StateTransfer {
   'member'?: (number);
   'receiving'?: (number)[];
   'bytes'?: (number | string | Long);
   'partBytes'?: (number | string | Long);
 }
 
-export interface HandOver__Output {
+export interface StateTransfer__Output {
   'member': (number);
   'receiving': (number)[];
   'bytes': (number);

@@ -4,7 +4,7 @@
 import { packMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import { statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
 import type { ShardContribution } from '../../collective/collective.ts';
-import { hostReplica, type ReplicaMemory } from '../rounds/host-replica.ts';
+import { cpuReplica, type ReplicaMemory } from '../rounds/cpu-replica.ts';
 import {
   pooledMoments,
   type StatisticsRule,
@@ -16,7 +16,7 @@ import { applyUpdate } from '../state/update-rule.ts';
 import { averagesOf } from '../state/weight-averages.ts';
 import type { StepOptions, TrainingStep } from './training-step.ts';
 
-export function hostStep(options: StepOptions): TrainingStep<ShardContribution> {
+export function cpuStep(options: StepOptions): TrainingStep<ShardContribution> {
   const { model, program, state, rule, statistics } = options;
   const { layout } = program;
   const running = statistics.layout;
@@ -46,7 +46,7 @@ export function hostStep(options: StepOptions): TrainingStep<ShardContribution> 
     },
     beginRound(round) {
       memory ??= { local: new Map(), words: new Int32Array(layout.length) };
-      return hostReplica(options, round, memory);
+      return cpuReplica(options, round, memory);
     },
     digest: () => stateDigest(state),
     snapshot: () => snapshotOf(state),

@@ -5,13 +5,13 @@ import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { smallGraph } from '../testing/small-model.ts';
-import { heldWeights } from './held-weights.ts';
+import { loadedWeights } from './loaded-weights.ts';
 
 const graph = smallGraph();
 const tensorOf = (value: number): Tensor => ({ shape: [1], data: Float32Array.of(value) });
 
 test('a request takes the weights that came since the last one', () => {
-  const held = heldWeights(() => assert.fail('nothing is mapped'));
+  const held = loadedWeights(() => assert.fail('nothing is mapped'));
   held.add('a', tensorOf(1));
   const first = held.withWeights({ seed: 3 });
   held.add('b', tensorOf(2));
@@ -25,7 +25,7 @@ test('TensorFlow gets memory-mapped weights, whose file must not change', async 
   context.after(() => handle.close());
   const { size, mtimeMs } = await handle.stat();
   const weights = new Map([['a', tensorOf(2)]]);
-  const held = heldWeights((...given) => {
+  const held = loadedWeights((...given) => {
     assert.deepEqual(given, [{ graph, engine: 'tensorflow', weights: new Map([['a', tensorOf(1)]]) }]);
     return { weights, files: [{ descriptor: handle.fd, size, mtimeMs, what: 'the model' }] };
   });

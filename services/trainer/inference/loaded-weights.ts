@@ -8,7 +8,7 @@ import type { InferenceModel } from './messages.ts';
 
 type Weighted<Given> = Given & { readonly weights: Weights };
 
-export interface HeldWeights {
+export interface LoadedWeights {
   add(name: string, tensor: Tensor): void;
   /** Attaches the weights received since the last call. */
   withWeights<Given>(given: Given): Weighted<Given>;
@@ -20,7 +20,7 @@ export interface HeldWeights {
   requireUnchanged(): void;
 }
 
-export function heldWeights(map = mappedWeights): HeldWeights {
+export function loadedWeights(map = mappedWeights): LoadedWeights {
   let weights = new Map<string, Tensor>();
   let mappedFiles: readonly OpenFile[] = [];
   const withWeights = <Given>(given: Given): Weighted<Given> => {

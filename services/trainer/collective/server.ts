@@ -14,10 +14,10 @@ import { identity64, type RefusalReason } from '@thaw/common/wire/frames/frame.t
 import { type MeshObserver, type MeshSettings, openMesh } from '../nats/mesh.ts';
 import { connectNats, type NatsClient } from '../nats/nats-client.ts';
 import { machineMemory } from './machine-memory.ts';
-import type { FromHost, ToHost } from './messages.ts';
+import type { FromServer, ToServer } from './messages.ts';
 import { type OpenExchange, openExchange } from './open-exchange.ts';
 
-export interface CollectiveHostOptions extends MeshObserver {
+export interface CollectiveServerOptions extends MeshObserver {
   readonly natsUrl: string;
   readonly certificates?: Certificates | null;
   /** The job's UID, which is part of the NATS subjects. */
@@ -54,7 +54,7 @@ const loopbackMesh: MeshSettings = {
   env: {},
 };
 
-export interface CollectiveHost {
+export interface CollectiveServer {
   /** Unsubscribes and disconnects from the broker; idempotent. */
   close(): Promise<void>;
 }
@@ -77,10 +77,10 @@ async function requirePayloadLimit(client: NatsClient, url: string): Promise<Nat
  * Connects to NATS and serves one collective per port. Throws BrokerLost or the error of requireLargeMessages(), and
  * also posts the error to the ports.
  */
-export async function startCollectiveHost(
+export async function startCollectiveServer(
   ports: readonly MessagePort[],
-  options: CollectiveHostOptions,
-): Promise<CollectiveHost> {
+  options: CollectiveServerOptions,
+): Promise<CollectiveServer> {
   const exchanges = new Map<MessagePort, OpenExchange>();
   let failed = false;
   const leaveAll = (): void => {
@@ -89,7 +89,7 @@ export async function startCollectiveHost(
   };
   const fail = (thrown: unknown): ThawError => {
     const error = toThawError(thrown);
-    const message: FromHost = { kind: 'failed', code: error.code, message: error.message };
+    const message: FromServer = { kind: 'failed', code: error.code, message: error.message };
     if (!failed) for (const port of ports) port.postMessage(message);
     failed = true;
     leaveAll();
@@ -128,7 +128,7 @@ export async function startCollectiveHost(
   /** The vector length of each port's most recent open(). */
   const lengths = new Map<MessagePort, number>();
   const callbacksFor = (port: MessagePort) => ({
-    tell: (message: FromHost): void => port.postMessage(message),
+    post: (message: FromServer): void => port.postMessage(message),
     fail,
     onWaiting(who: string): void {
       waiting.set(port, who);
@@ -137,7 +137,7 @@ export async function startCollectiveHost(
     onRefused: options.onRefused,
   });
 
-  const receive = async (port: MessagePort, message: ToHost): Promise<void> => {
+  const receive = async (port: MessagePort, message: ToServer): Promise<void> => {
     if (failed) return;
     switch (message.kind) {
       case 'open': {
@@ -156,7 +156,7 @@ export async function startCollectiveHost(
         });
         exchanges.set(port, opened);
         await client.flush();
-        const reply: FromHost = { kind: 'opened', opening: opening.opening, machine: opened.machine };
+        const reply: FromServer = { kind: 'opened', opening: opening.opening, machine: opened.machine };
         return port.postMessage(reply);
       }
       case 'begin':
@@ -169,13 +169,13 @@ export async function startCollectiveHost(
         collectGarbageLater();
         // Without a connection there is no need to unsubscribe: reconnecting restores only active subscriptions.
         await Promise.race([client.flush().catch(() => {}), delay(leaveMilliseconds, undefined, { ref: false })]);
-        return port.postMessage({ kind: 'closed' } satisfies FromHost);
+        return port.postMessage({ kind: 'closed' } satisfies FromServer);
     }
   };
   for (const port of ports) {
     // Messages are handled sequentially, because a second `open` may arrive while the first waits for the broker.
     let received: Promise<unknown> = Promise.resolve();
-    port.on('message', (message: ToHost) => {
+    port.on('message', (message: ToServer) => {
       received = received.then(() => receive(port, message)).catch(fail);
     });
   }

@@ -21,7 +21,7 @@ export interface ReplicaMemory {
   readonly words: Int32Array;
 }
 
-export function hostReplica(options: StepOptions, round: ScheduledRound, { local, words }: ReplicaMemory): Replica {
+export function cpuReplica(options: StepOptions, round: ScheduledRound, { local, words }: ReplicaMemory): Replica {
   const { model, program, state, shards, statistics } = options;
   const { layout } = program;
   const names = layout.entries.map(({ name }) => name);

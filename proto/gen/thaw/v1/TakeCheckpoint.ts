@@ -1,10 +1,10 @@
 // Original file: thaw/v1/session.proto
 
 
-export interface TakeSnapshot {
+export interface TakeCheckpoint {
   'member'?: (number);
 }
 
-export interface TakeSnapshot__Output {
+export interface TakeCheckpoint__Output {
   'member': (number);
 }

@@ -1,13 +1,13 @@
 // Original file: thaw/v1/features.proto
 
 
-export interface FeaturePlace {
+export interface FeatureRequest {
   'level'?: (string);
   'name'?: (string);
   'isWritten'?: (boolean);
 }
 
-export interface FeaturePlace__Output {
+export interface FeatureRequest__Output {
   'level': (string);
   'name': (string);
   'isWritten': (boolean);

@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { describe, it } from 'node:test';
+import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import { decodeCheckpoint, encodeCheckpoint } from './checkpoint.ts';
+import { decodeState, encodeState } from './stored-form.ts';
+
+const stored = path.join(import.meta.dirname, '..', '..', 'testing', 'stored');
+
+/** What both files have as lossSum, penaltySum and correct. */
+const sums = {
+  count: 20,
+  stepsSkipped: 0,
+  learningRate: 0.01,
+  totals: { loss: 50_331_653, penalty: 4_194_304, correct: 13 * fixedPointScale },
+};
+
+describe('what was stored when sums had a field for each metric', () => {
+  it('opens as a job state of version 8, and is stored in the form of today', () => {
+    const state = decodeState(readFileSync(path.join(stored, 'job-state-8.json')));
+    const { directive, plan, resumed, stages } = state;
+    assert.ok(directive?.work.kind === 'train');
+    assert.deepEqual(directive.work.train.priorSums, sums);
+    assert.deepEqual(resumed.at?.sums, sums);
+    assert.equal(stages[0]?.epochs[0]?.validation?.accuracy, 0.7);
+    assert.equal(plan.classes, 2);
+    assert.deepEqual(decodeState(encodeState(state)), state);
+    assert.doesNotMatch(Buffer.from(encodeState(state)).toString(), /lossSum|"version":8/);
+  });
+
+  it('opens as a checkpoint of version 1, and is stored in the form of today', () => {
+    const { checkpoint, badSamples } = decodeCheckpoint(
+      readFileSync(path.join(stored, 'snapshot-1.json'), 'utf8'),
+      'it',
+    );
+    assert.deepEqual([checkpoint.step, checkpoint.sums], [7, sums]);
+    assert.deepEqual(badSamples, [{ split: 'train', id: 'a.png', reason: 'cut off' }]);
+    assert.deepEqual(decodeCheckpoint(encodeCheckpoint(checkpoint, badSamples), 'it').checkpoint, checkpoint);
+  });
+
+  it('is refused where it is newer than this Thaw', () => {
+    const newer = readFileSync(path.join(stored, 'job-state-8.json'), 'utf8').replace('"version": 8', '"version": 12');
+    assert.throws(() => decodeState(Buffer.from(newer)), /version 12;.* 8 to 11/);
+  });
+});
+
+describe('what was stored with the field names of job state 10 and checkpoint 2', () => {
+  const decoded = (state: object) => decodeState(Buffer.from(JSON.stringify({ version: 10, ...state })));
+  const [state, metrics] = [{ digest: 'sha256:a', bytes: 1, epoch: 0 }, { accuracy: 0.5 }];
+  const transfer = { from: 'a', to: ['b'], done: [], bytes: 1 };
+
+  it('opens as a job state, whose unpublished events keep their names', () => {
+    const train = { soFar: sums, snapshotMember: 1, handOver: transfer };
+    const outbox = [{ entry: { kind: 'oldTaskMeasured', oldTask: metrics } }];
+    const { pending: _, ...found } = decoded({
+      reign: 'c',
+      plan: { classes: 2, handOverBytes: 4, artifacts: { oldGraph: 'sha256:b' } },
+      held: state,
+      oldTask: metrics,
+      openPlan: { number: 3, kind: 'snapshot', member: 0 },
+      plansIssued: 3,
+      directive: { work: { kind: 'halt', train } },
+      preparation: { train },
+      outbox,
+    });
+    const current = { priorSums: sums, checkpointMember: 1, transfer };
+    assert.deepEqual(found, {
+      version: 11,
+      coordinatorId: 'c',
+      plan: { classes: 2, transferPartBytes: 4, artifacts: { previousGraph: 'sha256:b' } },
+      latestState: state,
+      previousTask: metrics,
+      syncPoint: { number: 3, kind: 'checkpoint', member: 0 },
+      syncPointsIssued: 3,
+      directive: { work: { kind: 'halt', train: current } },
+      preparation: { train: current },
+      outbox,
+    });
+  });
+
+  it('opens as a job state that ranks blocks', () => {
+    assert.deepEqual(decoded({ directive: { work: { kind: 'rank' } } }).directive, { work: { kind: 'rankBlocks' } });
+  });
+
+  it('opens as a checkpoint', () => {
+    const snapshot = { sums, schedule: { held: state, oldTask: metrics } };
+    const text = JSON.stringify({ kind: 'thaw-snapshot', version: 2, numericsVersion: 2, snapshot });
+    const schedule = { latestState: state, previousTask: metrics };
+    assert.deepEqual(decodeCheckpoint(text, 'it').checkpoint, { sums, schedule });
+  });
+});
