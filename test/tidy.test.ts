@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { repositoryRoot } from '../services/setup/locations.mjs';
 import { fragmentComments } from './tidy/comment-rules.ts';
 import { brokenLinks, misnumbered, variablesInCode, variablesInDocs } from './tidy/documented.ts';
+import { nonstandardIdentifiers } from './tidy/identifier-rules.ts';
 import { circularFolders, circularImports } from './tidy/import-cycles.ts';
 import { filesWithoutPurpose, forbiddenSyntax, importsWithoutExtension } from './tidy/language-rules.ts';
 import { parseRepository, parseTexts, type Source } from './tidy/parse-sources.ts';
@@ -97,6 +98,16 @@ const rules: readonly Rule[] = [
       'services/a.test.ts': "f('no card was found');",
     },
     expected: /^services\/a\.ts:1: "card"; write GPU\nservices\/a\.ts:3: "go on"[^\n]*$/,
+  },
+  {
+    name: 'identifiers use standard terms',
+    check: nonstandardIdentifiers,
+    broken: {
+      'services/a.ts': 'const heldOut = putInPlace();\nconst isHeld = 1;\nf({ answers });',
+      'services/chat/a.ts': 'f({ answers });',
+      'services/common/results/report.ts': 'f({ oldTask });',
+    },
+    expected: /^services\/a\.ts:2: isHeld; write [^\n]*\nservices\/a\.ts:3: answers; write [^\n]*$/,
   },
   {
     name: 'packages import only lower layers',

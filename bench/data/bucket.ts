@@ -28,15 +28,15 @@ interface Case {
   readonly network: 'tiny' | 'resnet18';
   readonly views: number;
   /** Number of time ranges per video in the table. */
-  readonly stretches: number;
+  readonly timeRanges: number;
 }
 
-const plain: Case = { network: 'resnet18', views: 1, stretches: 1 };
+const plain: Case = { network: 'resnet18', views: 1, timeRanges: 1 };
 const casesByModel: Readonly<Record<Case['network'], readonly Case[]>> = {
   tiny: [
-    { network: 'tiny', views: 1, stretches: 1 },
-    { network: 'tiny', views: 6, stretches: 1 },
-    { network: 'tiny', views: 2, stretches: 3 },
+    { network: 'tiny', views: 1, timeRanges: 1 },
+    { network: 'tiny', views: 6, timeRanges: 1 },
+    { network: 'tiny', views: 2, timeRanges: 3 },
   ],
   resnet18: [plain],
 };
@@ -61,7 +61,7 @@ async function measure(folder: string, videos: number, cases: readonly Case[], p
   const films = await manyVideos(folder, videos);
   const server = await startS3Server(path.join(folder, 'buckets'), {
     ...Object.fromEntries(films.map((film, i) => [`videos/${i}.mp4`, film])),
-    ...Object.fromEntries(cases.map(({ stretches }) => [`videos/${stretches}.csv`, listOf(videos, stretches)])),
+    ...Object.fromEntries(cases.map(({ timeRanges }) => [`videos/${timeRanges}.csv`, listOf(videos, timeRanges)])),
     'features/about.txt': 'what trainers share',
   });
   if (typeof server === 'string') throw new Error(server);
@@ -114,19 +114,19 @@ async function manyVideos(folder: string, videos: number): Promise<readonly Buff
   });
 }
 
-function listOf(videos: number, stretches: number): string {
-  const each = videoSeconds / stretches;
-  const rows = Array.from({ length: videos * stretches }, (_, i) => {
-    const [video, from] = [Math.floor(i / stretches), (i % stretches) * each];
-    return stretches === 1 ? `${video}.mp4,${video % 2}` : `${video}.mp4,${i % 2},${from},${from + each}`;
+function listOf(videos: number, timeRanges: number): string {
+  const each = videoSeconds / timeRanges;
+  const rows = Array.from({ length: videos * timeRanges }, (_, i) => {
+    const [video, from] = [Math.floor(i / timeRanges), (i % timeRanges) * each];
+    return timeRanges === 1 ? `${video}.mp4,${video % 2}` : `${video}.mp4,${i % 2},${from},${from + each}`;
   });
-  return [stretches === 1 ? 'path,label' : 'path,label,start,end', ...rows].join('\n');
+  return [timeRanges === 1 ? 'path,label' : 'path,label,start,end', ...rows].join('\n');
 }
 
 /** Runs the job with one local trainer. The other machines' trainers join immediately. */
 async function passOver(folder: string, given: Case, env: NodeJS.ProcessEnv, print: Print): Promise<object> {
-  const { views, stretches } = given;
-  const out = `views-${views}-of-${stretches}`;
+  const { views, timeRanges } = given;
+  const out = `views-${views}-of-${timeRanges}`;
   await writeFile(path.join(folder, `${out}.yaml`), jobFor(given));
   const onMachine = (machine: number, args: readonly string[]): Promise<ThawProcess> => {
     const port = metricsPort + (machine === 0 ? 0 : 1 + machine);
@@ -143,7 +143,7 @@ async function passOver(folder: string, given: Case, env: NodeJS.ProcessEnv, pri
   }
   const { trainer, coordinator } = most.memory;
   print(
-    `${views} views of ${stretches} time ranges: ${most.fetched.map(megabytes).join(', ')} MB; ` +
+    `${views} views of ${timeRanges} time ranges: ${most.fetched.map(megabytes).join(', ')} MB; ` +
       `${passSeconds(ended).toFixed(1)} s, CPU time ${most.passSeconds.toFixed(1)} s after ${most.startSeconds.toFixed(1)} s of startup; ` +
       `coordinator ${megabytes(coordinator)} MB, trainer ${megabytes(trainer)} MB`,
   );
@@ -195,7 +195,7 @@ function megabytes(bytes: number): string {
   return (bytes / 1e6).toFixed(1);
 }
 
-function jobFor({ network, views, stretches }: Case, source = `s3://videos/${stretches}.csv`): string {
+function jobFor({ network, views, timeRanges }: Case, source = `s3://videos/${timeRanges}.csv`): string {
   return aTinyJob({
     spec: {
       task: 'videoClassification',
@@ -206,7 +206,7 @@ function jobFor({ network, views, stretches }: Case, source = `s3://videos/${str
         views,
       },
       train: { schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: views }] } },
-      trainers: source.startsWith('s3:') ? { cache: { shared: `s3://features/${views}-${stretches}` } } : {},
+      trainers: source.startsWith('s3:') ? { cache: { shared: `s3://features/${views}-${timeRanges}` } } : {},
     },
   });
 }

@@ -22,7 +22,7 @@ export interface WatchedPass {
   readonly passSeconds: number;
 }
 
-const lookMilliseconds = 500;
+const pollMilliseconds = 500;
 /** Linux counts CPU time in hundredths of a second. */
 const ticksPerSecond = 100;
 
@@ -34,7 +34,7 @@ export async function watchPass(machines: readonly Machine[]): Promise<WatchedPa
   void run.ended.finally(() => {
     isOver = true;
   });
-  for (; !isOver; await delay(lookMilliseconds)) {
+  for (; !isOver; await delay(pollMilliseconds)) {
     const events = eventsOf(run.stdout());
     const ready = events.filter(({ kind }) => kind === 'trainerReady').map(({ trainer }) => trainer);
     const readyPids = events.filter(({ trainer }) => ready.includes(trainer)).map(({ pid }) => pid);

@@ -78,7 +78,7 @@ export function trained(engine: Engine, source: ModelSource, images: Uint8Array)
         throw new Error(`step ${step} achieved ${share.toFixed(2)} of the predicted loss reduction`);
     }
     const network = { graph, weights, task, preprocessing: pixelPresets.torch, temperature: 1 } as const;
-    return { network, losses: [first, loss], probabilities: Array.from(program.answers(features)) };
+    return { network, losses: [first, loss], probabilities: Array.from(program.outputs(features)) };
   } finally {
     program.dispose();
     model.dispose();

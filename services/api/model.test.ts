@@ -20,8 +20,8 @@ const version = '[ "$1" != --version ] || { echo v20.19.0; exit; }';
 
 async function aServer(context: TestContext, reply: (body: string, type: string) => Reply) {
   const server = createServer(async (request, response) => {
-    const isAsked = request.method === 'POST' && request.url === '/predict';
-    const answer = isAsked ? reply(await text(request), request.headers['content-type'] ?? '') : null;
+    const isUnlabeled = request.method === 'POST' && request.url === '/predict';
+    const answer = isUnlabeled ? reply(await text(request), request.headers['content-type'] ?? '') : null;
     if (answer) response.writeHead(answer[0]).end(JSON.stringify(answer[1]));
     else request.socket.destroy();
   });

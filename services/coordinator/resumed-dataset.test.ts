@@ -132,7 +132,7 @@ test('a run on a bucket keeps its samples after objects are added', async (conte
   const { begun, resume } = await stoppedRun(folder, { data: { source: 's3://data' } }, { s3 });
   const again = await resume({ s3: { endpoint: await smallBucket(context, objects(30)) } });
   assert.deepEqual(bytesOf(again), bytesOf(begun));
-  const { paths, looks } = again.manifest.sets.train;
-  const read = await again.remote?.read({ path: paths.at(0) as string, look: looks?.at(0) });
+  const { paths, stamps } = again.manifest.sets.train;
+  const read = await again.remote?.read({ path: paths.at(0) as string, stamp: stamps?.at(0) });
   assert.match(String(read), /^image \d+$/);
 });

@@ -292,7 +292,7 @@ async function coordinate({
   // Must run before any child process starts, which would otherwise outlive a run that was just cancelled.
   options.started({ cancel, stop: stopOrCancel });
   // A trial that is paused to be compared has no report yet.
-  const lookalikes = prepared.plan.pause
+  const duplicateSearch = prepared.plan.pause
     ? null
     : searchInBackground({
         ...{ ...prepared, task: prepared.job.task, cacheDirectory },
@@ -309,7 +309,7 @@ async function coordinate({
     natsUrl: natsUrls.trainer,
     trainerSlots: options.trainerSlots && trainerSlotsIn(availableMemory(), needs, options.trainerSlots),
     isReplaced: options.replaced !== undefined,
-    exporter: resultExporter({ out, prepared, blobs, clock: systemClock, ...(lookalikes && { lookalikes }) }),
+    exporter: resultExporter({ out, prepared, blobs, clock: systemClock, ...(duplicateSearch && { duplicateSearch }) }),
     withdraw: () => removeExport(out),
     stages: createStageCache({ cacheDirectory, bytesMax: stageBytes, since: stagesSince, blobs, log, wall }),
     checkpoints: checkpointStore(blobs),
@@ -330,7 +330,7 @@ async function coordinate({
     resume: () => coordinator.resume(),
     exited: (exit) => coordinator.post({ kind: 'exited', ...exit }),
   });
-  return serve(coordinator, { options, prepared, sessions, blobs, jobs }).finally(() => lookalikes?.close());
+  return serve(coordinator, { options, prepared, sessions, blobs, jobs }).finally(() => duplicateSearch?.close());
 }
 
 interface Services {

@@ -54,7 +54,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   const given = { ...options, ...text };
   const preparing = savedJob ? prepareAgain(given, savedJob) : prepareJob({ ...given, ...(await servedDefaults(out)) });
   const withServedModel = preparing.then((alone) => withServed(alone, out));
-  const prepared = await Promise.race([withServedModel, early.asked]).catch((thrown: unknown) => {
+  const prepared = await Promise.race([withServedModel, early.requested]).catch((thrown: unknown) => {
     throw savedJob && !options.given ? withMovedHint(thrown, out) : thrown;
   });
   if (savedJob) requireSameJob(savedJob, prepared);
@@ -99,10 +99,10 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   };
   let state = 'Failed';
   try {
-    const natsUrls = await Promise.race([options.openNats(), early.asked]);
+    const natsUrls = await Promise.race([options.openNats(), early.requested]);
     const final = await Promise.race([
       runJob({ ...prepared, plan }, { ...options, ...runOptions, natsUrls }),
-      early.asked,
+      early.requested,
     ]);
     state = final.phase;
     return final;
@@ -149,15 +149,15 @@ async function claim(options: ServeOptions, { job, jobDigest }: PreparedJob) {
  * Shutdown functions for a job that is still being prepared. After either is called, `asked` rejects and `check`
  * throws, both with Cancelled.
  */
-function cancelledEarly(): ShutdownHandle & { readonly asked: Promise<never>; check(): void } {
+function cancelledEarly(): ShutdownHandle & { readonly requested: Promise<never>; check(): void } {
   const abortController = new AbortController();
   const { signal } = abortController;
-  const asked = new Promise<never>((_resolve, reject) => {
+  const requested = new Promise<never>((_resolve, reject) => {
     signal.addEventListener('abort', () => reject(signal.reason));
   });
-  asked.catch(() => undefined);
+  requested.catch(() => undefined);
   const cancel = (reason: string): void => {
     abortController.abort(new ThawError('Cancelled', `cancelled before training started: ${reason}`));
   };
-  return { asked, cancel, stop: cancel, check: () => signal.throwIfAborted() };
+  return { requested, cancel, stop: cancel, check: () => signal.throwIfAborted() };
 }

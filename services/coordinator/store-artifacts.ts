@@ -50,7 +50,7 @@ async function storeWeights(weights: Weights, { blobs, findings, offers = false 
   const pieces = () => piecesAsStored(weights);
   const facts = findings && weightsCacheKey(weights);
   if (!facts) return blobs.putPieces(pieces());
-  const key = findings.keyOf({ asked: 'blob', facts });
+  const key = findings.keyOf({ query: 'blob', facts });
   const known = findings.find(key) as Digest | undefined;
   if (known && offers) blobs.offer(known, pieces);
   if (known && (offers || (await blobs.keep(known)))) return known;

@@ -35,7 +35,7 @@ export async function firstChangedSample(
     const found = await digestUpTo(columns.contents ? Number.POSITIVE_INFINITY : -1, files, options);
     for (let i = 0; i < rows.length; i++) {
       const { file, bytes, content = '' } = sampleAt(i);
-      const hasSameContent = 'looks' in found || found.digests.at(i)?.startsWith(content);
+      const hasSameContent = 'stamps' in found || found.digests.at(i)?.startsWith(content);
       if (found.bytes[i] !== bytes || !hasSameContent) return { file, change: 'has been modified' };
     }
   }
@@ -43,7 +43,7 @@ export async function firstChangedSample(
 }
 
 /** Returns one row per file if the samples are time ranges, and otherwise all rows. */
-function distinctRows({ paths, stretches, offsets }: SampleColumns): Uint32Array {
-  if (!stretches || offsets) return Uint32Array.from({ length: paths.length }, (_, row) => row);
+function distinctRows({ paths, timeRanges, offsets }: SampleColumns): Uint32Array {
+  if (!timeRanges || offsets) return Uint32Array.from({ length: paths.length }, (_, row) => row);
   return Uint32Array.from(new Map(Array.from(paths, (file, row) => [file, row])).values());
 }

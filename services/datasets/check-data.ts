@@ -186,10 +186,10 @@ async function readEach(
       try {
         if (!isOpened) requireOpenable(columns.byteLengths[row]);
         const readAll = () =>
-          remote ? remote.read({ ...file, path: listed, look: columns.looks?.at(row) }) : readSampleFile(file);
+          remote ? remote.read({ ...file, path: listed, stamp: columns.stamps?.at(row) }) : readSampleFile(file);
         const bytes = isOpened ? fileLocation(file) : await readAll();
         const fileSeconds = secondsOf && (await lengths.of(fileIdentityOf(columns, row), () => secondsOf(bytes)));
-        await read({ bytes, stretch: timeRangeOf(columns, row), fileSeconds }, null);
+        await read({ bytes, timeRange: timeRangeOf(columns, row), fileSeconds }, null);
         if (doubtsOf && bytes instanceof Uint8Array) sampleWarnings.set(position, doubtsOf(bytes));
       } catch (thrown) {
         if (!(thrown instanceof BadSample)) throw thrown;

@@ -36,15 +36,15 @@ test('labels become class indices, regression targets or 0', () => {
 });
 
 test("each sample of an unhashed file gets the file's stamp", async () => {
-  const looks = new DigestColumn(Buffer.from('aabb', 'hex'), 2);
+  const stamps = new DigestColumn(Buffer.from('aabb', 'hex'), 2);
   const found = await readDistinctFiles(['a', 'a', 'b'], async () => ({
     bytes: Float64Array.of(1, 2),
-    looks,
+    stamps,
     isFromServer: false,
   }));
-  assert.ok('looks' in found);
+  assert.ok('stamps' in found);
   assert.deepEqual(
-    [[...found.bytes], [...found.looks]],
+    [[...found.bytes], [...found.stamps]],
     [
       [1, 1, 2],
       ['aa', 'aa', 'bb'],

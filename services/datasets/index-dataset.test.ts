@@ -101,10 +101,10 @@ test('files with too many bytes to read are identified by name, length and time'
   const unread = () => indexDataset(spec, { ...directories, readBytesMax: 59 });
   const { manifest, warnings } = await unread();
   assert.match(warnings.join(), /^20 files \(60 B\) .*duplicates/);
-  assert.deepEqual([manifest.sets.train.contents, manifest.sets.train.looks?.length], [undefined, 12]);
+  assert.deepEqual([manifest.sets.train.contents, manifest.sets.train.stamps?.length], [undefined, 12]);
   // A dataset exactly at the limit is hashed, and so is any dataset under the first data rules.
   const read = await indexDataset(spec, { ...directories, readBytesMax: 60 });
-  assert.deepEqual([read.manifest.looksDigest, read.warnings], [undefined, []]);
+  assert.deepEqual([read.manifest.stampsDigest, read.warnings], [undefined, []]);
   const byFirstRules = await indexDataset(spec, { ...directories, readBytesMax: 59, dataRules: 1 });
   assert.deepEqual(byFirstRules.manifest.digest, read.manifest.digest);
   const later = new Date(Date.now() + 60_000);
@@ -112,7 +112,7 @@ test('files with too many bytes to read are identified by name, length and time'
   const touched = (await unread()).manifest;
   // A copy at any path is the same job, but features cached for other bytes are not reused.
   assert.equal(touched.digest, manifest.digest);
-  assert.notEqual(touched.looksDigest, manifest.looksDigest);
+  assert.notEqual(touched.stampsDigest, manifest.stampsDigest);
   await writeFiles(folder, { 'set/a/3.png': 'longer' });
   assert.notEqual((await unread()).manifest.digest, manifest.digest);
 });

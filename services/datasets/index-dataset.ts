@@ -109,7 +109,7 @@ type ListOptions = IndexOptions & Pick<ReaderOptions, 'ledger'>;
 
 /** Makes the manifest of listed samples. Throws SourceNotFound or DataInvalid. */
 export async function indexFound(
-  { listed, place, format, root, reading, warnings, filesOf, remote, areParts, arePairs }: FoundSamples,
+  { listed, location, format, root, reading, warnings, filesOf, remote, areParts, arePairs }: FoundSamples,
   spec: DataSpec,
   { dataRules }: Pick<IndexOptions, 'dataRules'>,
 ): Promise<IndexedDataset> {
@@ -117,14 +117,14 @@ export async function indexFound(
   const hasClasses = labelRules(labels).stored === 'class';
   const skipWarnings = [...missingWarnings(listed), ...misplacedWarnings(listed, spec)];
   const labelClasses = hasClasses ? listed.labels.toSorted(compareNames) : [];
-  if (hasClasses) requireClasses(labelClasses, listed, place);
+  if (hasClasses) requireClasses(labelClasses, listed, location);
   const divide = (duplicates?: Duplicates) => {
     const assigned = assignSplits(listed, { ...spec, dataRules, duplicates });
     const { sets, dividedBy } = assigned;
     requireSamples(listed, { sets, split, dividedBy });
-    const tags = labelRules(labels).stored === 'classSet' ? collectTags(listed, sets, place) : null;
+    const tags = labelRules(labels).stored === 'classSet' ? collectTags(listed, sets, location) : null;
     const classWarnings = hasClasses ? requireTrainSamples(listed, sets) : (tags?.warnings ?? []);
-    const classes = hasClasses ? labelClasses : (tags?.classes ?? annotatedClasses(listed, sets, { labels, place }));
+    const classes = hasClasses ? labelClasses : (tags?.classes ?? annotatedClasses(listed, sets, { labels, location }));
     const labelsRead = readLabels(listed, { labels, classes, parsesIndependently: isReadBy(2, dataRules) });
     return { assigned, classWarnings, classes, labelsRead };
   };
@@ -134,10 +134,10 @@ export async function indexFound(
   const duplicates = isReadBy(4, dataRules) ? undefined : duplicatesIn(listed, files, spec);
   const { assigned, classWarnings, classes, labelsRead } = duplicates?.size ? divide(duplicates) : provisional;
   const { sets, dividedBy } = assigned;
-  const copyWarnings = spec.of.canBeInline && !('looks' in files) ? textCopyWarnings(listed, sets, files) : [];
+  const copyWarnings = spec.of.canBeInline && !('stamps' in files) ? textCopyWarnings(listed, sets, files) : [];
   const noun = listed.offsets.length > 0 ? spec.of.noun : 'file';
   const fileWarnings =
-    'looks' in files ? unreadWarnings(files) : duplicateWarnings(repeatedSamples(listed, sets, files), noun);
+    'stamps' in files ? unreadWarnings(files) : duplicateWarnings(repeatedSamples(listed, sets, files), noun);
   const manifest = makeManifest({ listed, sets, classes, labelOf: labelsRead.numberOf, files, root });
   const listingWarnings = [
     ...warnings,
@@ -166,7 +166,7 @@ export interface FoundSamples {
   readonly listed: SampleList;
   readonly reading: DataReading;
   /** Path or URL of the dataset, for messages. */
-  readonly place: string;
+  readonly location: string;
   readonly format: DataFormat;
   /** Folder that the manifest's relative paths start from. */
   readonly root: string;
@@ -200,9 +200,9 @@ async function findLocalSamples(spec: DataSpec, options: ListOptions): Promise<O
     digestUpTo(bytesMax, files, { ...options, ...pieces, source: main, now: systemClock.wall() });
   const filesOf = async () => {
     if (written.length > 0) return written.facts();
-    return listed.stretches ? readDistinctFiles(listed.files, digest) : digest(listed.files);
+    return listed.timeRanges ? readDistinctFiles(listed.files, digest) : digest(listed.files);
   };
-  return { listed, place: main, format, root, warnings, filesOf, ...(areParts && { areParts }), arePairs };
+  return { listed, location: main, format, root, warnings, filesOf, ...(areParts && { areParts }), arePairs };
 }
 
 function listLocal(spec: DataSpec, main: string, options: ListOptions) {
@@ -234,11 +234,11 @@ export function duplicatesIn(
   files: FileDigestColumn | StampedFiles,
   { splitsDuplicates }: DataSpec,
 ): Duplicates | undefined {
-  if (splitsDuplicates || 'looks' in files) return undefined;
+  if (splitsDuplicates || 'stamps' in files) return undefined;
   return new Map(
     Array.from(duplicateIndices(files.digests), (index) => {
-      const { id, stretch } = listed.at(index) as ListedSample;
-      return [id, `${files.digests.at(index)} ${stretch?.start} ${stretch?.end}`];
+      const { id, timeRange } = listed.at(index) as ListedSample;
+      return [id, `${files.digests.at(index)} ${timeRange?.start} ${timeRange?.end}`];
     }),
   );
 }
@@ -249,8 +249,8 @@ function repeatedSamples(
   { digests }: FileDigestColumn,
 ): HashedSample[] {
   return Array.from(duplicateIndices(digests), (index) => {
-    const { id, label, stretch } = listed.at(index) as ListedSample;
-    return { id, label, stretch, set: sets[index] as SplitName, sha256: digests.at(index) as string };
+    const { id, label, timeRange } = listed.at(index) as ListedSample;
+    return { id, label, timeRange, set: sets[index] as SplitName, sha256: digests.at(index) as string };
   });
 }
 
@@ -288,7 +288,7 @@ export async function readDistinctFiles(
   const found = await read(unique);
   const bytes = Float64Array.from(indices, (index) => found.bytes[index] as number);
   const pick = (digests: DigestColumn): DigestColumn => digests.pick(indices, digests.at(0)?.length ?? 0);
-  if ('looks' in found) return { ...found, bytes, looks: pick(found.looks) };
+  if ('stamps' in found) return { ...found, bytes, stamps: pick(found.stamps) };
   return new FileDigestColumn(bytes, pick(found.digests).bytes);
 }
 

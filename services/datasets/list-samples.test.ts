@@ -106,14 +106,20 @@ test('conversations that share a group are grouped across three files', async (c
   const { samples } = await listed(context, 'jsonl', [both, asked('Will it?'), asked('May it?')], {
     labels: 'replies',
   });
-  assert.match(samples.alike ?? '', /^of conversations .*group/);
+  assert.match(samples.likelyGroupSource ?? '', /^of conversations .*group/);
 });
 
 test('splits keep the lines, the form and the groups of their tables', async (context) => {
   const list = (label: string) => `text,label,group\nHi,ham,1\nHo,${label},1`;
   const { samples, areParts } = await listed(context, 'csv', [list('ham'), list('spam'), list('ham')], {});
   assert.deepEqual(
-    [path.basename(samples.locationOf('spam')), samples.labelForm, samples.groupColumn, samples.alike, areParts],
+    [
+      path.basename(samples.locationOf('spam')),
+      samples.labelForm,
+      samples.groupColumn,
+      samples.likelyGroupSource,
+      areParts,
+    ],
     ['b.csv:3', 'csv', 'group', 'from the column "group"', undefined],
   );
 });

@@ -42,15 +42,15 @@ const box = (label: number, right = 1) =>
   });
 const lookedAt = (stamp: number, isOfServer: boolean) => ({
   bytes: Float64Array.of(Number.NaN, 7),
-  looks: new DigestColumn(Buffer.alloc(32, stamp), 32),
+  stamps: new DigestColumn(Buffer.alloc(32, stamp), 32),
   isFromServer: isOfServer,
 });
 
 /** The manifest of two samples that are not listed in the order of their ids, with changes to the first one. */
 function ofTwo(changes: Partial<ListedSample> = {}, parts: Partial<ManifestParts> = {}) {
   const listed = new SampleList('/data', [
-    { id: 'b', file: '/data/in/b', label: '', stretch: { start: 1, end: 2 }, offset: 5, regions: box(0), ...changes },
-    { id: 'a', file: '/database/a', label: '', stretch: { start: 3, end: 4 }, offset: 9, regions: box(1) },
+    { id: 'b', file: '/data/in/b', label: '', timeRange: { start: 1, end: 2 }, offset: 5, regions: box(0), ...changes },
+    { id: 'a', file: '/database/a', label: '', timeRange: { start: 3, end: 4 }, offset: 9, regions: box(1) },
   ]);
   listed.annotationClasses = ['dog', 'cat'];
   const files = new FileDigestColumn(Float64Array.of(6, 7), new Uint8Array(64).fill(1, 32));
@@ -66,9 +66,9 @@ function ofTwo(changes: Partial<ListedSample> = {}, parts: Partial<ManifestParts
 }
 
 test("every column is in id order, and annotations use the manifest's class indices", () => {
-  const { paths, byteLengths, contents = [], stretches = [], offsets = [], regions = [] } = ofTwo().sets.test;
+  const { paths, byteLengths, contents = [], timeRanges = [], offsets = [], regions = [] } = ofTwo().sets.test;
   assert.deepEqual(
-    [paths, byteLengths, stretches, offsets, contents].map((column) => [...column].join()),
+    [paths, byteLengths, timeRanges, offsets, contents].map((column) => [...column].join()),
     ['../database/a,in/b', '7,6', '3000,4000,1000,2000', '9,5', `${'01'.repeat(16)},${'00'.repeat(16)}`],
   );
   assert.deepEqual(
@@ -80,7 +80,7 @@ test("every column is in id order, and annotations use the manifest's class indi
 
 test('the digest depends on time ranges, annotations and server stamps', () => {
   const all = [
-    ...[{}, { stretch: { start: 0, end: 2 } }, { stretch: { start: 1, end: 3 } }].map((changes) => ofTwo(changes)),
+    ...[{}, { timeRange: { start: 0, end: 2 } }, { timeRange: { start: 1, end: 3 } }].map((changes) => ofTwo(changes)),
     ...[box(1), box(0, 2)].map((regions) => ofTwo({ regions })),
     ...[1, 2].map((stamp) => ofTwo({}, { files: lookedAt(stamp, true) })),
   ];

@@ -41,10 +41,10 @@ export function makeManifest(parts: ManifestParts): DataManifest {
   const hash = createHash('sha256').update(JSON.stringify(skeleton ? [classes, skeleton] : classes));
   let text = '';
   for (const index of order) {
-    const { id, label, stretch } = listed.at(index) as ListedSample;
+    const { id, label, timeRange } = listed.at(index) as ListedSample;
     const known = [id, hashedLabel(label), sets[index], portableIdentity(files, index)];
     if (listed.hasAnnotations) known.push(digestOf(annotationsAt(parts, index)));
-    text += JSON.stringify(stretch ? [...known, stretch.start, stretch.end] : known);
+    text += JSON.stringify(timeRange ? [...known, timeRange.start, timeRange.end] : known);
     if (text.length < hashedCharacters) continue;
     hash.update(text);
     text = '';
@@ -63,26 +63,26 @@ export function makeManifest(parts: ManifestParts): DataManifest {
     ...(skeleton && { skeleton }),
     sets: columns,
     digest,
-    ...('looks' in files && { looksDigest: stampsDigest(digest, columns) }),
+    ...('stamps' in files && { stampsDigest: stampsDigest(digest, columns) }),
   };
 }
 
 /** Returns an identity of a sample's file that is the same on every machine. */
 function portableIdentity(files: FileDigestColumn | StampedFiles, index: number): string | number | undefined {
-  if (!('looks' in files)) return files.digests.at(index);
-  return files.isFromServer ? files.looks.at(index) : files.bytes[index];
+  if (!('stamps' in files)) return files.digests.at(index);
+  return files.isFromServer ? files.stamps.at(index) : files.bytes[index];
 }
 
 function stampsDigest(digest: string, sets: Readonly<Record<SplitName, SampleColumns>>): string {
   const hash = createHash('sha256').update(digest);
-  for (const set of splitNames) for (const stamp of sets[set].looks ?? []) hash.update(stamp);
+  for (const set of splitNames) for (const stamp of sets[set].stamps ?? []) hash.update(stamp);
   return `sha256:${hash.digest('hex')}`;
 }
 
 function columnsAt(indices: Uint32Array, parts: ManifestParts): SampleColumns {
   const { listed, labelOf, files, root } = parts;
   const at = (index: number): ListedSample => listed.at(index) as ListedSample;
-  const { stretches, offsets } = listed;
+  const { timeRanges, offsets } = listed;
   const ids = textColumn(indices, (index) => at(index).id);
   const paths = textColumn(indices, (index) => pathBelow(root, at(index).file));
   return {
@@ -92,10 +92,10 @@ function columnsAt(indices: Uint32Array, parts: ManifestParts): SampleColumns {
     byteLengths: files.bytes.some(Number.isNaN)
       ? []
       : Float64Array.from(indices, (index) => files.bytes[index] as number),
-    ...('looks' in files
-      ? { looks: files.looks.pick(indices, contentDigits) }
+    ...('stamps' in files
+      ? { stamps: files.stamps.pick(indices, contentDigits) }
       : { contents: files.digests.pick(indices, contentDigits) }),
-    ...(stretches && { stretches: pairsAt(stretches, indices) }),
+    ...(timeRanges && { timeRanges: pairsAt(timeRanges, indices) }),
     ...(offsets.length > 0 && { offsets: Float64Array.from(indices, (index) => offsets[index] as number) }),
     ...(listed.hasAnnotations && { regions: annotationColumn(indices, parts) }),
   };

@@ -64,21 +64,21 @@ test('a label is found in the first table that has it, by its line', () => {
 test('time ranges are stored in milliseconds, and byte ranges by offset', () => {
   const piece = { id: 'a', file: '/data/a.mp4', label: 'x' };
   const list = new SampleList('/data', [
-    { ...piece, stretch: { start: 0.0014, end: 2.5 }, offset: 0, bytes: 9 },
-    { ...piece, id: 'b', stretch: { start: 2.9996 }, offset: 70 },
+    { ...piece, timeRange: { start: 0.0014, end: 2.5 }, offset: 0, bytes: 9 },
+    { ...piece, id: 'b', timeRange: { start: 2.9996 }, offset: 70 },
   ]);
   assert.deepEqual(list.at(0), {
     ...piece,
     file: '/data/a.mp4',
-    stretch: { start: 0.001, end: 2.5 },
+    timeRange: { start: 0.001, end: 2.5 },
     offset: 0,
     bytes: 9,
   });
-  assert.deepEqual([list.at(1)?.stretch, list.at(1)?.offset, list.at(2)], [{ start: 3 }, 70, undefined]);
+  assert.deepEqual([list.at(1)?.timeRange, list.at(1)?.offset, list.at(2)], [{ start: 3 }, 70, undefined]);
 });
 
 test('samples have a column of milliseconds only if they are time ranges', () => {
-  const timeRanges = samples.map((sample, i) => ({ ...sample, stretch: { start: i, end: i + 0.5 } }));
-  assert.deepEqual(timeRangesOf(timeRanges), { stretches: [0, 500, 1000, 1500, 2000, 2500] });
+  const timeRanges = samples.map((sample, i) => ({ ...sample, timeRange: { start: i, end: i + 0.5 } }));
+  assert.deepEqual(timeRangesOf(timeRanges), { timeRanges: [0, 500, 1000, 1500, 2000, 2500] });
   assert.deepEqual(timeRangesOf(samples), {});
 });

@@ -30,7 +30,7 @@ export interface ListedSample {
   /** The sample's split, from split folders or a split column. */
   readonly set?: SplitName;
   /** The sample's time range, if it is not the whole file. */
-  readonly stretch?: TimeRange;
+  readonly timeRange?: TimeRange;
   /** Byte offset of the sample, if it is a byte range of its file. */
   readonly offset?: number;
   /** Length of the byte range. */
@@ -91,7 +91,7 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
   /** Name of the automatically detected column that supplies `likelyGroup`. */
   groupColumn: string | undefined;
   /** How the reader inferred `likelyGroup`, as a phrase to follow "groups" in a message: `from the column "user"`. */
-  alike: string | undefined;
+  likelyGroupSource: string | undefined;
   readonly #root: string;
   readonly #ids = new TextList();
   /** File paths; empty if a sample's id is its path relative to the root. */
@@ -150,7 +150,7 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
     return listed;
   }
 
-  push({ id, file, label, group = '', likelyGroup = '', set, stretch, regions, ...piece }: ListedSample): void {
+  push({ id, file, label, group = '', likelyGroup = '', set, timeRange, regions, ...piece }: ListedSample): void {
     this.#ids.push(id);
     this.#files.push(file === this.#root + id ? '' : file);
     this.#labels.push(label);
@@ -162,8 +162,8 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
       this.lengths.push(piece.bytes ?? 0);
     }
     if (regions) this.#annotations.push(regions);
-    if (!stretch) return;
-    for (const time of timeRangeMilliseconds(stretch)) this.#timeRanges.push(Math.round(time));
+    if (!timeRange) return;
+    for (const time of timeRangeMilliseconds(timeRange)) this.#timeRanges.push(Math.round(time));
   }
 
   at(index: number): ListedSample | undefined {
@@ -177,7 +177,7 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
       ...(group && { group }),
       ...(likelyGroup && { likelyGroup }),
       ...(set && { set: set as SplitName }),
-      ...(this.stretches && { stretch: timeRangeOf(this, index) as TimeRange }),
+      ...(this.timeRanges && { timeRange: timeRangeOf(this, index) as TimeRange }),
       ...(this.offsets.length > 0 && { offset: this.offsets[index] as number, bytes: this.lengths[index] as number }),
       ...(this.hasAnnotations && { regions: this.#annotations.at(index) as Uint8Array }),
     };
@@ -193,7 +193,7 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
   }
 
   /** The time ranges in milliseconds, in the manifest's layout. */
-  get stretches(): Uint32Array | undefined {
+  get timeRanges(): Uint32Array | undefined {
     return this.#timeRanges.length === 0 ? undefined : this.#timeRanges.packed();
   }
 
@@ -219,9 +219,9 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
 }
 
 /** Returns the manifest's time range column, if the samples have time ranges. */
-export function timeRangesOf(samples: readonly ListedSample[]): { readonly stretches?: readonly number[] } {
-  const stretches = samples.flatMap(({ stretch }) => (stretch ? timeRangeMilliseconds(stretch) : []));
-  return stretches.length === 0 ? {} : { stretches };
+export function timeRangesOf(samples: readonly ListedSample[]): { readonly timeRanges?: readonly number[] } {
+  const timeRanges = samples.flatMap(({ timeRange }) => (timeRange ? timeRangeMilliseconds(timeRange) : []));
+  return timeRanges.length === 0 ? {} : { timeRanges };
 }
 
 /** A list of names that often repeat, each stored once. */

@@ -64,13 +64,13 @@ test('a sample is inspected with its id, time range and byte range', async () =>
     labels: [0],
     byteLengths: [7],
     offsets: [512],
-    stretches: [1500, 2000],
+    timeRanges: [1500, 2000],
   };
   const found = await sampleWarnings(
     {
       warnings: (_, samples) =>
         Promise.all(
-          samples.map(async ({ id, stretch, read }) => `${id} ${stretch?.start}-${stretch?.end} ${await read()}`),
+          samples.map(async ({ id, timeRange, read }) => `${id} ${timeRange?.start}-${timeRange?.end} ${await read()}`),
         ),
     },
     {
@@ -85,9 +85,9 @@ test('a sample is inspected with its id, time range and byte range', async () =>
 test('a clean dataset is not inspected again, unless it or its settings change', async (context) => {
   const seen = { cacheDirectory: await temporaryFolder(context), data: digestOf('data'), settings: { side: 8 } };
   const isLookedAt = async (changes: object, warnings: string[] = []): Promise<boolean> => {
-    const look = context.mock.fn(async () => warnings);
-    assert.deepEqual(await inspectUnlessPassed({ ...seen, ...changes }, look), warnings);
-    return look.mock.callCount() === 1;
+    const stamp = context.mock.fn(async () => warnings);
+    assert.deepEqual(await inspectUnlessPassed({ ...seen, ...changes }, stamp), warnings);
+    return stamp.mock.callCount() === 1;
   };
   assert.ok(await isLookedAt({}, ['all are black']));
   assert.ok(await isLookedAt({ keepsDigests: false }), 'after a warning');

@@ -56,7 +56,7 @@ export async function sampleWarnings(
     const chosen = Array.from({ length: count }, (_, i) => rows[Math.floor((i * rows.length) / count)] as number);
     const samples = chosen.map((row) => ({
       id: ids.at(row) as string,
-      stretch: timeRangeOf(sets[set], row),
+      timeRange: timeRangeOf(sets[set], row),
       read: () => {
         const sample = { ...sampleFile({ sets }, root, { set, index: row }), content: undefined };
         return remote ? remote.read({ ...sample, path: paths.at(row) as string }) : readSampleFile(sample);

@@ -27,13 +27,13 @@ export interface ChartedStage {
 export type ChartsFrame = Pick<LineChart, 'bands' | 'mark'>;
 
 export interface EpochCharts {
-  readonly figures: readonly Markup[];
+  readonly charts: readonly Markup[];
   readonly legend: Markup;
 }
 
 /** Renders the charts and their legend. `more` adds further charts. */
-export function chartsMarkup({ figures, legend }: EpochCharts, more: readonly Markup[] = []): Markup {
-  return markup`<div class="charts">${[...figures, ...more]}</div>${legend}`;
+export function chartsMarkup({ charts, legend }: EpochCharts, more: readonly Markup[] = []): Markup {
+  return markup`<div class="charts">${[...charts, ...more]}</div>${legend}`;
 }
 
 export function epochCharts(run: ChartedRun): EpochCharts {
@@ -49,7 +49,7 @@ export function epochCharts(run: ChartedRun): EpochCharts {
   const trainingSeries = epochs.some((epoch) => metricOf(epoch) !== undefined) ? [training(metricOf)] : [];
   const rate = [seriesOf('learning rate', 3, epochs, [])(({ learningRate }) => learningRate)];
   const charts = [
-    lossFigure(loss, frame),
+    lossChart(loss, frame),
     ...(main
       ? [
           figure(capitalized(main.title), {
@@ -70,14 +70,14 @@ export function epochCharts(run: ChartedRun): EpochCharts {
       ? []
       : [{ name: `tested and exported (epoch ${chosenEpoch + 1})`, swatch: { kind: 'mark' } } as const]),
   ]);
-  return { figures: charts, legend: legendMarkup };
+  return { charts, legend: legendMarkup };
 }
 
 /** Minimum number of later losses that define the scale of the loss chart. */
 const scalePointsMin = 8;
 
 /** Moves a first epoch's loss to the caption if it would squeeze all other epochs into a third of the chart. */
-function lossFigure(all: readonly Series[], frame: ChartsFrame): Markup {
+function lossChart(all: readonly Series[], frame: ChartsFrame): Markup {
   const later = all.flatMap(({ points }) => points.slice(1).map(({ y }) => y)).sort((a, b) => a - b);
   const [least = 0, most = 0] = [later[0], later.at(-1)];
   const isOffScale = ({ points: [first] }: Series): boolean =>

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { nearestPage } from './nearest-page.ts';
 
-const about = { name: 'a.npy', model: 'net', noun: 'picture', asked: 1 };
+const about = { name: 'a.npy', model: 'net', noun: 'picture', queryCount: 1 };
 const sample = (id: string) =>
   ({ id, thumbnail: { kind: 'made', jpeg: Buffer.from('abc'), width: 3, height: 2 } }) as const;
 
@@ -29,7 +29,7 @@ it('gives texts more room, and reports how many queries it has left out', () => 
   const page = nearestPage({
     ...about,
     count: 2,
-    asked: 7,
+    queryCount: 7,
     queries: [{ query: text, nearest: [{ ...text, similarity: 1 }] }],
   });
   assert.match(page, /The first 1 of 7 queries are shown\..*<section class="texts".*<ol class="mistakes large">/s);

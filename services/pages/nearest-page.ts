@@ -29,7 +29,7 @@ export interface NearestPage {
   readonly count: number;
   readonly queries: readonly ShownQuery[];
   /** Total number of queries, including those that do not fit on the page. */
-  readonly asked: number;
+  readonly queryCount: number;
 }
 
 const style = `
@@ -42,10 +42,12 @@ const style = `
 .query .picture,.query blockquote{border:2px solid var(--accent)}
 @media (max-width:700px){.nearest section{grid-template-columns:minmax(0,1fr)}.query .picture{max-width:160px}}`;
 
-export function nearestPage({ name, model, noun, count, queries, asked }: NearestPage): string {
+export function nearestPage({ name, model, noun, count, queries, queryCount }: NearestPage): string {
   const sampleCountText = `${groupedText(count)} ${noun}${count === 1 ? '' : 's'}`;
   const truncationNote =
-    asked > queries.length ? note(`The first ${queries.length} of ${groupedText(asked)} queries are shown.`) : null;
+    queryCount > queries.length
+      ? note(`The first ${queries.length} of ${groupedText(queryCount)} queries are shown.`)
+      : null;
   const body = markup`<header><p class="kind">Thaw</p><h1>Nearest ${noun}s</h1>
 <p class="lead">Searched ${sampleCountText} in <code>${name}</code>, embedded with <code>${model}</code>. Scores are cosine similarities; 1 is the closest possible match.</p>${truncationNote}</header>
 <main class="nearest">${queries.map((query, i) => queryMarkup(query, { noun, number: i + 1 }))}</main>`;

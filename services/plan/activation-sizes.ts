@@ -13,11 +13,11 @@ export function logitLayers(graph: Graph): ReadonlySet<string> {
 }
 
 /** The graph with logits only at the positions that have a loss. Vocabulary logits are the largest activation. */
-export function withLossPositions({ graph, askedMax }: Pick<PreparedJob, 'graph' | 'askedMax'>): Graph {
-  if (askedMax === undefined) return graph;
+export function withLossPositions({ graph, lossPositionsMax }: Pick<PreparedJob, 'graph' | 'lossPositionsMax'>): Graph {
+  if (lossPositionsMax === undefined) return graph;
   const logits = logitLayers(graph);
   const layers = graph.layers.map((layer) =>
-    logits.has(layer.path) ? { ...layer, outputShape: [askedMax, ...layer.outputShape.slice(1)] } : layer,
+    logits.has(layer.path) ? { ...layer, outputShape: [lossPositionsMax, ...layer.outputShape.slice(1)] } : layer,
   );
   return { ...graph, layers };
 }

@@ -36,16 +36,16 @@ export function gpuMemoryBytes(prepared: PreparedJob, planned: PreparedStage): n
   const inference = (paths: readonly string[]) => floatBytes * blockSizeOf(graph) * largestLive(graph, paths, shareOf);
   const suffix = graph.layers.filter(({ path }) => partition.suffix.includes(path));
   const activations = floatBytes * stage.microBatch * savedFloats(graph, suffix, planned);
-  const { held, waiting, update } = stepVectorBytes(prepared, planned, gradient);
+  const { vectors, waiting, update } = stepVectorBytes(prepared, planned, gradient);
   // Gradients replace activations during the backward pass, and are then copied into one vector.
   const backward = waiting + Math.max(activations, 2 * gradient);
   const resident = weightBytes(prepared, planned) + foldedBytes(graph, planned) + stateVectors(planned) * gradient;
-  return resident + held + Math.max(inference(partition.prefix), inference(partition.suffix), backward, update);
+  return resident + vectors + Math.max(inference(partition.prefix), inference(partition.suffix), backward, update);
 }
 
 interface StepVectorBytes {
   /** Allocated throughout the stage, in addition to the training state. */
-  readonly held: number;
+  readonly vectors: number;
   /** The gradients of earlier shards, during the last shard's backward pass. */
   readonly waiting: number;
   /** The peak of quantization and the update. */
@@ -59,10 +59,10 @@ interface StepVectorBytes {
 function stepVectorBytes({ job }: PreparedJob, { stage }: PreparedStage, gradient: number): StepVectorBytes {
   const slots = optimizerSlots(stage.optimizer);
   if (localStepsOf(stage) > 1)
-    return { held: (slots + 2) * gradient, waiting: 0, update: updateBytes(gradient, slots) };
+    return { vectors: (slots + 2) * gradient, waiting: 0, update: updateBytes(gradient, slots) };
   const shards = Math.ceil(job.data.shards / job.trainers.min);
   const update = Math.max((shards + 1) * gradient, updateBytes(gradient, slots + Number(stage.emaDecay !== null)));
-  return { held: 0, waiting: (shards - 1) * gradient, update };
+  return { vectors: 0, waiting: (shards - 1) * gradient, update };
 }
 
 /** The gradient and the new values, with a new chunk of each other vector. Several chunks of values are then joined. */

@@ -86,12 +86,12 @@ export function worthwhile<Choice extends { readonly seconds: number }>(choices:
   );
 }
 
-type Placed = Pick<GpuEstimate, 'gpus' | 'placement'>;
+type GpuLayout = Pick<GpuEstimate, 'gpus' | 'placement'>;
 
-export function gpuEstimate(prepared: PreparedJob, hardware: Hardware, placed: Placed): GpuEstimate {
-  const group = gpuGroup(hardware, placed);
+export function gpuEstimate(prepared: PreparedJob, hardware: Hardware, layout: GpuLayout): GpuEstimate {
+  const group = gpuGroup(hardware, layout);
   const sharded = withAdvisedShards(prepared, group.gpus, group.gpu) ?? prepared;
-  return { ...placed, configured: gpuJobTime(prepared, group), advised: advisedJobTime(sharded, group) };
+  return { ...layout, configured: gpuJobTime(prepared, group), advised: advisedJobTime(sharded, group) };
 }
 
 /** The job's time with the advised local steps: one value for each stage, or one for all stages of a preset. */
@@ -119,7 +119,7 @@ function withCommonLocalSteps(prepared: PreparedJob, advised: readonly GpuStageT
   return common.stages.every((stage) => fitsGpu(common, stage, gpu)) ? common : withAll(1);
 }
 
-export function gpuGroup({ topology, machine, ...hardware }: Hardware, { gpus, placement }: Placed): GpuGroup {
+export function gpuGroup({ topology, machine, ...hardware }: Hardware, { gpus, placement }: GpuLayout): GpuGroup {
   if (placement === 'nodes') return { ...hardware, gpus, topology };
   const coresPerTrainer = machine.cores / Math.min(gpus, machine.gpus);
   return { ...hardware, gpus, topology: { ...topology, trainersPerNode: gpus, coresPerTrainer, sharesMemory: true } };

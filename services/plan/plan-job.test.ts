@@ -76,7 +76,7 @@ test("the plan has each stage's entry and exit rules, the data digest and multi-
 
   const planWith = (changes: object) =>
     planJob({ ...prepared, model: { graph, source: prepared }, warnings: [], ...changes } as never);
-  const digests = ['a', 'b'].map((looksDigest) => planWith({ manifest: { ...manifest, looksDigest } }).dataDigest);
+  const digests = ['a', 'b'].map((stampsDigest) => planWith({ manifest: { ...manifest, stampsDigest } }).dataDigest);
   assert.equal(new Set([plan.dataDigest, ...digests]).size, 3, 'files identified by their stamps may have changed');
   assert.equal(planWith({ job: { ...job, task: 'imageTagging' } }).calibrate, 'thresholds');
   await assert.rejects(prepare(folder, { output: { formats: ['gguf'] } }), {

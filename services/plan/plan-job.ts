@@ -46,7 +46,7 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
     name: job.name,
     jobDigest: digest,
     facts: jobSettingsDigest(job, modality.rules),
-    dataDigest: manifest.looksDigest ? digestOfJson([manifest.digest, manifest.looksDigest]) : manifest.digest,
+    dataDigest: manifest.stampsDigest ? digestOfJson([manifest.digest, manifest.stampsDigest]) : manifest.digest,
     shards: job.data.shards,
     task: job.task,
     classes: outputs,

@@ -264,9 +264,9 @@ function inspectSamples(
   return inspectUnlessPassed(inspectionKey, () => sampleWarnings(inspector, { sets: manifest.sets, root, remote }));
 }
 
-function lossPositionsIn({ task }: ResolvedJob, manifest: DataManifest): Pick<PreparedJob, 'askedMax'> {
+function lossPositionsIn({ task }: ResolvedJob, manifest: DataManifest): Pick<PreparedJob, 'lossPositionsMax'> {
   const learned = lossMaskStats(task, manifest);
-  return learned ? { askedMax: learned.askedMax } : {};
+  return learned ? { lossPositionsMax: learned.lossPositionsMax } : {};
 }
 
 const field = 'spec.trainers.cache.shared';

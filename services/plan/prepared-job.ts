@@ -46,7 +46,7 @@ export interface PreparedJob {
   readonly manifest: DataManifest;
   readonly dataRoot: string;
   /** Maximum positions per sequence that need logits in training; absent if all do. */
-  readonly askedMax?: number;
+  readonly lossPositionsMax?: number;
   /** Test prompts for checking exports; absent if the model is not generative. */
   readonly questions?: readonly HeldOutQuestion[];
   /** Name of the annotation writer for the dataset's own format; absent if there is none. */

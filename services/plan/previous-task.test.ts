@@ -69,7 +69,7 @@ test("the previous task's samples change the data digest, but not the other spli
       ['train', 'retention'],
     ],
   );
-  const digests = [{}, { labels: [2] }, { contents: ['d'] }, { ids: ['b'] }, { stretches: [] }].map(
+  const digests = [{}, { labels: [2] }, { contents: ['d'] }, { ids: ['b'] }, { timeRanges: [] }].map(
     (given) => joined(given).manifest.digest,
   );
   assert.equal(new Set([...digests, 'sha256:a']).size, 6);

@@ -70,9 +70,9 @@ export function withPreviousTask(
   data: IndexedDataset,
   { columns, warnings: previousTaskWarnings }: PreviousTask,
 ): IndexedDataset {
-  const { ids, labels, contents, stretches } = columns;
+  const { ids, labels, contents, timeRanges } = columns;
   const digestInputs = [data.manifest.digest, 'retention', ids, labels, contents];
-  const text = JSON.stringify(stretches ? [...digestInputs, stretches] : digestInputs);
+  const text = JSON.stringify(timeRanges ? [...digestInputs, timeRanges] : digestInputs);
   const digest = `sha256:${createHash('sha256').update(text).digest('hex')}`;
   const manifest = { ...data.manifest, digest, sets: { ...data.manifest.sets, retention: columns } };
   return { ...data, manifest, warnings: [...data.warnings, ...previousTaskWarnings] };

@@ -83,8 +83,8 @@ test('a chat model takes memory for the probabilities of a vocabulary where answ
   const options = { fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(folder, 'cache') };
   const prepared = await prepareJob({ jobText: aTinyJob({ spec: chatChanges }), ...options });
   const [stage] = prepared.stages;
-  assert.ok(stage && prepared.askedMax);
-  const bytes = (askedMax: number): number => stageBytes({ ...prepared, askedMax }, stage).memoryBytes;
+  assert.ok(stage && prepared.lossPositionsMax);
+  const bytes = (lossPositionsMax: number): number => stageBytes({ ...prepared, lossPositionsMax }, stage).memoryBytes;
   const { outputs } = modelOutput(prepared.graph);
   // Logits and probabilities of a block that is evaluated, as floats.
   assert.equal(bytes(1000) - bytes(900), 100 * outputs * 2 * 4 * blockSizeOf(prepared.graph));

@@ -22,7 +22,7 @@ import { followDirectives } from './train/trainer.ts';
 async function main(): Promise<void> {
   v8.setFlagsFromString(programFlags.trainer); // set here for a trainer that runs from its source
   const startComms = commsThread();
-  const env = (await awaitLauncher(process.env)) ?? process.exit(exitStatus.asked);
+  const env = (await awaitLauncher(process.env)) ?? process.exit(exitStatus.terminated);
   const environment = readEnvironment(env);
   const incarnation = randomBytes(8).toString('hex');
   const log = createLogger({ name: environment.name, file: environment.logFile, level: environment.logLevel });
@@ -30,12 +30,12 @@ async function main(): Promise<void> {
   const removeEarlyHandler = exitOnEarlySigterm(process, environment);
   const link = await startComms(options);
   process.stdout.write(`${JSON.stringify({ ready: true, ...link.metrics })}\n`);
-  const wasAsked = leaveOnSignal(process, link, environment);
+  const isLeaving = leaveOnSignal(process, link, environment);
   removeEarlyHandler();
   const training = openTrainer(link, { ...environment, incarnation, log }).then(followDirectives);
   const { isReplaced } = environment;
   process.exit(
-    await shutDownAfter(process, training, { link, log, isReplaced, wasAsked, yieldProcessor: lowerCpuPriority }),
+    await shutDownAfter(process, training, { link, log, isReplaced, isLeaving, yieldProcessor: lowerCpuPriority }),
   );
 }
 

@@ -249,7 +249,7 @@ async function completeEntries(cache: string): Promise<number> {
     const { rowBytes } = JSON.parse(await readFile(path.join(root, levelKey, 'level.json'), 'utf8')) as {
       rowBytes: number;
     };
-    rows += indexPack(bytesOfFile(pack.fd), { from: 0, to: (await pack.stat()).size }, { levelKey, rowBytes }).places
+    rows += indexPack(bytesOfFile(pack.fd), { from: 0, to: (await pack.stat()).size }, { levelKey, rowBytes }).locations
       .size;
     await pack.close();
   }

@@ -156,7 +156,7 @@ it('requires the token without TLS, except for health checks', async () => {
 });
 
 it("allows only read access on the pod's loopback interface", async () => {
-  const looks = /(Jobs\/(Get|Watch)|Health\/(Check|Watch))$/;
+  const stamps = /(Jobs\/(Get|Watch)|Health\/(Check|Watch))$/;
   const reasons: CallRefusal[] = [];
   const access = { job, refused: (reason: CallRefusal) => void reasons.push(reason) };
   const view = await startViewServer('127.0.0.1:0', quietServices({ ended: () => true }), access);
@@ -167,7 +167,7 @@ it("allows only read access on the pod's loopback interface", async () => {
       const error = await call(client, method, token);
       const isServed = method.startsWith('/thaw.v1.Jobs/');
       const refusal = isServed ? status.PERMISSION_DENIED : status.UNIMPLEMENTED;
-      assert.equal(error?.code, looks.test(method) ? undefined : refusal, method);
+      assert.equal(error?.code, stamps.test(method) ? undefined : refusal, method);
     }
     assert.deepEqual([...new Set(reasons)], ['method']);
   } finally {

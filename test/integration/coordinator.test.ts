@@ -468,7 +468,7 @@ function aChild(name: string, refused: Promise<void> = new Promise(() => undefin
 }
 
 const silentView: RunView = { starting: noop, page: noop, update: noop, warn: noop, stopping: noop, end: noop };
-const neverStopping: Stopping = { requested: new Promise(() => undefined), asked: false, release: noop };
+const neverStopping: Stopping = { requested: new Promise(() => undefined), isRequested: false, release: noop };
 
 function noop(): void {}
 

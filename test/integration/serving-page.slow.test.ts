@@ -18,7 +18,7 @@ const skip = browser === null ? 'Chromium is not installed' : false;
 const name = '<img src=x onerror=alert(1)>';
 
 const queue: PredictionQueue = {
-  ask: async (samples) =>
+  submit: async (samples) =>
     samples.map(({ bytes }) => ({ label: name, heard: bytes.length, probabilities: { [name]: 0.9, cat: 0.1 } })),
   waiting: () => 0,
   unhealthy: () => null,
@@ -76,8 +76,8 @@ test('a question about a text is answered', { skip, timeout: 120_000 }, async ()
 test('generated text streams until the user stops it', { skip, timeout: 120_000 }, async () => {
   let isLeft = false;
   const writing: GenerationQueue = {
-    async write({ text, tokens }, { tell, signal }) {
-      tell(' and');
+    async write({ text, tokens }, { onText, signal }) {
+      onText(' and');
       if (tokens === 2) return { text: ' and', tokens: 2, givenTokens: 1, sparedTokens: 0, isEnded: true, seconds: 1 };
       await new Promise((resolve) => signal.addEventListener('abort', resolve));
       isLeft = true;
@@ -110,11 +110,11 @@ test('a chat streams replies, sends its history, survives a refusal and starts a
   const sent: string[][] = [];
   const chat: GenerationQueue = {
     ...queue,
-    async write({ text }, { tell, signal }) {
+    async write({ text }, { onText, signal }) {
       const turns = typeof text === 'string' ? [] : text.map(({ role, content }) => `${role}: ${content}`);
       sent.push(turns);
       if (turns.at(-1) === 'user: long') throw new ThawError('DataInvalid', 'too long');
-      tell('<b>yes');
+      onText('<b>yes');
       if (turns.at(-1) === 'user: slow') await new Promise((resolve) => signal.addEventListener('abort', resolve));
       return { text: '', tokens: 2, givenTokens: 1, sparedTokens: 0, isEnded: true, seconds: 1 };
     },

@@ -13,7 +13,7 @@ import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
-const [places, tokens] = [16, 50];
+const [positions, tokens] = [16, 50];
 const facts: TextFacts = {
   family: bert,
   blocks: 1,
@@ -21,7 +21,7 @@ const facts: TextFacts = {
   width: 24,
   inner: 32,
   tokens,
-  places,
+  positions,
   epsilon: 1e-5,
   labels: ['calm', 'loud'],
   dropout: {},
@@ -30,9 +30,9 @@ const facts: TextFacts = {
 it("gives a text the same features at each position, after BERT's frozen dense layer too", {
   skip: await skipWithoutTensorflow(),
 }, async () => {
-  const graph = textGraph(facts, { sequenceLength: places, isPooled: true });
+  const graph = textGraph(facts, { sequenceLength: positions, isPooled: true });
   const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
-  const model = engine.loadModel(graph, randomWeights(graph), textModality.toInput({ tokens: places }));
+  const model = engine.loadModel(graph, randomWeights(graph), textModality.toInput({ tokens: positions }));
   const program = model.stageProgram({
     trainable: [`${graph.output}/kernel`],
     seed: 1,
@@ -43,7 +43,7 @@ it("gives a text the same features at each position, after BERT's frozen dense l
   });
   assert.deepEqual(program.partition.boundary, ['backbone/pooler']);
   const samples = Array.from({ length: blockSize }, (_, i) =>
-    Int32Array.from({ length: places }, (_, place) => (7 * i + place * place) % tokens),
+    Int32Array.from({ length: positions }, (_, place) => (7 * i + place * place) % tokens),
   );
   const featuresOf = (rows: readonly Int32Array[]): Float32Array[] => {
     const features = program.features(Buffer.concat(rows.map(({ buffer }) => new Uint8Array(buffer))));

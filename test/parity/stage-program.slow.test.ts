@@ -119,7 +119,7 @@ function assertSteady(engine: Engine, model: EngineModel, program: StageProgram)
   program.features(pixels);
   const open = engine.memory().tensors;
   const features = program.features(pixels);
-  program.answers(features);
+  program.outputs(features);
   const batch = {
     features: features.subarray(0, microBatch * partition.boundaryFloats),
     labels: new Float32Array(microBatch),

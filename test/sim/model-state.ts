@@ -79,7 +79,7 @@ export class ModelState implements TrainedStages {
 
   gradients({ layout }: StageTensors, at: ShardStep, gradient: Float32Array): MicroBatchGradient {
     const { loss, correct } = computeGradient(layout, (name) => this.#weights.get(name) as Float32Array, at, gradient);
-    return { gradient, loss, figures: { correct }, moments: new Float32Array(0) };
+    return { gradient, loss, metrics: { correct }, moments: new Float32Array(0) };
   }
 
   /** Returns a number below `bound` that is a function of the weights and the arguments. */

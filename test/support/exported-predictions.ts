@@ -47,7 +47,7 @@ export async function exportedPredictions(
 ): Promise<object[][]> {
   const prepared = await Promise.all(asked.map(prepare));
   const said = await ask(program, python, prepared);
-  return Promise.all(prepared.map(({ answer }, i) => answer(said[i] ?? [])));
+  return Promise.all(prepared.map(({ prediction }, i) => prediction(said[i] ?? [])));
 }
 
 /** Returns a runtime's raw outputs for one trained model, by output name. */
@@ -70,8 +70,8 @@ async function prepare({ out, names, folder }: ExportQuery) {
   const modality = modalityOf(result.task);
   const from = { cwd: folder, cacheDirectory: own };
   const given = names.map((name) => ({ name, file: path.resolve(folder, name) }));
-  const isAsked = objectiveOf(result.task).labels === 'answers';
-  const { files } = await (isAsked
+  const isUnlabeled = objectiveOf(result.task).labels === 'answers';
+  const { files } = await (isUnlabeled
     ? listQuestions(given, {}, { ...from, of: modality })
     : listFiles(names, from, modality));
   const { samples, preprocessing } = await prepareInputs(files, result, own);
@@ -91,7 +91,7 @@ async function prepare({ out, names, folder }: ExportQuery) {
   const shape = whole ? [rowBytes / 4] : inputShapeOf(result.graph);
   return {
     request: { model: path.join(out, 'model'), rows: file, shape },
-    async answer(said: readonly Outputs[]): Promise<object[]> {
+    async prediction(said: readonly Outputs[]): Promise<object[]> {
       const outputs = new Map(rows.map((row, i) => [row, modelOutputs(result, said[i] ?? {})]));
       const inference = {
         predict: async (some: readonly SampleInput[]) =>
@@ -100,7 +100,7 @@ async function prepare({ out, names, folder }: ExportQuery) {
       const found: object[] = [];
       const regions = await createLocalizer(result, {}, folder);
       for await (const one of predictSamples(samples, { result, inference, regions }))
-        found.push(one.answer?.fields ?? {});
+        found.push(one.prediction?.fields ?? {});
       return found;
     },
   };

@@ -129,7 +129,7 @@ async function open(path: 'host' | 'device', options: Case) {
     for (let i = 0; i < count; i++) {
       const result = await exchange();
       const { gradientNorm, penalty } = step.apply(result, 0.01);
-      metrics.push(result.loss, result.figures.correct as number, gradientNorm, penalty);
+      metrics.push(result.loss, result.metrics.correct as number, gradientNorm, penalty);
     }
     step.syncState();
     return { digest: stateDigest(state), metrics, state };

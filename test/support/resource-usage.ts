@@ -13,7 +13,7 @@ export interface ResourceUsage {
   peakBytes(): Readonly<Partial<Record<Relative['role'], number>>>;
 }
 
-const lookMilliseconds = 250;
+const pollMilliseconds = 250;
 /** Finding the processes takes far longer than polling them. */
 const looksPerSearch = 12;
 
@@ -41,7 +41,7 @@ export function watchResourceUsage(thaw: ThawProcess, onPoll?: (used: ResourceUs
       if (looks++ % looksPerSearch === 0) family = await thaw.family();
       for (const one of [{ pid: thaw.pid, role: 'other' } as const, ...family]) look(one);
       onPoll?.(used);
-    } while (await Promise.race([thaw.ended.then(() => false), delay(lookMilliseconds, true)]));
+    } while (await Promise.race([thaw.ended.then(() => false), delay(pollMilliseconds, true)]));
   };
   void watch();
   return used;

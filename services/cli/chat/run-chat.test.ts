@@ -17,16 +17,16 @@ async function talked(typed: readonly string[], system?: string, columns = 80, i
   world.stderr.on('data', (shown) => {
     if (String(shown).includes('[?2004h')) setImmediate(() => stdin.write(left.shift() ?? '\x04'));
   });
-  const asked: string[][] = [];
+  const isRequested: string[][] = [];
   const seeds: number[] = [];
   const generate: Inference['generate'] = async (request, tell) => {
     const said = (request.text as readonly Turn[]).map(({ content }) => content);
-    asked.push(said);
+    isRequested.push(said);
     seeds.push(request.seed);
     assert.deepEqual([request.tokens, request.temperature, request.topP, request.mayForget], [9, 0, 1, true]);
     if (said.at(-1) === 'huge') throw new ThawError('OutOfMemory', 'the process was ended');
     if (said.at(-1) === 'long') throw new ThawError('DataInvalid', 'found too much');
-    if (said.at(-1) === 'full') tell({ kind: 'turnsForgotten', turns: 2, places: 48 });
+    if (said.at(-1) === 'full') tell({ kind: 'turnsForgotten', turns: 2, contextLength: 48 });
     const text = said.at(-1) === 'hush' ? ' ' : String(said.at(-1)).toUpperCase();
     tell({ kind: 'written', text });
     if (text === 'STOP IT') {
@@ -37,26 +37,32 @@ async function talked(typed: readonly string[], system?: string, columns = 80, i
     return { text, tokens: text === 'EDGE' ? 4 : 9, givenTokens: 0, sparedTokens: 0, isEnded, seconds: 0 };
   };
   await runChat(world, { generate }, { name: 'echo', system, tokens: 9, temperature: 0, topP: 1, seed: 1 });
-  return { asked, seeds, world };
+  return { isRequested, seeds, world };
 }
 
 test('sends the system prompt followed by all previous turns', async () => {
-  const { asked, world } = await talked(['a\r', '\rb\r'], 'Be loud.');
-  assert.deepEqual(asked.at(-1), ['Be loud.', 'a', 'A', 'b']);
+  const { isRequested, world } = await talked(['a\r', '\rb\r'], 'Be loud.');
+  assert.deepEqual(isRequested.at(-1), ['Be loud.', 'a', 'A', 'b']);
   assert.equal(world.stdoutText(), 'A\nB\n');
 });
 
 test('takes several lines as one question, and Ctrl-C drops what was typed', async () => {
-  const { asked } = await talked(['a\\\rb\r', '\x1b[200~c\rd\x1b[201~!\r', 'wrong\\\rtoo\x03e\r', '\x03', 'never\r']);
+  const { isRequested } = await talked([
+    'a\\\rb\r',
+    '\x1b[200~c\rd\x1b[201~!\r',
+    'wrong\\\rtoo\x03e\r',
+    '\x03',
+    'never\r',
+  ]);
   assert.deepEqual(
-    asked.map((said) => said.at(-1)),
+    isRequested.map((said) => said.at(-1)),
     ['a\nb', 'c\nd!', 'e'],
   );
 });
 
 test('drops rejected messages and truncated turns, and reports both', async () => {
-  const { asked, world } = await talked(['a\r', 'long\r', 'full\r', 'on\r']);
-  assert.deepEqual(asked.slice(2), [
+  const { isRequested, world } = await talked(['a\r', 'long\r', 'full\r', 'on\r']);
+  assert.deepEqual(isRequested.slice(2), [
     ['a', 'A', 'full'],
     ['full', 'FULL', 'on'],
   ]);
@@ -64,8 +70,8 @@ test('drops rejected messages and truncated turns, and reports both', async () =
 });
 
 test('samples each reply with the next seed, and drops a message without a reply', async () => {
-  const { asked, seeds } = await talked(['hush\r', 'a\r']);
-  assert.deepEqual([asked, seeds], [[['hush'], ['a']], [1, 2]]); // biome-ignore format: a table
+  const { isRequested, seeds } = await talked(['hush\r', 'a\r']);
+  assert.deepEqual([isRequested, seeds], [[['hush'], ['a']], [1, 2]]); // biome-ignore format: a table
 });
 
 test('Ctrl-C ends an answer where it is, and only one that the model has cut off gets a remark', async () => {

@@ -53,7 +53,10 @@ async function showAnswer(world: World, model: Model, request: TextRequest) {
     if (notice.kind === 'written' && !stopping.signal.aborted) writeText(stdout, wrapper.add(notice.text));
     if (notice.kind !== 'turnsForgotten') return;
     forgotten = notice.turns;
-    remark(world, `the context length is ${notice.places} tokens; dropped the first ${plural(forgotten, 'turn')}`);
+    remark(
+      world,
+      `the context length is ${notice.contextLength} tokens; dropped the first ${plural(forgotten, 'turn')}`,
+    );
   };
   // The first Ctrl-C cannot interrupt prefill, so a second one exits the program.
   const stop = (): void => (stopping.signal.aborted ? process.exit(130) : stopping.abort());

@@ -23,14 +23,23 @@ const failed = (reason: string, status = {}) =>
   aFineTuneJob({ conditions: [{ type: 'Failed', reason, message: 'why' }], status });
 
 /** The ending of a job whose coordinator is gone. `files`: what it has left in the workspace. */
-async function endingOf(context: TestContext, heard: FollowedJob, files = {}, applied: FineTuneJob = aFineTuneJob()) {
+async function endingOf(
+  context: TestContext,
+  followed: FollowedJob,
+  files = {},
+  applied: FineTuneJob = aFineTuneJob(),
+) {
   const root = await temporaryFolder(context);
   await writeFiles(`${root}/jobs/team/digits`, files);
   const { kubectl } = fakeKubectl({ ...workspaceResponses, 'get pods': { items: [] } }, root);
   const shown: string[] = [];
   const view = { update: ({ events }) => void shown.push(...events) } as RunView;
   const world = capturedWorld({ cwd: root, cacheDirectory: root });
-  const ending = await endingOnCluster(world, { name: 'digits', resource, kubectl }, { applied, parsed, heard, view });
+  const ending = await endingOnCluster(
+    world,
+    { name: 'digits', resource, kubectl },
+    { applied, parsed, followed, view },
+  );
   return { ending, shown };
 }
 
@@ -95,8 +104,8 @@ test("the report is read in the coordinator's pod while that runs, and no other 
     'exec pod/coordinator --container=coordinator -- cat /workspace/jobs/team/digits/report.json': { name: 'digits' },
   });
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
-  const heard = { job: complete, last: { state: 'Succeeded' } as FollowedJob['last'] };
-  const ended = { applied: complete, parsed, heard, view: {} as RunView };
+  const followed = { job: complete, last: { state: 'Succeeded' } as FollowedJob['last'] };
+  const ended = { applied: complete, parsed, followed, view: {} as RunView };
   const ending = await endingOnCluster(world, { name: 'digits', resource, kubectl }, ended);
   assert.deepEqual([ending.kind === 'succeeded' && ending.report, calls.length], [{ name: 'digits' }, 2]);
 });

@@ -24,17 +24,17 @@ interface Ended {
   readonly applied: FineTuneJob;
   readonly parsed: ParsedJob;
   /** The last known state of the FineTuneJob and its coordinator. */
-  readonly heard: FollowedJob;
+  readonly followed: FollowedJob;
   readonly view: RunView;
 }
 
 export async function endingOnCluster(
   world: World,
   named: ObjectRef,
-  { applied, parsed, heard, view }: Ended,
+  { applied, parsed, followed, view }: Ended,
 ): Promise<RunEnding> {
   const { name, kubectl } = named;
-  const { job, last } = heard;
+  const { job, last } = followed;
   // The final events were not received, but the workspace stores them.
   const hasMissedEvents = last === null && job?.status?.startTime !== undefined;
   if (hasMissedEvents) {

@@ -12,7 +12,7 @@ import { resource } from './cluster-job.ts';
 import { coordinatorPod, followOnCluster } from './follow-on-cluster.ts';
 
 const pod = (name: string, phase = 'Running', more = {}) => ({ metadata: { name, ...more }, status: { phase } });
-const never = { asked: false, requested: new Promise(() => undefined) } as Stopping;
+const never = { isRequested: false, requested: new Promise(() => undefined) } as Stopping;
 
 test('the pod of a coordinator is the one that runs and is not on its way out', async () => {
   const items = [pod('new', 'Pending'), pod('old', 'Running', { deletionTimestamp: 'now' }), pod('right')];
@@ -50,7 +50,7 @@ test('retries an unreachable coordinator with backoff, and reports each reason o
   const pauses = withoutPauses(context);
   const stopping = {
     ...never,
-    get asked() {
+    get isRequested() {
       return pauses.length === 5;
     },
   };

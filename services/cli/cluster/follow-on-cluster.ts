@@ -56,7 +56,7 @@ export async function followOnCluster(
   let isFollowed = true;
   void warnOfTrouble(watched, view, () => !isFollowed);
   try {
-    while (!stopping.asked) {
+    while (!stopping.isRequested) {
       // Check this first, because the coordinator of a finished job stays reachable for a while.
       const isOver = watched.now === null || terminalCondition(watched.now) !== null;
       const subscription = isForbidden ? 'broken' : streamUpdates(named.kubectl, first, { show, stopped });
@@ -66,7 +66,7 @@ export async function followOnCluster(
         isForbidden = true;
         view.warn(`only the state of the FineTuneJob is shown: ${streamEnd.message}`);
       }
-      if (isOver || stopping.asked) break;
+      if (isOver || stopping.isRequested) break;
       const waitingMessage = watched.now ? waitingText(watched.now, isForbidden) : '';
       if (waitingMessage !== shown && waitingMessage !== '') view.starting(waitingMessage);
       shown = waitingMessage;

@@ -118,9 +118,9 @@ test('pods are named like local processes, prefixed with the trial number', asyn
   const [pod] = await podsOf(kubectl, sweep);
   assert.equal(pod?.process, '3/trainer-x8z2q');
   assert.match(calls[0]?.args ?? '', /thaw\.dev\/job in \(digits-3,digits-4\)/);
-  const asked = [undefined, 'd-3-trainer-x8z2q', '3/trainer-x8z2q', '3', 'trainer-0', '4'];
+  const isRequested = [undefined, 'd-3-trainer-x8z2q', '3/trainer-x8z2q', '3', 'trainer-0', '4'];
   assert.deepEqual(
-    asked.map((one) => isSelectedPod(pod as never, one)),
+    isRequested.map((one) => isSelectedPod(pod as never, one)),
     [true, true, true, true, false, false],
   );
 });

@@ -61,7 +61,7 @@ async function followPods(
   let polledAt = Number.NEGATIVE_INFINITY;
   let pods: readonly LoggedPod[] = [];
   try {
-    while (!stopping.asked) {
+    while (!stopping.isRequested) {
       const isOver = watched.now === null || terminalCondition(watched.now) !== null;
       if (isOver || performance.now() - polledAt > podsMilliseconds) {
         polledAt = performance.now();

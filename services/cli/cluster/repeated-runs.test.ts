@@ -18,8 +18,8 @@ function aCluster(type: string, object: FineTuneJob) {
     [`get ${resource} digits-2`]: { metadata: { name: 'digits-2' } },
     [`annotate ${resource} digits thaw.dev/run-now=`]: '',
   });
-  const isAsked = (): boolean => calls.some((call) => call.startsWith('annotate'));
-  return { named: { name: 'digits', resource, kubectl }, isAsked };
+  const isUnlabeled = (): boolean => calls.some((call) => call.startsWith('annotate'));
+  return { named: { name: 'digits', resource, kubectl }, isUnlabeled };
 }
 
 for (const [what, job, isAskedFor] of [
@@ -33,17 +33,17 @@ for (const [what, job, isAskedFor] of [
   ],
 ] as const) {
   test(`a run ${what}`, async () => {
-    const { named, isAsked } = aCluster('MODIFIED', begun);
+    const { named, isUnlabeled } = aCluster('MODIFIED', begun);
     const run = await runNow(named, job);
-    assert.deepEqual([run.named.name, run.found.metadata.name, isAsked()], ['digits-2', 'digits-2', isAskedFor]);
+    assert.deepEqual([run.named.name, run.found.metadata.name, isUnlabeled()], ['digits-2', 'digits-2', isAskedFor]);
   });
 }
 
 test('a suspended job is asked for no run, and reports why none begins', async () => {
-  const { named, isAsked } = aCluster('MODIFIED', begun);
+  const { named, isUnlabeled } = aCluster('MODIFIED', begun);
   const suspended = repeating(before, { reason: 'Suspended', message: 'by its user' }, { suspend: true });
   await assert.rejects(runNow(named, suspended), { code: 'JobInvalid', message: /^digits .*: by its user$/ });
-  assert.equal(isAsked(), false);
+  assert.equal(isUnlabeled(), false);
 });
 
 test('no run is waited for once the job is deleted, or another one has its name', async () => {

@@ -69,10 +69,10 @@ interface StartedJob {
 
 async function followToEnd(world: World, named: ObjectRef, started: StartedJob): Promise<RunEnding> {
   try {
-    const heard = await followOnCluster(named, started.applied, started);
-    return started.stopping.asked
+    const followed = await followOnCluster(named, started.applied, started);
+    return started.stopping.isRequested
       ? detachedEnding(world, named)
-      : await endingOnCluster(world, named, { ...started, heard });
+      : await endingOnCluster(world, named, { ...started, followed });
   } catch (thrown) {
     const how = `\`${world.command} status ${named.name} --kube${named.kubectl.flags}\` shows its progress`;
     return refused(withInvokedCommand(world, thrown), `The job is on the cluster; ${how}.`);

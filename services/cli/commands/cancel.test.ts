@@ -6,13 +6,13 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { serveRun } from '../testing/served-run.ts';
 import { cancelCommand } from './control.ts';
 
-for (const { what, args, state, event, asked, written, complaints, status } of [
+for (const { what, args, state, event, isRequested, written, complaints, status } of [
   {
     what: 'waits until the run has ended, and says how it goes on',
     args: [],
     state: 'Cancelled',
     event: { kind: 'snapshotStored', step: 7 },
-    asked: 'cancel: cancelled by the user',
+    isRequested: 'cancel: cancelled by the user',
     written: /^digits: cancelled; `thaw run --resume out` resumes after step 7\n$/,
     complaints: /^$/,
     status: 0,
@@ -22,7 +22,7 @@ for (const { what, args, state, event, asked, written, complaints, status } of [
     args: ['--reason', 'the data was wrong', '--json'],
     state: 'Cancelled',
     event: { kind: 'jobCancelled', reason: 'the data was wrong' },
-    asked: 'cancel: the data was wrong',
+    isRequested: 'cancel: the data was wrong',
     written: /"state": "Cancelled",\n.*\n +"message": "the data was wrong"/,
     complaints: /^$/,
     status: 0,
@@ -32,7 +32,7 @@ for (const { what, args, state, event, asked, written, complaints, status } of [
     args: [],
     state: 'Failed',
     event: { kind: 'jobFailed', code: 'NonFinite', message: 'NaN' },
-    asked: 'cancel: cancelled by the user',
+    isRequested: 'cancel: cancelled by the user',
     written: /^$/,
     complaints: /^digits: not cancelled, because it ended first: failed\n$/,
     status: 1,
@@ -42,7 +42,7 @@ for (const { what, args, state, event, asked, written, complaints, status } of [
     args: ['--json'],
     state: 'Failed',
     event: { kind: 'jobFailed', code: 'NonFinite', message: 'NaN' },
-    asked: 'cancel: cancelled by the user',
+    isRequested: 'cancel: cancelled by the user',
     written: /^\{\n.*"state": "Failed",\n.*\}\n$/s,
     complaints: /^$/,
     status: 1,
@@ -66,7 +66,7 @@ for (const { what, args, state, event, asked, written, complaints, status } of [
       .parseAsync(['out', ...args], { from: 'user' });
     // The marker is visible before its folder is synced.
     await ending;
-    assert.deepEqual(told, [asked]);
+    assert.deepEqual(told, [isRequested]);
     assert.match(world.stdoutText(), written);
     assert.match(world.stderrText(), complaints);
     assert.equal(world.status(), status);

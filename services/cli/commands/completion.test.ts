@@ -29,8 +29,8 @@ it('completes in bash what has been typed', async () => {
     ['thaw run ', ''],
     ['thaw run job', ''],
   ] as const) {
-    const asked = `${script}\nCOMP_LINE='${line}' COMP_POINT=${line.length} _thaw; echo "\${COMPREPLY[@]}"`;
-    assert.equal(execFileSync('bash', ['-c', asked], { encoding: 'utf8' }).trim(), words, line);
+    const isRequested = `${script}\nCOMP_LINE='${line}' COMP_POINT=${line.length} _thaw; echo "\${COMPREPLY[@]}"`;
+    assert.equal(execFileSync('bash', ['-c', isRequested], { encoding: 'utf8' }).trim(), words, line);
   }
 });
 

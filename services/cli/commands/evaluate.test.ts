@@ -121,9 +121,9 @@ it('names twenty samples that cannot be decoded in the order of their names, and
       assert.equal(model.isExact, true);
       return { engineClass };
     },
-    evaluate(_request, tell) {
-      tell({ kind: 'textsCut', texts: 1, of: 3, read: 48 });
-      for (const id of ids.toReversed()) tell({ kind: 'badSample', id, reason: 'torn' });
+    evaluate(_request, onProgress) {
+      onProgress({ kind: 'textsCut', texts: 1, of: 3, read: 48 });
+      for (const id of ids.toReversed()) onProgress({ kind: 'badSample', id, reason: 'torn' });
       return { evaluated: { parts: [], counts: {} } };
     },
   });
@@ -159,13 +159,13 @@ it('loads the trained model with its temperature, test views and loss', async (c
 it('a long video is evaluated in disjoint parts, with action segments measured in windows', () => {
   const jump = { label: 1, isIgnored: false, edges: [10, 0, 14, 1] } as const;
   const regions = [packAnnotations({ kind: 'boxes', width: 16, height: 1, boxes: [jump] })];
-  const video = { ids: ['a'], files: ['/a.mp4'], labels: [0], stretches: [0, 16_000], regions };
+  const video = { ids: ['a'], files: ['/a.mp4'], labels: [0], timeRanges: [0, 16_000], regions };
   const { regions: moments = [], videos: whole, ...parts } = videoParts(video, { seconds: 2, count: 4, settings: {} });
   assert.deepEqual(parts, {
     ids: ['a from 00:00:00', 'a from 00:00:08'],
     files: ['/a.mp4', '/a.mp4'],
     labels: [0, 0],
-    stretches: [0, 8000, 8000, 16_000],
+    timeRanges: [0, 8000, 8000, 16_000],
   });
   assert.deepEqual(
     whole?.map(({ rows, segments }) => [rows, segments.length]),

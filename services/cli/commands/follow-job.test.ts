@@ -83,7 +83,7 @@ async function follow(
   const options: FollowOptions = {
     eventsFile,
     view: createJsonView({ stdout, stderr: stdout }),
-    stopping: { requested: new Promise(noop), asked: false, release: noop },
+    stopping: { requested: new Promise(noop), isRequested: false, release: noop },
     trainers: { wanted: 1, min: 1 },
     ...changes,
   };
@@ -137,12 +137,12 @@ it('opens a stream that breaks off again, and shows no event twice', async (cont
 });
 
 it('asks for as many trainers as the coordinator advises, where it is to follow that', async (context) => {
-  const asked: number[] = [];
+  const isRequested: number[] = [];
   const services = quietServices({
     status: () => ({ state: 'Training', trainersAsked: 1, advice: { trainers: 3 } }),
-    ended: () => asked.length > 0,
+    ended: () => isRequested.length > 0,
     scale(replicas) {
-      asked.push(replicas);
+      isRequested.push(replicas);
       following.coordinator.exit();
       return null;
     },
@@ -151,7 +151,7 @@ it('asks for as many trainers as the coordinator advises, where it is to follow 
   context.after(() => server.close());
   const following = await follow(context, `127.0.0.1:${server.port}`, { isAutoscaled: () => true });
   await following.followed;
-  assert.deepEqual(asked, [3]);
+  assert.deepEqual(isRequested, [3]);
 });
 
 for (const [signal, passed] of [
@@ -165,7 +165,7 @@ for (const [signal, passed] of [
     const requested = new Promise<NodeJS.Signals>((resolve) => {
       request = resolve;
     });
-    const stopping = { requested, asked: true, release: noop };
+    const stopping = { requested, isRequested: true, release: noop };
     const { coordinator, followed } = await follow(context, `127.0.0.1:${server.port}`, { stopping });
     const stop = context.mock.method(coordinator.child, 'stop');
     request(signal);
@@ -227,24 +227,24 @@ it('tells the coordinator of a trainer that has ended', async (context) => {
 });
 
 it('goes back to the number of trainers that it started with once the advice is no longer followed', async (context) => {
-  const asked: number[] = [];
+  const isRequested: number[] = [];
   const address = await aCoordinator(context, {
     status: () => ({
       state: 'Training',
-      trainersAsked: asked[0] ?? 2,
-      progress: { stage: asked.length },
+      trainersAsked: isRequested[0] ?? 2,
+      progress: { stage: isRequested.length },
       advice: { trainers: 3 },
     }),
-    ended: () => asked.length > 1,
+    ended: () => isRequested.length > 1,
     scale(replicas) {
-      if (asked.push(replicas) === 2) coordinator.exit();
+      if (isRequested.push(replicas) === 2) coordinator.exit();
       return null;
     },
   });
   const changes = { isAutoscaled: (stage: number) => stage === 0, trainers: { wanted: 2, min: 1 } };
   const { coordinator, followed } = await follow(context, address, changes);
   await followed;
-  assert.deepEqual(asked, [3, 2]);
+  assert.deepEqual(isRequested, [3, 2]);
 });
 
 it("waits for the coordinator's final message after the job ends, even if the broker is lost", async (context) => {

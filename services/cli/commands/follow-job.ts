@@ -60,7 +60,7 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
   });
   const warn = (message: string): void => view.warn(message);
   const supervision = {
-    isOver: () => over || stopping.asked || lost !== null,
+    isOver: () => over || stopping.isRequested || lost !== null,
     warn,
     monotonic: realTime.monotonic,
     wait: (milliseconds: number) => delay(milliseconds, undefined, { ref: false }),
@@ -83,7 +83,7 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
   const trainers = superviseTrainers({
     ...options.trainers,
     start: local.startTrainer,
-    isOver: () => over || stopping.asked || coordinator.isGone,
+    isOver: () => over || stopping.isRequested || coordinator.isGone,
     report: ({ name, pid }, reason) => reportExit(jobs, { name, pid, reason }),
     warn,
     lose,
@@ -106,7 +106,7 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
   );
   const loss = Promise.race([brokerLost, trainerLost]).then(async (first) => {
     // After Ctrl-C, keep waiting for the coordinator's final message even if another process exits.
-    if (stopping.asked) return cancelled;
+    if (stopping.isRequested) return cancelled;
     if (over) return;
     trainers.close();
     lost = first;

@@ -116,10 +116,10 @@ describe('refuses', () => {
 
 it('sends a chat model the system prompt and a higher token limit, and prints only the reply', async (context) => {
   const cwd = path.join(folder, 'chat');
-  const asked: unknown[] = [];
+  const isRequested: unknown[] = [];
   scriptedModels(context, {
     generate({ request }, tell) {
-      asked.push(request);
+      isRequested.push(request);
       tell({ kind: 'written', text: 'Ada' });
       return { written: { text: 'Ada', tokens: 3, givenTokens: 8, sparedTokens: 0, isEnded: true, seconds: 1 } };
     },
@@ -131,7 +131,10 @@ it('sends a chat model the system prompt and a higher token limit, and prints on
     { role: 'system', content: 'Be kind.' },
     { role: 'user', content: 'Who?' },
   ];
-  assert.deepEqual([asked, world.stdoutText()], [[{ text, tokens: 1000, temperature: 0, topP: 1, seed: 0 }], 'Ada\n']);
+  assert.deepEqual(
+    [isRequested, world.stdoutText()],
+    [[{ text, tokens: 1000, temperature: 0, topP: 1, seed: 0 }], 'Ada\n'],
+  );
   await assert.rejects(generate(['This', '--system', 'Be kind.']), {
     code: 'ModelInvalid',
     message: /languageModeling.*--system/,

@@ -190,7 +190,7 @@ async function superviseTrainer(world: World, { jobs, job, name, start, stopping
     restart: async () => started(),
     // Exit status 0 means that the coordinator released the trainer because it is no longer needed.
     gaveReason: (child) => child.exit?.code === 0 || reportedExitReason(child) !== null,
-    isOver: () => stopping.asked || watcher.isOver,
+    isOver: () => stopping.isRequested || watcher.isOver,
     warn: (message) => void writeText(world.stderr, `warning: ${message}\n`),
     monotonic: () => systemClock.monotonic(),
     wait: (milliseconds) => delay(milliseconds),
@@ -204,7 +204,7 @@ async function superviseTrainer(world: World, { jobs, job, name, start, stopping
   const { child, how } = await supervised.gone;
   const wasOver = watcher.isOver;
   watcher.cancel();
-  if (stopping.asked) {
+  if (stopping.isRequested) {
     writeText(world.stdout, `${child.name} has left; ${job} continues without it\n`);
     return 0;
   }

@@ -111,10 +111,10 @@ async function suggest(world: World, { inference, samples, refuse, result, optio
   const suggested = [];
   const onProgress = (done: number, total: number): void => progress.show('predicted', done, total);
   for await (const found of predictSamples(samples, { result, inference, regions }, onProgress)) {
-    const { sample, answer } = found;
-    const suggestion = answer && predictions.suggest?.(found.outputs, result.labels, found.seen);
+    const { sample, prediction } = found;
+    const suggestion = prediction && predictions.suggest?.(found.outputs, result.labels, found.seen);
     if (suggestion) suggested.push({ ...sample, ...suggestion, size: found.seen?.size });
-    else if (!answer) {
+    else if (!prediction) {
       progress.clear();
       refuse(sample.name, found.reason);
     }

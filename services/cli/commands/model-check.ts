@@ -44,7 +44,7 @@ async function check(world: World, given: string, { format, json, ...options }: 
   const formats = format && [format];
   if (programsOf(out, formats).length === 0) throw await nothingToCheck(world, out, format);
   const report = (message: string): void => writeText(world.stderr, `${message}\n`);
-  const checks = await checkExports(world, out, { ...options, formats, tell: report });
+  const checks = await checkExports(world, out, { ...options, formats, report });
   if (json) writeText(world.stdout, `${JSON.stringify({ checks }, null, 2)}\n`);
   else printChecks(world, out, checks, world.stdout);
   const fault = faultOf(checks);
@@ -82,7 +82,7 @@ function recheckCommand(world: World, out: string): string {
 /** Checks newly exported formats and reports to stderr. Throws ExportDiffers. */
 export async function checkNewExports(world: World, out: string, formats: readonly Format[]): Promise<void> {
   const report = (message: string): void => writeText(world.stderr, `${message}\n`);
-  const checks = await checkExports(world, out, { formats, questions: promptsAfterExport, tell: report });
+  const checks = await checkExports(world, out, { formats, questions: promptsAfterExport, report });
   printChecks(world, out, checks, world.stderr);
   const fault = faultOf(checks);
   if (fault) throw fault;
@@ -97,12 +97,10 @@ export async function withExportChecks(
 ): Promise<RunEnding> {
   if (ending.kind !== 'succeeded') return ending;
   const report = (message: string): void => view.starting(message);
-  const checks = await checkExports(world, out, { questions: promptsAfterExport, tell: report }).catch(
-    (thrown: unknown) => {
-      const about = { outcome: 'unchecked', reason: toThawError(thrown).message } as const;
-      return programsOf(out).map(({ format, name }) => ({ format, program: name, ...about }));
-    },
-  );
+  const checks = await checkExports(world, out, { questions: promptsAfterExport, report }).catch((thrown: unknown) => {
+    const about = { outcome: 'unchecked', reason: toThawError(thrown).message } as const;
+    return programsOf(out).map(({ format, name }) => ({ format, program: name, ...about }));
+  });
   const command = recheckCommand(world, out);
   const fault = faultOf(checks);
   if (!fault) return checks.length > 0 ? { ...ending, checked: { checks, command } } : ending;

@@ -23,7 +23,7 @@ interface CompareOptions {
 const [foldsMin, foldsDefault, foldsMax] = [2, 5, 20];
 
 export function compareCommand(world: World): Command {
-  const { pictures: images, clips } = defaultComparisons;
+  const { images, clips } = defaultComparisons;
   return new Command('compare')
     .description('compare pretrained backbones on your dataset by fitting a head to their frozen features')
     .argument('<job>', 'job file (YAML), or a dataset (folder or CSV/JSONL file) to create one for')

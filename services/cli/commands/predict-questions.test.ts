@@ -79,7 +79,7 @@ it('is served in the order of the questions, with a reason for one that has no t
   const result = await openTrainedModel(out);
   const queue = await openPredictionQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
   context.after(() => queue.close());
-  const asking = queue.ask(
+  const asking = queue.submit(
     ['All 3 came', ' ', 'Only 1'].map((text) => ({ name: 'a', bytes: Buffer.from(`Many?\n${text}`) })),
   );
   assert.equal(queue.waiting(), 3);

@@ -79,8 +79,8 @@ interface Request {
 async function predict(world: World, { out, names: typed, options }: Request): Promise<void> {
   const result = await openTrainedModel(path.resolve(world.cwd, out), world);
   if (objectiveOf(result.task).predictions.isGenerative) {
-    const asked = `${world.command} ${inferenceCommand(typedPath(world, path.resolve(world.cwd, out)), result.task)}`;
-    throw new ThawError('ModelInvalid', `${out}: found a language model, which generates text; use \`${asked}\``);
+    const command = `${world.command} ${inferenceCommand(typedPath(world, path.resolve(world.cwd, out)), result.task)}`;
+    throw new ThawError('ModelInvalid', `${out}: found a language model, which generates text; use \`${command}\``);
   }
   const writeCsv = options.csv === undefined ? undefined : await predictionsFile(path.resolve(world.cwd, options.csv));
   const modality = modalityOf(result.task);
@@ -106,7 +106,9 @@ async function predict(world: World, { out, names: typed, options }: Request): P
           }),
         );
     const listed = { result, engine: options.engine, gpus: options.gpus, unreadable, files, folder };
-    await withInferenceSession(world, listed, (asked) => predictAll(world, { ...asked, result, options, writeCsv }));
+    await withInferenceSession(world, listed, (session) =>
+      predictAll(world, { ...session, result, options, writeCsv }),
+    );
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
@@ -151,12 +153,12 @@ async function predictAll(world: World, work: PredictContext): Promise<void> {
   const videos: VideoPrediction[] = [];
   for await (const found of predictSamples(samples, { result, inference, regions }, onProgress)) {
     const { name } = found.sample;
-    if (found.answer === null) {
+    if (found.prediction === null) {
       progress.clear();
       refuse(name, found.reason);
       continue;
     }
-    const { fields, ...display } = found.answer;
+    const { fields, ...display } = found.prediction;
     const { moments } = display;
     const video = moments && { name, file: found.sample.file, moments };
     if (video) videos.push(video);

@@ -62,7 +62,8 @@ async function aCluster(
     await command.parseAsync(args, { from: 'user' });
     return world.stdoutText();
   };
-  const claims = () => calls.flatMap(({ asked }) => /^get persistentvolumeclaims (\S+)/.exec(asked)?.[1] ?? []);
+  const claims = () =>
+    calls.flatMap(({ isRequested }) => /^get persistentvolumeclaims (\S+)/.exec(isRequested)?.[1] ?? []);
   return { cwd, root, results, claims };
 }
 

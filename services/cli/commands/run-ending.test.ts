@@ -33,7 +33,7 @@ for (const { what, line, code, message } of cases) {
     await child.exited;
     const run = {
       out: '/nowhere',
-      stopping: { asked: false },
+      stopping: { isRequested: false },
       children: [child],
       world: { cwd: '/' },
     } as unknown as Run;
@@ -68,7 +68,7 @@ for (const { what, events, said } of nextTimes) {
     if (events !== null) await writeFile(path.join(out, 'events.jsonl'), events);
     const run = {
       out,
-      stopping: { asked: false },
+      stopping: { isRequested: false },
       children: [{ name: 'nats-server' }],
       world: { cwd: folder, command: 'thaw' },
     } as unknown as Run;
@@ -111,9 +111,9 @@ const failed = (code: string, trainer?: string) => ({
 });
 const lost = { child: aChild('trainer-1', 'killed'), code: 'TrainerLost', message: 'it ended' };
 
-function ended(followed: object, asked = false) {
+function ended(followed: object, isRequested = false) {
   const children = [aChild('nats-server'), aChild('trainer-0', 'earlier'), aChild('trainer-0', 'later')];
-  const run = { out: '/nowhere', stopping: { asked }, children, world: { cwd: '/', command: 'thaw' } };
+  const run = { out: '/nowhere', stopping: { isRequested }, children, world: { cwd: '/', command: 'thaw' } };
   return endingOf(run as unknown as Run, { jobEnd: null, lost: null, ...followed });
 }
 
@@ -147,19 +147,24 @@ test('a run with too many bad samples must be restarted after fixing them', asyn
 test('a run is cancelled where its coordinator reports it, or its user has asked, whatever fails then', async () => {
   assert.equal((await ended({ jobEnd: { phase: 'Cancelled', failure: null } })).kind, 'cancelled');
   assert.equal((await ended({ jobEnd: failed('TrainerLost'), lost }, true)).kind, 'cancelled');
-  const run = { out: '/nowhere', stopping: { asked: false }, children: [], world: { cwd: '/' } } as unknown as Run;
+  const run = {
+    out: '/nowhere',
+    stopping: { isRequested: false },
+    children: [],
+    world: { cwd: '/' },
+  } as unknown as Run;
   assert.deepEqual(endingOfError(run, new ThawError('Cancelled', '')), {
     kind: 'cancelled',
     kept: 'Nothing was written.',
   });
-  const asked = { ...run, stopping: { asked: true } } as Run;
-  assert.equal(endingOfError(asked, new ThawError('BrokerLost', '')).kind, 'cancelled');
+  const isRequested = { ...run, stopping: { isRequested: true } } as Run;
+  assert.equal(endingOfError(isRequested, new ThawError('BrokerLost', '')).kind, 'cancelled');
 });
 
 const advice = { reason: 'it helps', set: ['train.seed=3', 'train.l2=0.1'] };
 const better = 'thaw run pets.yaml --set data.shards=4 --set train.seed=3 --set train.l2=0.1 --out out/pets-6';
 
-for (const [what, name, more, jobFile, asked, betterCommand] of [
+for (const [what, name, more, jobFile, isRequested, betterCommand] of [
   ['is followed by one with the next free number', 'pets-4', {}, 'pets.yaml', 'pets-4', better],
   ['was taken up without its file has no better one', 'pets', {}, null, 'pets', undefined],
   ['repeats is asked by the name of its job', 'pets-300131-020000', { serving: {} }, 'pets.yaml', 'pets', undefined],
@@ -175,7 +180,7 @@ for (const [what, name, more, jobFile, asked, betterCommand] of [
     assert.deepEqual(
       await endingOf(run as unknown as Run, { jobEnd: { phase: 'Succeeded', failure: null }, lost: null }),
       {
-        ...{ kind: 'succeeded', out: `out/${name}`, report, predictCommand: `thaw predict out/${asked} FILE…` },
+        ...{ kind: 'succeeded', out: `out/${name}`, report, predictCommand: `thaw predict out/${isRequested} FILE…` },
         ...(betterCommand && { betterCommand }),
       },
     );

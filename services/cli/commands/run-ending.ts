@@ -31,7 +31,7 @@ export async function endingOf(run: Run, { jobEnd, lost }: FollowOutcome): Promi
     return { ...success, ...(await suggestedRun(run, success.report)) };
   }
   const savedText = savedFilesText(run);
-  if (stopping.asked || jobEnd?.phase === 'Cancelled') return { kind: 'cancelled', kept: savedText };
+  if (stopping.isRequested || jobEnd?.phase === 'Cancelled') return { kind: 'cancelled', kept: savedText };
   if (jobEnd?.failure) {
     const { code, trainer } = jobEnd.failure;
     const message = withCommandName(jobEnd.failure.message, world.command);
@@ -103,7 +103,7 @@ function nextFolder(out: string): string {
 /** The outcome of a run whose job never started. */
 export function endingOfError(run: Run, { code, message }: ThawError): RunEnding {
   const savedText = savedFilesText(run);
-  if (run.stopping.asked || code === 'Cancelled') return { kind: 'cancelled', kept: savedText };
+  if (run.stopping.isRequested || code === 'Cancelled') return { kind: 'cancelled', kept: savedText };
   return { kind: 'failed', code, message: withCommandName(message, run.world.command), kept: savedText, logLines: [] };
 }
 

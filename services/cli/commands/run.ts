@@ -183,7 +183,7 @@ async function runDetached(world: World, file: string | undefined, options: RunO
   const log = `${out}.log`;
   const started = await startDetached(world, log);
   if (!started.isUnderWay) {
-    writeText(world.stderr, started.said);
+    writeText(world.stderr, started.output);
     return started.status;
   }
   const run = parsed?.job.spec.repeat && options.resume === undefined ? await newestRunFolder(out) : out;

@@ -13,10 +13,10 @@ for (const [state, to, said] of [
 ] as const) {
   it(`reports what ${to} trainers mean for a run with work for 8 that is ${state}`, async (context) => {
     const cwd = await temporaryFolder(context);
-    const { asked } = await serveRun(context, cwd, { status: { state } });
+    const { isRequested } = await serveRun(context, cwd, { status: { state } });
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
     await scaleCommand(world).parseAsync(['out', to], { from: 'user' });
-    assert.deepEqual([world.stdoutText(), asked], [`digits: ${said}\n`, [`scale: ${to}`]]);
+    assert.deepEqual([world.stdoutText(), isRequested], [`digits: ${said}\n`, [`scale: ${to}`]]);
   });
 }
 

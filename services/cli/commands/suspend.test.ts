@@ -16,7 +16,7 @@ interface Case {
   readonly args: readonly string[];
   readonly state: string;
   readonly problem?: string;
-  readonly asked: readonly string[];
+  readonly isRequested: readonly string[];
   readonly written: RegExp;
   readonly error?: RegExp;
 }
@@ -26,21 +26,21 @@ const cases: Readonly<Record<string, Case>> = {
     command: suspendCommand,
     args: [],
     state: 'Suspended',
-    asked: ['suspend: requested by the user'],
+    isRequested: ['suspend: requested by the user'],
     written: /^digits: suspended after step 100; .*`thaw resume out`\n$/,
   },
   'suspend gives the reason, and answers in JSON': {
     command: suspendCommand,
     args: ['--reason', 'for the night', '--json'],
     state: 'Suspended',
-    asked: ['suspend: for the night'],
+    isRequested: ['suspend: for the night'],
     written: /"step": 100\n/,
   },
   'suspend says where the job ended first': {
     command: suspendCommand,
     args: [],
     state: 'Exporting',
-    asked: ['suspend: requested by the user'],
+    isRequested: ['suspend: requested by the user'],
     written: /^$/,
     error: /^not suspended, .*: Exporting$/,
   },
@@ -48,7 +48,7 @@ const cases: Readonly<Record<string, Case>> = {
     command: resumeCommand,
     args: [],
     state: 'Gathering',
-    asked: ['resume'],
+    isRequested: ['resume'],
     written: /^digits: resumed after step 100 with 2 trainers\n$/,
   },
   'resume is refused with the reason': {
@@ -56,13 +56,13 @@ const cases: Readonly<Record<string, Case>> = {
     args: [],
     state: 'Training',
     problem: notSuspended,
-    asked: ['resume'],
+    isRequested: ['resume'],
     written: /^$/,
     error: /^found a job that is not suspended \(Training\); expected one that is$/,
   },
 };
 
-for (const [what, { command, args, state, problem = null, asked, written, error }] of Object.entries(cases)) {
+for (const [what, { command, args, state, problem = null, isRequested, written, error }] of Object.entries(cases)) {
   it(what, async (context) => {
     const folder = await temporaryFolder(context);
     const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
@@ -83,6 +83,6 @@ for (const [what, { command, args, state, problem = null, asked, written, error 
       await assert.rejects(ran, ({ code, message }: ThawError) => code === 'JobInvalid' && error.test(message));
     else await ran;
     assert.match(world.stdoutText(), written);
-    assert.deepEqual(told, asked);
+    assert.deepEqual(told, isRequested);
   });
 }

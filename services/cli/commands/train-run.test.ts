@@ -88,13 +88,13 @@ for (const [what, trainers, args, first, scaled] of [
   ['follows the advice where the job says so', { autoscale: {} }, ['--trainers', '2'], 2, [3]],
 ] as const) {
   it(`of trainers, ${what}, and saves a checkpoint at Ctrl-C`, async (context) => {
-    const asked: number[] = [];
+    const isRequested: number[] = [];
     let updates = 0;
     const services = quietServices({
       status: () => ({ state: 'Training', trainersAsked: first, advice: { trainers: 3 } }),
-      ended: () => ++updates > 1 && asked.length >= scaled.length && process.emit('SIGINT', 'SIGINT'),
+      ended: () => ++updates > 1 && isRequested.length >= scaled.length && process.emit('SIGINT', 'SIGINT'),
       scale(replicas) {
-        asked.push(replicas);
+        isRequested.push(replicas);
         return null;
       },
     });
@@ -109,7 +109,7 @@ for (const [what, trainers, args, first, scaled] of [
     });
     const underWay = context.mock.method(world, 'notifyStarted');
     await run('job.yaml', ...args);
-    assert.deepEqual([started.filter(({ name }) => name.startsWith('trainer-')).length, asked], [first, scaled]);
+    assert.deepEqual([started.filter(({ name }) => name.startsWith('trainer-')).length, isRequested], [first, scaled]);
     assert.match(world.stderrText(), /^stopping: .*checkpoint; /m);
     assert.equal(underWay.mock.callCount(), 1);
   });

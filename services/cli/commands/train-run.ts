@@ -28,7 +28,7 @@ export async function train(run: Run): Promise<RunEnding> {
   } catch (thrown) {
     ending = endingOfError(run, toThawError(thrown));
   }
-  await stopInOrder(children, stopping.asked ? interruptedMilliseconds : endMilliseconds);
+  await stopInOrder(children, stopping.isRequested ? interruptedMilliseconds : endMilliseconds);
   return ending;
 }
 

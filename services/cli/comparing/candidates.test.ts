@@ -10,7 +10,7 @@ function candidates(job: string, typed: readonly string[], set: readonly string[
 const images = 'task: imageClassification\nmodel: own';
 
 it("without sources, the job's model is compared with the defaults for its modality, without duplicates", () => {
-  const tasks = { imageClassification: 'pictures', videoClassification: 'clips', textClassification: 'texts' } as const;
+  const tasks = { imageClassification: 'images', videoClassification: 'clips', textClassification: 'texts' } as const;
   for (const [task, kind] of Object.entries(tasks)) {
     const { sources } = defaultComparisons[kind];
     const found = (model: string) => candidates(`task: ${task}\nmodel: ${model}`, []).map(({ source }) => source);

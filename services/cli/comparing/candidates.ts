@@ -24,7 +24,7 @@ export interface DefaultComparison {
 }
 
 export const defaultComparisons = {
-  pictures: {
+  images: {
     sources: [
       'hf:timm/mobilenetv3_large_100.ra_in1k',
       'hf:timm/resnet50.a1_in1k',
@@ -46,7 +46,7 @@ export const defaultComparisons = {
 
 export function defaultComparison(task: TaskName): DefaultComparison {
   const modality = modalityOf(task);
-  return defaultComparisons[modality.canBeInline ? 'texts' : modality === clipModality ? 'clips' : 'pictures'];
+  return defaultComparisons[modality.canBeInline ? 'texts' : modality === clipModality ? 'clips' : 'images'];
 }
 
 export interface CandidateOptions {

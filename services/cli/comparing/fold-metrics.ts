@@ -47,20 +47,22 @@ export async function foldMetrics(
   const predicted = samples.map(({ label, fold }, index) => ({
     label,
     fold,
-    answer: predictions[index] as Float64Array,
+    prediction: predictions[index] as Float64Array,
   }));
   return Array.from({ length: folds }, (_, i) => {
     const heldOut = predicted.filter(({ fold }) => fold === i + 1);
     if (metric === 'mae') {
       return (
-        heldOut.reduce((sum, { label, answer }) => sum + Math.abs((answer[0] as number) - label), 0) / heldOut.length
+        heldOut.reduce((sum, { label, prediction }) => sum + Math.abs((prediction[0] as number) - label), 0) /
+        heldOut.length
       );
     }
     const classCounts = new Float64Array(classes);
     for (const { label, fold } of samples) if (fold !== i + 1) classCounts[label] = (classCounts[label] as number) + 1;
     const confusion = new Map<number, number>();
-    for (const { label, answer } of heldOut) {
-      const cell = label * classes + argmax(metric === 'balancedAccuracy' ? asIfBalanced(answer, classCounts) : answer);
+    for (const { label, prediction } of heldOut) {
+      const cell =
+        label * classes + argmax(metric === 'balancedAccuracy' ? asIfBalanced(prediction, classCounts) : prediction);
       confusion.set(cell, (confusion.get(cell) ?? 0) + 1);
     }
     return confusionMetrics(sparseOfMap(confusion), classes)[metric];

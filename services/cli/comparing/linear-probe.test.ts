@@ -44,8 +44,8 @@ for (const [what, width, signal] of [
 ] as const) {
   it(`predicts from ${what} like ridge regression with the best penalty`, async () => {
     const samples = samplesOf(width, signal);
-    const errorOf = (answers: readonly number[]): number =>
-      sumOf(samples.map((sample, i) => ((answers[i] as number) - targetOf(sample)) ** 2));
+    const errorOf = (predictions: readonly number[]): number =>
+      sumOf(samples.map((sample, i) => ((predictions[i] as number) - targetOf(sample)) ** 2));
     const [best = []] = [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30]
       .map((penalty) => answersAt(samples, penalty))
       .sort((a, b) => errorOf(a) - errorOf(b));

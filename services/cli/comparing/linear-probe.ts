@@ -26,14 +26,14 @@ export async function outOfFoldPredictions(
   const folds = await foldProblems(samples, pause);
   const predictionsAt = async (penaltyIndex: number) => {
     const predictions = new Array<Float64Array>(samples.length);
-    for (const { system, right, held, indices, means } of folds) {
+    for (const { system, right, heldOutRows, indices, means } of folds) {
       await pause();
-      const found = matmulTransposed(held, choleskySolve(system, penalties[penaltyIndex] as number, right));
+      const found = matmulTransposed(heldOutRows, choleskySolve(system, penalties[penaltyIndex] as number, right));
       for (const [i, row] of found.entries()) {
         predictions[indices[i] as number] = row.map((value, target) => value + (means[target] as number));
       }
     }
-    return { step: penaltyIndex, answers: predictions, error: squaredError(predictions, samples) };
+    return { step: penaltyIndex, predictions, error: squaredError(predictions, samples) };
   };
   let best = await predictionsAt(firstPenalty);
   for (const direction of [1, -1]) {
@@ -44,7 +44,7 @@ export async function outOfFoldPredictions(
     }
     if (best.step !== firstPenalty) break;
   }
-  return best.answers;
+  return best.predictions;
 }
 
 /** The linear system for one held-out fold. Its predictions are held·x + means, where system·x = right. */
@@ -54,7 +54,7 @@ interface FoldProblem {
   /** The right-hand sides, one row per target. */
   readonly right: Matrix;
   /** One row per held-out sample: its features (primal), or its dot products with the training samples (dual). */
-  readonly held: Matrix;
+  readonly heldOutRows: Matrix;
   /** Indices of the fold's samples. */
   readonly indices: readonly number[];
   /** The mean of each target over the training folds. */
@@ -82,11 +82,11 @@ async function foldProblems(samples: readonly HeadSample[], pause: () => Promise
     const centered = trainTargets.map((row, target) => row.map((value) => value - (means[target] as number)));
     if (isWide) {
       const trainColumns = (row: Float64Array) => Float64Array.from(trainIndices, (index) => row[index] as number);
-      const [system, held] = [
+      const [system, heldOutRows] = [
         rowsAt(trainIndices, fullGram).map(trainColumns),
         rowsAt(indices, fullGram).map(trainColumns),
       ];
-      problems.push({ system, right: centered, held, indices, means });
+      problems.push({ system, right: centered, heldOutRows, indices, means });
     } else {
       const heldOutGram = gram(transposed(rowsAt(indices)));
       const system = heldOutGram.map((row, i) =>
@@ -95,7 +95,7 @@ async function foldProblems(samples: readonly HeadSample[], pause: () => Promise
       problems.push({
         system,
         right: matmulTransposed(centered, transposed(rowsAt(trainIndices))),
-        held: rowsAt(indices),
+        heldOutRows: rowsAt(indices),
         indices,
         means,
       });

@@ -48,9 +48,9 @@ export async function computeEmbeddings(
   const { engine, gpus, env } = await prepareDevice(choice, world);
   const processesMax = given ?? (gpus > 0 ? 1 : processLimit(network));
   ending.throwIfAborted();
-  const { task, graph, weights, preprocessing, loss, place } = network;
+  const { task, graph, weights, preprocessing, loss, embedding } = network;
   const cacheDirectory = isUnbatched ? null : world.cacheDirectory;
-  const model = { task, graph, weights, preprocessing, loss, place, engine, gpus, cacheDirectory };
+  const model = { task, graph, weights, preprocessing, loss, embedding, engine, gpus, cacheDirectory };
   const blockSize = blockSizeOf(graph);
   const chunkSize = Math.max(
     modalityOf(task).canBeInline ? textsPerChunk : blockSize,

@@ -34,11 +34,11 @@ it('embeds an image or clip at the cut, mean-pooling feature maps', async (conte
     [['model.input.frames=2'], true, 'videoClassification', [2, 24, 24, 3], mean, 16],
   ] as const;
   for (const [set, areClips, ...expected] of cases) {
-    const { task, graph, weights, place, width, digest } = await open('net', [preset, ...set], areClips);
+    const { task, graph, weights, embedding, width, digest } = await open('net', [preset, ...set], areClips);
     const needed = graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name));
     assert.deepEqual(new Set(weights.keys()), new Set(needed));
-    assert.deepEqual([task, inputShapeOf(graph), place.layer, width], expected);
-    assert.deepEqual([graph.output, place.pooling, place.isNormalised], [place.layer, 'mean', false]);
+    assert.deepEqual([task, inputShapeOf(graph), embedding.layer, width], expected);
+    assert.deepEqual([graph.output, embedding.pooling, embedding.isNormalised], [embedding.layer, 'mean', false]);
     digests.add(digest);
   }
   assert.equal(digests.size, cases.length);

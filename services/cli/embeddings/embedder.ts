@@ -45,7 +45,7 @@ export async function openEmbedder(world: World, model: string, options: Embedde
   const fullModel = isOutputFolder
     ? await openTrainedEmbedder(world, { model, out: location, set: options.set })
     : await openPretrainedEmbedder(world, source, options);
-  const graph = upToEmbedding(fullModel.graph, fullModel.place.layer);
+  const graph = upToEmbedding(fullModel.graph, fullModel.embedding.layer);
   const names = new Set(graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
   const embedder = {
     ...fullModel,
@@ -54,7 +54,7 @@ export async function openEmbedder(world: World, model: string, options: Embedde
   };
   return {
     ...embedder,
-    width: embeddingDimension(graph, fullModel.place),
+    width: embeddingDimension(graph, fullModel.embedding),
     digest: await embedderDigest(embedder, world),
   };
 }
@@ -88,15 +88,26 @@ async function openTrainedEmbedder(
   }
   // A dense prediction head has no per-sample embedding, so its input features are mean-pooled.
   const layer = grid ? headInput(graph) : classifierInput(graph);
-  return { task, graph, weights, preprocessing, loss, columns, place: { layer, pooling: 'mean', isNormalised: false } };
+  return {
+    task,
+    graph,
+    weights,
+    preprocessing,
+    loss,
+    columns,
+    embedding: { layer, pooling: 'mean', isNormalised: false },
+  };
 }
 
-async function embedderDigest({ graph, weights, preprocessing, place }: OpenedEmbedder, world: World): Promise<Digest> {
+async function embedderDigest(
+  { graph, weights, preprocessing, embedding }: OpenedEmbedder,
+  world: World,
+): Promise<Digest> {
   const { tokenizer, ...settings } = preprocessing as Partial<TextSettings>;
   return digestOfJson({
     network: digestOfModel(graph, weights, weightDigestCache(world)),
     tokenizer: tokenizer ? digestOf(await readFile(tokenizer.tokenizer)) : null,
     settings,
-    place,
+    place: embedding,
   });
 }

@@ -74,10 +74,10 @@ export async function findQueries(
   options: QueryOptions,
 ) {
   const notes = sampleNotes(work.world);
-  const { asked, refused } = await listQueries(work, set, { names, notes });
-  const rows = [...new Set(asked.flatMap((one) => ('row' in one ? one.row : [])))].sort((a, b) => a - b);
+  const { pending, refused } = await listQueries(work, set, { names, notes });
+  const rows = [...new Set(pending.flatMap((one) => ('row' in one ? one.row : [])))].sort((a, b) => a - b);
   const stored = new Map((await set.vectorsAt(rows)).map((vector, i) => [rows[i], vector]));
-  const samples = asked.flatMap((one) => ('row' in one ? [] : one));
+  const samples = pending.flatMap((one) => ('row' in one ? [] : one));
   const computed = new Map<NamedFile, FoundQuery>();
   if (samples.length > 0) {
     const { world, ending } = work;
@@ -99,8 +99,8 @@ export async function findQueries(
       progress.show('embedded', computed.size, samples.length);
     }).finally(() => progress.clear());
   }
-  notes.end(asked.length + refused);
-  return asked.flatMap((one): FoundQuery[] | FoundQuery =>
+  notes.end(pending.length + refused);
+  return pending.flatMap((one): FoundQuery[] | FoundQuery =>
     'row' in one ? { ...one, vector: stored.get(one.row) as Float32Array } : (computed.get(one) ?? []),
   );
 }
@@ -142,15 +142,15 @@ async function listQueries(work: EmbeddingContext, set: NamedSet, { names, notes
     }
   }
   const members = await membersOf(set, new Set(typed.map((one) => (typeof one === 'string' ? idKey(one) : one.key))));
-  const asked: PendingQuery[] = [];
+  const pending: PendingQuery[] = [];
   for (const one of typed) {
     const member = members.get(typeof one === 'string' ? idKey(one) : one.key);
-    if (member) asked.push(member);
-    else if (typeof one !== 'string') asked.push(one.sample);
-    else if (modality.canBeInline && !looksLikeFile(one)) asked.push(await typedText(work, one));
+    if (member) pending.push(member);
+    else if (typeof one !== 'string') pending.push(one.sample);
+    else if (modality.canBeInline && !looksLikeFile(one)) pending.push(await typedText(work, one));
     else refuse(one, `is neither a file nor an id of ${set.name}${await queryHint(work, set, one)}`);
   }
-  return { asked, refused };
+  return { pending, refused };
 }
 
 function typedText({ scratch }: EmbeddingContext, text: string): Promise<NamedFile> {

@@ -105,7 +105,7 @@ function specOf(source: string, task: SampleTask, set: readonly string[]): JobSp
   return parseJobFile(JSON.stringify({ task, model: { source }, data: 'samples' }), placeholderFileName, set).job.spec;
 }
 
-type Cut = Pick<OpenedEmbedder, 'graph' | 'weights' | 'preprocessing' | 'place'> & {
+type Cut = Pick<OpenedEmbedder, 'graph' | 'weights' | 'preprocessing' | 'embedding'> & {
   readonly warnings: readonly string[];
 };
 
@@ -128,7 +128,7 @@ function forImages(opened: ModelSource, spec: JobSpec): Cut {
   const graph = isFeatureMap ? replaceHead(source.graph, { cut, head, inputShape }) : backbone;
   const layer = isFeatureMap ? 'head/global_average_pooling' : backbone.output;
   const embeddingSpec = { layer, pooling: 'mean', isNormalised: false } as const;
-  return { graph, weights: source.weights, preprocessing: settings, place: embeddingSpec, warnings };
+  return { graph, weights: source.weights, preprocessing: settings, embedding: embeddingSpec, warnings };
 }
 
 async function forTexts(source: ModelSource, { model }: JobSpec, options: SentenceOptions): Promise<Cut> {
@@ -147,5 +147,5 @@ async function forTexts(source: ModelSource, { model }: JobSpec, options: Senten
     inputShape: [tokens],
   });
   const preprocessing = { tokens, tokenizer, ...(tokensMax !== undefined && { tokensMax }) };
-  return { graph, weights, preprocessing, place: { ...steps, layer: graph.output }, warnings: [] };
+  return { graph, weights, preprocessing, embedding: { ...steps, layer: graph.output }, warnings: [] };
 }

@@ -143,7 +143,7 @@ async function writePage(
   }
   const { model } = set.about;
   const { noun } = modalityOfSet(set.about);
-  const html = nearestPage({ name: set.name, model, noun, count: set.count, queries, asked: results.length });
+  const html = nearestPage({ name: set.name, model, noun, count: set.count, queries, queryCount: results.length });
   await writeFileAtomic(path.resolve(world.cwd, page), html, 'writing the page');
   const part = queries.length < results.length ? `, with the first ${queries.length} of ${results.length} queries` : '';
   const [missingEntry] = [...thumbnails.keys()].filter(({ file }) => typeof file === 'string' && !existsSync(file));

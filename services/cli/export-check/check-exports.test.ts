@@ -49,24 +49,24 @@ function thawSaysYes(context: TestContext): readonly unknown[] {
 
 /** Fakes a program that reads its questions from a file, and writes its answers to another one. */
 async function answerByFiles({ args, child }: Spawned, changes: readonly Partial<RuntimeOutput>[] = []) {
-  const [asked = '', answered = ''] = args.slice(-2);
-  const wanted = JSON.parse(await readFile(asked, 'utf8'));
-  const answers = questions.map(({ text, tokens }, i) => {
+  const [prompt = '', answered = ''] = args.slice(-2);
+  const wanted = JSON.parse(await readFile(prompt, 'utf8'));
+  const outputs = questions.map(({ text, tokens }, i) => {
     return { text, question: tokens, answer: [y, end], likeliest: [sure(y), sure(end)], isEnded: true, ...changes[i] };
   });
-  await writeFile(answered, JSON.stringify(answers));
+  await writeFile(answered, JSON.stringify(outputs));
   await child.end(0);
   return wanted;
 }
 
 const check = (count: number, ...formats: ('safetensors' | 'onnx' | 'gguf')[]) =>
-  checkExports(aWorld(), out, { formats, questions: count, engine: 'cpu', tell: () => undefined });
+  checkExports(aWorld(), out, { formats, questions: count, engine: 'cpu', report: () => undefined });
 
 it('sends every runtime the same prompts with room for 32 tokens, and scores identical outputs once', async (context) => {
   await writeFiles('/', { [files.writerOnnx]: '' });
   const read = thawSaysYes(context);
-  const asked: Promise<Record<string, unknown>>[] = [];
-  scriptedPrograms(context, (spawned) => asked.push(answerByFiles(spawned)));
+  const prompt: Promise<Record<string, unknown>>[] = [];
+  scriptedPrograms(context, (spawned) => prompt.push(answerByFiles(spawned)));
   const same = { outcome: 'same', questions: 2, tokens: 4, ties: 0, largestDifference: 0, differences: [] };
   assert.deepEqual(await check(2, 'safetensors', 'onnx'), [
     { format: 'safetensors', program: 'transformers', ...same },
@@ -77,14 +77,17 @@ it('sends every runtime the same prompts with room for 32 tokens, and scores ide
     questions.slice(0, 2).map(({ tokens }) => ({ question: tokens, answer: [y, end], listed: 8 })),
   );
   const wanted = [
-    { asked: turns, tokensMax: 32 },
-    { asked: 'Hi', tokensMax: 32 },
+    { prompt: turns, tokensMax: 32 },
+    { prompt: 'Hi', tokensMax: 32 },
   ];
-  for (const one of await Promise.all(asked)) {
-    assert.deepEqual([one.folder, one.questions, one.places, one.listed], [files.modelFolder, wanted, 5 + 32, 8]);
+  for (const one of await Promise.all(prompt)) {
+    assert.deepEqual(
+      [one.folder, one.questions, one.contextLength, one.listed],
+      [files.modelFolder, wanted, 5 + 32, 8],
+    );
   }
   await check(3, 'onnx');
-  assert.equal((await asked[2])?.places, 48 - 1);
+  assert.equal((await prompt[2])?.contextLength, 48 - 1);
 });
 
 it('numbers the differing prompts and counts no tokens for one that was tokenized differently', async (context) => {
@@ -192,14 +195,22 @@ it('compares the answers of one program where another one is missing', async (co
 
 it('limits llama.cpp to the requested tokens and the context length', async (context) => {
   llamaServer(context, () => completed(y));
-  const asked = [
-    { asked: 'Hi', tokensMax: 1 },
-    { asked: 'Hey', tokensMax: 9 },
+  const prompt = [
+    { prompt: 'Hi', tokensMax: 1 },
+    { prompt: 'Hey', tokensMax: 9 },
   ];
   const { signal } = new AbortController();
-  const answers = await llamaCpp.ask({ files, questions: asked, places: 5, listed: 2, folder, env: {}, signal });
+  const outputs = await llamaCpp.generate({
+    files,
+    questions: prompt,
+    contextLength: 5,
+    listed: 2,
+    folder,
+    env: {},
+    signal,
+  });
   assert.deepEqual(
-    answers?.map(({ answer, isEnded }) => [answer, isEnded]),
+    outputs?.map(({ answer, isEnded }) => [answer, isEnded]),
     [
       [[y], false],
       [[y, y], false],
@@ -239,10 +250,10 @@ it('has llama.cpp apply its own template, and take the likeliest token without a
     return completed(end);
   });
   const { signal } = new AbortController();
-  await llamaCpp.ask({
+  await llamaCpp.generate({
     files,
-    questions: [{ asked: 'y', tokensMax: 9 }],
-    places: 5,
+    questions: [{ prompt: 'y', tokensMax: 9 }],
+    contextLength: 5,
     listed: 2,
     folder,
     env: {},
@@ -261,9 +272,10 @@ it('starts llama.cpp again where it has ended before its log said why, but not f
   const logs = ['loading model', 'error loading model: missing tensor', ...Array(4).fill('loading model')];
   const started = scriptedPrograms(context, ({ child }) => child.end(1, { stderr: logs[started.length - 1] }));
   const { signal } = new AbortController();
-  const ask = () => llamaCpp.ask({ files, questions: [], places: 5, listed: 2, folder, env: {}, signal });
-  await assert.rejects(ask(), { message: /^llama-server .*code 1: error loading model: missing tensor$/ });
+  const generate = () =>
+    llamaCpp.generate({ files, questions: [], contextLength: 5, listed: 2, folder, env: {}, signal });
+  await assert.rejects(generate(), { message: /^llama-server .*code 1: error loading model: missing tensor$/ });
   assert.equal(new Set(started.map(({ args }) => args[args.indexOf('--host') + 1])).size, 2);
-  await assert.rejects(ask(), { message: /^llama-server .*code 1: loading model$/ });
+  await assert.rejects(generate(), { message: /^llama-server .*code 1: loading model$/ });
   assert.equal(started.length, 6);
 });

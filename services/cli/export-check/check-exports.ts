@@ -42,7 +42,7 @@ export interface CheckOptions {
   readonly questions: number;
   readonly engine?: EngineChoice;
   /** Called with a description of the next step. */
-  readonly tell: (what: string) => void;
+  readonly report: (what: string) => void;
 }
 
 /** Returns the runtimes for the exports in the output folder `out` (an absolute path). */
@@ -65,7 +65,7 @@ export async function checkExports(world: World, out: string, options: CheckOpti
     usableContext,
     Math.max(...questions.map(({ tokens }) => tokens.length)) + answerTokensMax,
   );
-  const prompts = questions.map(({ turns, text }) => ({ asked: turns ?? text, tokensMax: answerTokensMax }));
+  const prompts = questions.map(({ turns, text }) => ({ prompt: turns ?? text, tokensMax: answerTokensMax }));
   const stopping = watchSignals(world.env);
   const ending = new AbortController();
   void stopping.requested.then((name) => ending.abort(new ThawError('Cancelled', `${name} stopped the check`)));
@@ -73,13 +73,13 @@ export async function checkExports(world: World, out: string, options: CheckOpti
   try {
     const outcomes: RuntimeOutcome[] = [];
     for (const program of programs) {
-      options.tell(`checking ${program.format} in ${program.name}`);
+      options.report(`checking ${program.format} in ${program.name}`);
       outcomes.push(
-        await runPrompts(program, { files, questions: prompts, places: contextLength, listed, env: world.env, signal }),
+        await runPrompts(program, { files, questions: prompts, contextLength, listed, env: world.env, signal }),
       );
     }
     if (outcomes.every((one) => 'outcome' in one)) return outcomes;
-    options.tell("comparing the outputs with Thaw's");
+    options.report("comparing the outputs with Thaw's");
     return await compareAll(world, await openTrainedModel(out, world), {
       outcomes,
       questions,
@@ -94,17 +94,15 @@ export async function checkExports(world: World, out: string, options: CheckOpti
   }
 }
 
-type RuntimeOutputs = Pick<ExportCheck, 'format' | 'program'> & { readonly answers: readonly RuntimeOutput[] };
+type RuntimeOutputs = Pick<ExportCheck, 'format' | 'program'> & { readonly outputs: readonly RuntimeOutput[] };
 type RuntimeOutcome = RuntimeOutputs | ExportCheck;
 
 async function runPrompts(program: ExportRuntime, request: Omit<RuntimeRequest, 'folder'>): Promise<RuntimeOutcome> {
   const about = { format: program.format, program: program.name };
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-check-'));
   try {
-    const outputs = await program.ask({ ...request, folder });
-    return outputs
-      ? { ...about, answers: outputs }
-      : { ...about, outcome: 'unchecked', reason: `found no ${program.needs}` };
+    const outputs = await program.generate({ ...request, folder });
+    return outputs ? { ...about, outputs } : { ...about, outcome: 'unchecked', reason: `found no ${program.needs}` };
   } catch (thrown) {
     const { code, message: reason } = toThawError(thrown);
     if (code !== 'ExportDiffers' && code !== 'OutOfMemory') throw thrown;
@@ -152,7 +150,7 @@ async function tokenDecoderOf({ tokenizer, chat }: Required<TextSettings>): Prom
 type ReferenceScorer = (output: RuntimeOutput) => Promise<readonly TopLogprobs[]>;
 
 async function compare(
-  { answers, ...about }: RuntimeOutputs,
+  { outputs, ...about }: RuntimeOutputs,
   questions: readonly HeldOutQuestion[],
   scoreWithThaw: ReferenceScorer,
   decoder: TokenDecoder,
@@ -160,7 +158,7 @@ async function compare(
   const differences: Difference[] = [];
   const counted = { questions: questions.length, tokens: 0, ties: 0, largestDifference: 0 };
   for (const [index, question] of questions.entries()) {
-    const output = answers[index] as RuntimeOutput;
+    const output = outputs[index] as RuntimeOutput;
     let difference = comparePrompt(question, output, decoder);
     if (!difference) {
       const compared = compareOutput(await scoreWithThaw(output), output, decoder);

@@ -17,14 +17,14 @@ export interface ExportRuntime {
    * Generates with greedy decoding. Returns null if the runtime is not installed. Throws ExportDiffers if it fails, or
    * OutOfMemory.
    */
-  ask(request: RuntimeRequest): Promise<readonly RuntimeOutput[] | null>;
+  generate(request: RuntimeRequest): Promise<readonly RuntimeOutput[] | null>;
 }
 
 export interface RuntimeRequest {
   readonly files: ResultFiles;
   readonly questions: readonly RuntimePrompt[];
   /** Context length: maximum number of prompt and output tokens combined. */
-  readonly places: number;
+  readonly contextLength: number;
   /** Number of top tokens to return per position. */
   readonly listed: number;
   /** An empty private folder, removed afterwards. */
@@ -35,7 +35,7 @@ export interface RuntimeRequest {
 
 export interface RuntimePrompt {
   /** A conversation or a text prompt. */
-  readonly asked: NonNullable<HeldOutQuestion['turns']> | string;
+  readonly prompt: NonNullable<HeldOutQuestion['turns']> | string;
   /** Maximum number of new tokens. Fewer may fit if the runtime's prompt has more tokens than Thaw's. */
   readonly tokensMax: number;
 }

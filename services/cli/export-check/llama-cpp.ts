@@ -33,17 +33,17 @@ export const llamaCpp: ExportRuntime = {
   name: 'llama.cpp',
   needs: 'llama-server on PATH',
   files: ({ gguf }) => [gguf],
-  ask: (runtimeRequest) => askServer(runtimeRequest, 1),
+  generate: (runtimeRequest) => queryServer(runtimeRequest, 1),
 };
 
-async function askServer(runtimeRequest: RuntimeRequest, attempt: number): Promise<RuntimeOutput[] | null> {
+async function queryServer(runtimeRequest: RuntimeRequest, attempt: number): Promise<RuntimeOutput[] | null> {
   // A failed server leaves a stale socket, so each attempt needs its own.
   const socket = path.join(runtimeRequest.folder, `llama${attempt}.sock`);
   const model = [
     '--model',
     runtimeRequest.files.gguf,
     '--ctx-size',
-    `${runtimeRequest.places}`,
+    `${runtimeRequest.contextLength}`,
     '--parallel',
     '1',
     '--jinja',
@@ -73,7 +73,7 @@ async function askServer(runtimeRequest: RuntimeRequest, attempt: number): Promi
       return outputs;
     });
   } catch (thrown) {
-    if (isReasonLost && attempt < attemptsMax) return askServer(runtimeRequest, attempt + 1);
+    if (isReasonLost && attempt < attemptsMax) return queryServer(runtimeRequest, attempt + 1);
     throw thrown;
   }
 }
@@ -89,17 +89,17 @@ async function becomesReady(child: Child, socket: string): Promise<boolean> {
 /** Runs the steps of a chat completion separately, because only then does the server report the tokens. */
 async function generate(
   socket: string,
-  { asked, tokensMax }: RuntimePrompt,
+  { prompt, tokensMax }: RuntimePrompt,
   runtimeRequest: RuntimeRequest,
 ): Promise<RuntimeOutput> {
   const { prompt: text } =
-    typeof asked === 'string'
-      ? { prompt: asked }
-      : z.object({ prompt: z.string() }).parse(await call(socket, '/apply-template', { messages: asked }));
+    typeof prompt === 'string'
+      ? { prompt }
+      : z.object({ prompt: z.string() }).parse(await call(socket, '/apply-template', { messages: prompt }));
   const tokenized = await call(socket, '/tokenize', { content: text, add_special: true, parse_special: true });
   const { tokens: question } = z.object({ tokens: z.array(z.int()) }).parse(tokenized);
   const steps: Step[] = [];
-  const newTokensMax = Math.min(tokensMax, runtimeRequest.places - question.length);
+  const newTokensMax = Math.min(tokensMax, runtimeRequest.contextLength - question.length);
   while (steps.length < newTokensMax && !steps.at(-1)?.isEnd)
     steps.push(await nextToken(socket, [...question, ...steps.map(({ token }) => token)], runtimeRequest.listed));
   const [answer, likeliest] = [steps.map(({ token }) => token), steps.map((step) => step.likeliest)];

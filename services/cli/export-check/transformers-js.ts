@@ -36,18 +36,18 @@ function likeliestOf(logits) {
   return best.map((token) => [token, logits[token] - most - total]);
 }
 
-async function answerTo(write, { asked, tokensMax }) {
+async function answerTo(write, { prompt, tokensMax }) {
   const { tokenizer, model } = write;
-  const isText = typeof asked === 'string';
+  const isText = typeof prompt === 'string';
   // Pin the date, which some chat templates insert.
   const template = isText ? {} : { chat_template: wanted.fixedDate + tokenizer.get_chat_template() };
   const style = { tokenize: false, add_generation_prompt: true, ...template };
-  const text = isText ? asked : tokenizer.apply_chat_template(asked, style);
+  const text = isText ? prompt : tokenizer.apply_chat_template(prompt, style);
   const expected = tokenizer.encode(text, { add_special_tokens: isText });
-  const most = Math.min(tokensMax, wanted.places - expected.length);
+  const most = Math.min(tokensMax, wanted.contextLength - expected.length);
   const [streamed, likeliest] = [[], []];
   if (expected.length > 0 && most > 0) {
-    await write(asked, {
+    await write(prompt, {
       ...template,
       ...{ add_special_tokens: true, max_new_tokens: most, do_sample: false, repetition_penalty: 1 },
       logits_processor: [(_, logits) => (likeliest.push(likeliestOf(logits.data)), logits)],
@@ -78,10 +78,10 @@ export const transformersJs: ExportRuntime = {
   name: 'transformers.js',
   needs: `${library} next to Thaw or on NODE_PATH`,
   files: ({ writerOnnx, transformersConfig }) => [writerOnnx, transformersConfig],
-  async ask({ files, questions, places, listed, folder, env, signal }) {
-    const [requestFile, outputFile] = [path.join(folder, 'asked.json'), path.join(folder, 'answered.json')];
+  async generate({ files, questions, contextLength, listed, folder, env, signal }) {
+    const [requestFile, outputFile] = [path.join(folder, 'request.json'), path.join(folder, 'outputs.json')];
     const packageFile = path.join(repositoryRoot, 'package.json');
-    const request = { folder: files.modelFolder, beside: packageFile, questions, places, listed, fixedDate };
+    const request = { folder: files.modelFolder, beside: packageFile, questions, contextLength, listed, fixedDate };
     await writeFile(requestFile, JSON.stringify(request));
     const command = [process.execPath, '--input-type=commonjs', '--eval', script, requestFile, outputFile] as const;
     return withExternalProcess(command, { env, signal }, async (child) => {

@@ -32,14 +32,14 @@ if "strftime_now" in template or "date_string" in template:  # Pin the date for 
 greedy = dict(do_sample=False, num_beams=1, repetition_penalty=1.0, output_logits=True, return_dict_in_generate=True)
 answers = []
 for one in wanted["questions"]:
-    asked = one["asked"]
-    if isinstance(asked, str):
-        text, question = asked, tokenizer(asked)["input_ids"]
+    prompt = one["prompt"]
+    if isinstance(prompt, str):
+        text, question = prompt, tokenizer(prompt)["input_ids"]
     else:
-        text = tokenizer.apply_chat_template(asked, tokenize=False, **style)
-        question = tokenizer.apply_chat_template(asked, tokenize=True, return_dict=True, **style)["input_ids"]
+        text = tokenizer.apply_chat_template(prompt, tokenize=False, **style)
+        question = tokenizer.apply_chat_template(prompt, tokenize=True, return_dict=True, **style)["input_ids"]
     answer, likeliest = [], []
-    most = min(one["tokensMax"], wanted["places"] - len(question))
+    most = min(one["tokensMax"], wanted["contextLength"] - len(question))
     if question and most > 0:
         given = torch.tensor([question])
         written = model.generate(given, attention_mask=torch.ones_like(given), max_new_tokens=most, **greedy)
@@ -58,9 +58,12 @@ export const transformers: ExportRuntime = {
   name: 'transformers',
   needs: 'python3 with transformers and torch on PATH',
   files: ({ safetensors, transformersConfig }) => [safetensors, transformersConfig],
-  async ask({ files, questions, places, listed, folder, env, signal }) {
-    const [requestFile, outputFile] = [path.join(folder, 'asked.json'), path.join(folder, 'answered.json')];
-    await writeFile(requestFile, JSON.stringify({ folder: files.modelFolder, questions, places, listed, fixedDate }));
+  async generate({ files, questions, contextLength, listed, folder, env, signal }) {
+    const [requestFile, outputFile] = [path.join(folder, 'request.json'), path.join(folder, 'outputs.json')];
+    await writeFile(
+      requestFile,
+      JSON.stringify({ folder: files.modelFolder, questions, contextLength, listed, fixedDate }),
+    );
     const offline = { env: { ...env, HF_HUB_OFFLINE: '1' }, signal };
     return withExternalProcess(['python3', '-c', script, requestFile, outputFile], offline, async (child) => {
       await child.exited;

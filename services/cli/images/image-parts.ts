@@ -120,7 +120,7 @@ async function writeExampleModel(target: string, env: NodeJS.ProcessEnv): Promis
   try {
     const options = { cacheDirectory: cacheDirectory(env), hub: hubEnvironment(env), names: hubModelFiles, scratch };
     for (const file of await packSnapshot(exampleModelSource, options))
-      await copyOne(file.place, path.join(target, file.path));
+      await copyOne(file.localPath, path.join(target, file.path));
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }

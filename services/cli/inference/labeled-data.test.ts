@@ -60,8 +60,8 @@ for (const [data, expected] of [
 
 it('reads a table with inline texts and returns their byte ranges', async () => {
   await writeFile(path.join(folder, 'reviews.csv'), 'text,label\nfine,cat\n"bad, very",dog\n');
-  const asked = readLabeledData('reviews.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
-  const { ids, labels, files, pieces = [] } = await asked;
+  const isRequested = readLabeledData('reviews.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
+  const { ids, labels, files, pieces = [] } = await isRequested;
   assert.deepEqual([ids, labels], [['reviews.csv:2', 'reviews.csv:3'], [0, 1]]); // biome-ignore format: one line
   const texts = pieces.map(({ offset, bytes }, i) => readFileSync(files[i] as string).subarray(offset, offset + bytes));
   assert.deepEqual(texts.map(String), ['fine', 'bad, very']);
@@ -70,8 +70,8 @@ it('reads a table with inline texts and returns their byte ranges', async () => 
 it('keeps each text with its sample, although line 10 sorts before line 2', async () => {
   const lines = Array.from({ length: 9 }, (_, i) => `text of ${i + 2},cat`);
   await writeFile(path.join(folder, 'long.csv'), ['text,label', ...lines].join('\n'));
-  const asked = readLabeledData('long.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
-  const { ids, files, pieces = [] } = await asked;
+  const isRequested = readLabeledData('long.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
+  const { ids, files, pieces = [] } = await isRequested;
   const texts = pieces.map(({ offset, bytes }, i) => readFileSync(files[i] as string).subarray(offset, offset + bytes));
   assert.deepEqual(ids.slice(0, 2), ['long.csv:10', 'long.csv:2']);
   assert.deepEqual(texts.slice(0, 2).map(String), ['text of 10', 'text of 2']);
@@ -81,10 +81,10 @@ it('keeps each time range with its sample, in any row order', async () => {
   for (const name of ['a.mp4', 'b.mp4']) await writeFile(path.join(folder, name), '');
   const rows = ['path,label,start,end', 'b.mp4,dog,3,4', 'b.mp4,cat,0,1', 'a.mp4,dog,5,7'];
   await writeFile(path.join(folder, 'clips.csv'), rows.join('\n'));
-  const asked = readLabeledData('clips.csv', { ...options(['cat', 'dog']), task: 'videoClassification' });
-  const { ids, labels, stretches } = await asked;
+  const isRequested = readLabeledData('clips.csv', { ...options(['cat', 'dog']), task: 'videoClassification' });
+  const { ids, labels, timeRanges } = await isRequested;
   assert.deepEqual([ids, labels], [['a.mp4 5-7', 'b.mp4 0-1', 'b.mp4 3-4'], [1, 0, 1]]); // biome-ignore format: one line
-  assert.deepEqual(stretches, [5000, 7000, 0, 1000, 3000, 4000]);
+  assert.deepEqual(timeRanges, [5000, 7000, 0, 1000, 3000, 4000]);
 });
 
 it('takes an absolute path', async () => {

@@ -71,7 +71,7 @@ export async function readLabeledData(data: string, options: DataOptions): Promi
   for (const warning of [...warnings, ...labelWarnings]) warn?.(warning);
   if (labelRules(kind).stored === 'class') requireKnownClasses(new Set(column.labels), labels, location);
   if (column.skeleton && options.skeleton)
-    requireSameKeypoints(column.skeleton, options.skeleton, { place: `DATA: ${location}`, of: 'the model' });
+    requireSameKeypoints(column.skeleton, options.skeleton, { location: `DATA: ${location}`, of: 'the model' });
   const sorted = [...samples].sort((a, b) => compareNames(a.id, b.id));
   const numbers = numbersOf(column, { kind, labels });
   for (const warning of numbers.warnings) warn?.(warning);

@@ -59,7 +59,7 @@ async function questionsInTables(
     if (!existsSync(file)) unreadable.push({ name, reason: 'does not exist' });
     else {
       await requireTable(file, name);
-      const questions = await samplesIn(file, name, { labels: 'answers', isAsked: true, of, cacheDirectory });
+      const questions = await samplesIn(file, name, { labels: 'answers', isUnlabeled: true, of, cacheDirectory });
       for (const one of questions) files.push(one);
     }
   }

@@ -80,8 +80,8 @@ test('a file of questions is recognized by its extension, ignoring case', async 
 
 test("a sample's inputs may span blocks, and an unreadable input affects no other sample", async () => {
   const samples = [['1'], ['2', '3'], ['torn', '4'], ['5']].map((rows) => ({ name: '', file: '', rows }));
-  const predict: Inference['predict'] = async (rows, _isSoon, tell) => {
-    if (rows[0] === '1') tell?.({ kind: 'progress', phase: 'features', done: 1, total: 9 });
+  const predict: Inference['predict'] = async (rows, _isSoon, onProgress) => {
+    if (rows[0] === '1') onProgress?.({ kind: 'progress', phase: 'features', done: 1, total: 9 });
     return rows.map((row) =>
       row === 'torn'
         ? { kind: 'unreadable', reason: 'is torn' }
@@ -89,8 +89,8 @@ test("a sample's inputs may span blocks, and an unreadable input affects no othe
     );
   };
   const [told, answers]: [string[], string[]] = [[], []];
-  const tell = (done: number, total: number): void => void told.push(`${done} of ${total}`);
-  for await (const { outputs, reason } of computeOutputs(samples, { predict }, tell, 2))
+  const onProgress = (done: number, total: number): void => void told.push(`${done} of ${total}`);
+  for await (const { outputs, reason } of computeOutputs(samples, { predict }, onProgress, 2))
     answers.push(outputs?.join() ?? reason);
   assert.deepEqual(answers, ['1,-1', '2,-2,3,-3', 'is torn', '5,-5']);
   assert.deepEqual(told, ['1 of 9', '2 of 6', '4 of 6']);

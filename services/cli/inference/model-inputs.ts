@@ -50,7 +50,11 @@ export async function prepareInputs(
     labels: files.map(() => 0),
     pieces: files.flatMap(({ piece }) => piece ?? []),
   };
-  const { samples: cut, preprocessing, badSamples } = await tokenizeSequences(data, { result, folder, tell: () => {} });
+  const {
+    samples: cut,
+    preprocessing,
+    badSamples,
+  } = await tokenizeSequences(data, { result, folder, onProgress: () => {} });
   const found = new Map<string, { rows: SampleInput[]; windows: ContextWindow[] }>();
   for (const [row, id] of cut.ids.entries()) {
     const region = unpackAnnotations(cut.regions?.[row] as Uint8Array);

@@ -27,7 +27,7 @@ async function ask(model: Partial<TrainedModel>, said: Prediction, { samples = [
   for await (const one of predictSamples(samples, { result, inference: { predict }, regions: regions ?? null })) {
     answers.push(one);
   }
-  return { answers, sizes, fields: answers[0]?.answer?.fields };
+  return { answers, sizes, fields: answers[0]?.prediction?.fields };
 }
 
 const predicted = { kind: 'predicted', outputs: Float32Array.of(0.25, 0.75) } as const;
@@ -42,7 +42,7 @@ test('a prediction includes the geometry of its image', async () => {
   const seen = { size: { width: 8, height: 2 } };
   const regions = { seen: async () => seen } as never;
   const [found] = (await ask({ task: 'imageClassification' }, predicted, { regions })).answers;
-  assert.equal(found?.answer && found.seen, seen);
+  assert.equal(found?.prediction && found.seen, seen);
 });
 
 test('batches clips, runs long videos one by one and reports unreadable samples', async () => {
@@ -55,7 +55,7 @@ test('batches clips, runs long videos one by one and reports unreadable samples'
     assert.deepEqual(found.sizes, sizes);
     assert.deepEqual(
       found.answers,
-      samples.map((sample) => ({ sample, answer: null, reason: 'is torn' })),
+      samples.map((sample) => ({ sample, prediction: null, reason: 'is torn' })),
     );
   }
 });

@@ -26,14 +26,14 @@ export type SamplePrediction =
   | {
       readonly sample: InputSample;
       /** Includes a `cut` field if the text was truncated. */
-      readonly answer: FormattedPrediction;
+      readonly prediction: FormattedPrediction;
       readonly outputs: Float32Array;
       /** The context that postprocessing used, such as the image size or the words of a text. */
       readonly seen?: PredictionContext;
       readonly cut?: CutText | undefined;
     }
   /** The sample is unreadable. The reason is printed after its name. */
-  | { readonly sample: InputSample; readonly answer: null; readonly reason: string };
+  | { readonly sample: InputSample; readonly prediction: null; readonly reason: string };
 
 /** Yields the predictions in sample order. */
 export async function* predictSamples(
@@ -53,7 +53,7 @@ export async function* predictSamples(
   )) {
     const { name, windows } = sample;
     if (!outputs) {
-      yield { sample, answer: null, reason };
+      yield { sample, prediction: null, reason };
       continue;
     }
     const seen = windows
@@ -61,6 +61,6 @@ export async function* predictSamples(
       : ((await regions?.seen(sample, outputs)) ?? (await wordContext(result, sample)) ?? thresholdContext(result));
     const prediction = rule.format(name, outputs, result.labels, seen);
     const fields = cut ? { ...prediction.fields, cut } : prediction.fields;
-    yield { sample, answer: { ...prediction, fields }, outputs, ...(seen && { seen }), cut };
+    yield { sample, prediction: { ...prediction, fields }, outputs, ...(seen && { seen }), cut };
   }
 }

@@ -6,8 +6,8 @@ import { detailedPredictionLines } from './prediction-lines.ts';
 const shown = [['Ada', '91.0 %']] as const;
 const quote = { question: 'Who wrote it?', before: 'it was ', found: 'Ada', after: ' who' };
 
-const textOf = (...asked: Parameters<typeof detailedPredictionLines>) =>
-  detailedPredictionLines(...asked)?.map((spans) => paint(spans, false));
+const textOf = (...isRequested: Parameters<typeof detailedPredictionLines>) =>
+  detailedPredictionLines(...isRequested)?.map((spans) => paint(spans, false));
 
 test('an answer follows its question and is highlighted in its context', () => {
   assert.deepEqual(textOf([{ name: '1', shown, quote }], false), [

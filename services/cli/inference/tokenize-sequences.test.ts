@@ -22,7 +22,7 @@ test('evaluation adds EOS tokens, except for older models trained without them',
     const { samples } = await tokenizeSequences(data, {
       result,
       folder: await temporaryFolder(context),
-      tell: () => {},
+      onProgress: () => {},
     });
     const bytes = Uint8Array.from(await readFile(samples.files[0] as string));
     return new Int32Array(bytes.buffer).filter((token) => token === 256).length;
@@ -56,10 +56,10 @@ test('reports progress before each text and skips unreadable ones', async (conte
   const preprocessing = { tokens: 8, tokenizer: { tokenizer: at('a.json'), config: at('b.json') } };
   const result = { task: 'languageModeling', graph: { layers: [] } as never, preprocessing } as const;
   const told: string[] = [];
-  const tell = (done: number, total: number): void => void told.push(`${done} of ${total}`);
+  const onProgress = (done: number, total: number): void => void told.push(`${done} of ${total}`);
   const cut = await tokenizeSequences(
     { ids: ['a', 'b'], files: ['a', 'b'].map(at), labels: [0, 0] },
-    { result, folder, tell },
+    { result, folder, onProgress },
   );
   assert.deepEqual([told, cut.badSamples.map(({ id }) => id)], [['0 of 2', '1 of 2'], ['a']]);
   assert.deepEqual([cut.samples.pieces, cut.preprocessing], [[{ offset: 0, bytes: 32 }], { tokens: 8 }]);

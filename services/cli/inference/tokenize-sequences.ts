@@ -28,7 +28,7 @@ export interface SequenceOptions {
   /** An existing folder to write the sequences to. */
   readonly folder: string;
   /** Progress callback, counted in texts. */
-  readonly tell: (done: number, total: number) => void;
+  readonly onProgress: (done: number, total: number) => void;
 }
 
 /** Returns the preprocessing settings for pre-tokenized sequences, which need no tokenizer. */
@@ -51,7 +51,7 @@ async function rulesOf(tokenizer: TokenizerFiles): Promise<EarlierRules | undefi
 /** Tokenizes the texts. Returns no sequences if the readable texts are too short to fill one. */
 export async function tokenizeSequences(
   data: LabeledData,
-  { result, folder, tell }: SequenceOptions,
+  { result, folder, onProgress }: SequenceOptions,
 ): Promise<TokenizedSequences> {
   const { tokenizer } = result.preprocessing as TextSettings;
   const preprocessing = pretokenizedSettings(result);
@@ -80,7 +80,7 @@ export async function tokenizeSequences(
   const handle = await open(file, 'wx');
   try {
     for (const [index, id] of data.ids.entries()) {
-      tell(index, data.ids.length);
+      onProgress(index, data.ids.length);
       try {
         const text = await readSampleFile({ ...pieceAt(data, index), content: undefined });
         const rows = toSequences(id, text, data.regions?.[index]);

@@ -28,8 +28,8 @@ async function ask(
     .exitOverride()
     .parseAsync([...args, '--kube'], { from: 'user' });
   await parsing;
-  const asked = calls.map((call) => call.args.join(' '));
-  return { said: world.stdoutText(), complaints: world.stderrText(), status: world.status(), asked };
+  const isRequested = calls.map((call) => call.args.join(' '));
+  return { said: world.stdoutText(), complaints: world.stderrText(), status: world.status(), isRequested };
 }
 
 /** Becomes `then` when it is watched. */
@@ -66,7 +66,7 @@ interface Case {
   readonly args: readonly string[];
   readonly script: KubectlResponses;
   readonly said: string;
-  readonly asked?: string;
+  readonly isRequested?: string;
 }
 
 const cases: readonly Case[] = [
@@ -76,7 +76,7 @@ const cases: readonly Case[] = [
     args: ['digits', '4', '-n', 'team'],
     script: becomes(training, training),
     said: 'digits: scaling from 2 trainers to 4\n',
-    asked: `--namespace=team scale ${resource}/digits --replicas=4`,
+    isRequested: `--namespace=team scale ${resource}/digits --replicas=4`,
   },
   {
     what: 'a suspension, once it is so',
@@ -84,7 +84,7 @@ const cases: readonly Case[] = [
     args: ['digits'],
     script: becomes(training, suspended),
     said: 'digits: suspended after step 100; continue with `thaw resume digits --kube`\n',
-    asked: `patch ${resource} digits --type=merge --patch={"spec":{"suspend":true}} --output=json`,
+    isRequested: `patch ${resource} digits --type=merge --patch={"spec":{"suspend":true}} --output=json`,
   },
   {
     what: 'that a job goes on',
@@ -92,7 +92,7 @@ const cases: readonly Case[] = [
     args: ['digits'],
     script: becomes(suspended, notSuspended),
     said: 'digits: resumed after step 100 with 2 trainers\n',
-    asked: `patch ${resource} digits --type=merge --patch={"spec":{"suspend":false}} --output=json`,
+    isRequested: `patch ${resource} digits --type=merge --patch={"spec":{"suspend":false}} --output=json`,
   },
   {
     what: 'the end of a job',
@@ -100,7 +100,7 @@ const cases: readonly Case[] = [
     args: ['digits', '--reason', 'enough; "now"'],
     script: becomes(training, cancelled),
     said: 'digits: cancelled; `thaw results digits` downloads its logs and events\n',
-    asked: `patch ${resource} digits --type=merge --patch={"metadata":{"annotations":{"thaw.dev/cancelled":"enough; \\"now\\""}},"spec":{"suspend":true}} --output=json`,
+    isRequested: `patch ${resource} digits --type=merge --patch={"metadata":{"annotations":{"thaw.dev/cancelled":"enough; \\"now\\""}},"spec":{"suspend":true}} --output=json`,
   },
   {
     what: 'how far a job is',
@@ -133,12 +133,12 @@ next        thaw results digits -n team
   },
 ];
 
-for (const { what, command, args, script, said, asked } of cases) {
+for (const { what, command, args, script, said, isRequested } of cases) {
   it(`reports ${what}`, async (context) => {
     const answer = await ask(context, command, args, script);
     assert.equal(answer.said, said);
     assert.equal(answer.status, 0);
-    if (asked !== undefined) assert.ok(answer.asked.includes(asked), answer.asked.join('\n'));
+    if (isRequested !== undefined) assert.ok(answer.isRequested.includes(isRequested), answer.isRequested.join('\n'));
   });
 }
 

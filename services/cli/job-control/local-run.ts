@@ -49,7 +49,7 @@ export function localRun(world: World, run: FoundRun): RunHandle {
     watch: (show) =>
       unlessStopped(world, async (stopping) => {
         await showUntilEnded(run, (now) => show(runningStatus(run, now, null)), stopping);
-        return stopping.asked ? null : stopped(await readStoppedRun(out, await untilOver(run)));
+        return stopping.isRequested ? null : stopped(await readStoppedRun(out, await untilOver(run)));
       }),
     logs: (selection, print) => printLogs(world, run, selection, print),
     scale: (replicas) =>
@@ -110,7 +110,7 @@ async function showUntilEnded(
     void stopping.requested.then(() => subscription?.cancel());
     const streamEnd = await subscription?.ended;
     connection?.jobs.close();
-    if (streamEnd === 'whole' || stopping.asked || !(await readLiveness(run)).isUnderWay) return;
+    if (streamEnd === 'whole' || stopping.isRequested || !(await readLiveness(run)).isUnderWay) return;
     await delay(reopenMilliseconds);
   }
 }

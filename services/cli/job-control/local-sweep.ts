@@ -62,7 +62,7 @@ export function localSweep(world: World, run: FoundRun): RunHandle {
       unlessStopped(world, async (stopping) => {
         for (let last = ''; ; await delay(pollMilliseconds)) {
           const now = await status();
-          if (!now.facts.running || stopping.asked) return now;
+          if (!now.facts.running || stopping.isRequested) return now;
           const text = JSON.stringify(now.facts);
           if (text !== last) show(now);
           last = text;

@@ -12,13 +12,13 @@ test('a new client reaches a coordinator at an address where an earlier one has 
   const gone = await startGrpcServer('127.0.0.1:0', services, openAccess);
   await gone.close();
   const address = `127.0.0.1:${gone.port}`;
-  const asked = (): Promise<JobStatus__Output> => {
+  const isRequested = (): Promise<JobStatus__Output> => {
     const jobs = connectJobs(address);
     context.after(() => jobs.close());
     return callCoordinator((options, done) => jobs.get({}, options, done));
   };
-  await assert.rejects(asked(), { code: 'NotRunning' });
+  await assert.rejects(isRequested(), { code: 'NotRunning' });
   const server = await startGrpcServer(address, services, openAccess);
   context.after(() => server.close());
-  assert.equal((await asked()).uid, 'new');
+  assert.equal((await isRequested()).uid, 'new');
 });

@@ -166,7 +166,7 @@ it('finds a run by its folder, or by a job file that sets the output folder', as
   const json = await scale(folder, 'job.yaml', '2', '--json');
   assert.equal(said.stdoutText(), 'digits: scaling from 2 trainers to 3\n');
   assert.deepEqual(JSON.parse(json.stdoutText()), { out: run.out, name: 'digits', from: 2, to: 2 });
-  assert.deepEqual(run.asked, ['scale: 3', 'scale: 2']);
+  assert.deepEqual(run.isRequested, ['scale: 3', 'scale: 2']);
 });
 
 it('rejects an invalid trainer count', async (context) => {

@@ -187,8 +187,8 @@ describe('a sweep that is cancelled on a cluster', () => {
       await run(world, cancelCommand, 'rates', '--kube'),
       'rates: cancelled; `thaw results rates-2` downloads its logs and events\n',
     );
-    const asked = calls.filter(({ args }) => args.join(' ').startsWith(trials));
-    assert.equal(asked.length, 2);
+    const isRequested = calls.filter(({ args }) => args.join(' ').startsWith(trials));
+    assert.equal(isRequested.length, 2);
   });
 
   it('has no result before a trial was compared', async (context) => {

@@ -47,11 +47,11 @@ test('the first signal requests a stop, later ones force it, and nohup ignores S
     listeners().map((count, i) => count - (before[i] as number)),
     [1, 1, 0],
   );
-  assert.equal(stopping.asked, false);
+  assert.equal(stopping.isRequested, false);
   process.emit('SIGTERM', 'SIGTERM');
   process.emit('SIGINT', 'SIGINT');
   process.emit('SIGINT', 'SIGINT');
-  assert.deepEqual([await stopping.requested, stopping.asked, again], ['SIGTERM', true, 2]);
+  assert.deepEqual([await stopping.requested, stopping.isRequested, again], ['SIGTERM', true, 2]);
   stopping.release();
   const usual = watchSignals({});
   assert.equal(listeners()[2], (before[2] as number) + 1);

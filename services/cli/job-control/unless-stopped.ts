@@ -16,10 +16,10 @@ export async function unlessStopped<T>(
   const stopping = watchSignals(world.env);
   try {
     const result = await Promise.race([work(stopping), stopping.requested.then(() => null)]);
-    if (stopping.asked) world.exitWith(stoppedByUser);
-    return stopping.asked ? null : result;
+    if (stopping.isRequested) world.exitWith(stoppedByUser);
+    return stopping.isRequested ? null : result;
   } finally {
-    if (stopping.asked) cleanUp();
+    if (stopping.isRequested) cleanUp();
     stopping.release();
   }
 }

@@ -3,8 +3,11 @@ import { it } from 'node:test';
 import { createAutoscaler } from './autoscaler.ts';
 
 it('asks once for each advised number, and again for one that was left in between', () => {
-  const asked: number[] = [];
-  const follow = createAutoscaler((replicas) => asked.push(replicas), { isAutoscaled: (stage) => stage < 1, usual: 1 });
+  const isRequested: number[] = [];
+  const follow = createAutoscaler((replicas) => isRequested.push(replicas), {
+    isAutoscaled: (stage) => stage < 1,
+    usual: 1,
+  });
   const say = (trainersAsked: number, trainers: number | null, stage = 0) =>
     follow({
       ...{ trainersAsked, progress: { stage } },
@@ -16,33 +19,39 @@ it('asks once for each advised number, and again for one that was left in betwee
   say(4, 4);
   say(4, 1);
   say(1, 4);
-  assert.deepEqual(asked, [4, 1, 4]);
+  assert.deepEqual(isRequested, [4, 1, 4]);
   say(4, 4, 1);
   say(4, 4, 1);
   say(1, 4, 1);
-  assert.deepEqual(asked, [4, 1, 4, 1], 'the next stage has the usual number, whatever is advised');
+  assert.deepEqual(isRequested, [4, 1, 4, 1], 'the next stage has the usual number, whatever is advised');
 });
 
 it('goes back to the usual number also where the stage ends before another one was accepted', () => {
-  const asked: number[] = [];
-  const follow = createAutoscaler((replicas) => asked.push(replicas), { isAutoscaled: (stage) => stage < 1, usual: 1 });
+  const isRequested: number[] = [];
+  const follow = createAutoscaler((replicas) => isRequested.push(replicas), {
+    isAutoscaled: (stage) => stage < 1,
+    usual: 1,
+  });
   const advice = { trainers: 2, savedSeconds: 60, limit: 'computing' };
   follow({ trainersAsked: 1, progress: { stage: 0 }, advice });
   follow({ trainersAsked: 1, progress: { stage: 1 }, advice: null });
   follow({ trainersAsked: 2, progress: { stage: 1 }, advice: null });
-  assert.deepEqual(asked, [2, 1]);
+  assert.deepEqual(isRequested, [2, 1]);
   follow({ trainersAsked: 1, progress: { stage: 1 }, advice: null });
   follow({ trainersAsked: 3, progress: { stage: 1 }, advice: null });
-  assert.deepEqual(asked, [2, 1], 'what the user asks for stays');
+  assert.deepEqual(isRequested, [2, 1], 'what the user asks for stays');
 });
 
 it('asks again for the advised number once somebody has changed it, and never in a job that is not autoscaled', () => {
   const askedFor = (isAutoscaled: boolean): number[] => {
-    const asked: number[] = [];
-    const follow = createAutoscaler((replicas) => asked.push(replicas), { isAutoscaled: () => isAutoscaled, usual: 1 });
+    const isRequested: number[] = [];
+    const follow = createAutoscaler((replicas) => isRequested.push(replicas), {
+      isAutoscaled: () => isAutoscaled,
+      usual: 1,
+    });
     const advice = { trainers: 4, savedSeconds: 60, limit: 'computing' };
     for (const trainersAsked of [2, 4, 2]) follow({ trainersAsked, progress: { stage: 0 }, advice });
-    return asked;
+    return isRequested;
   };
   assert.deepEqual([askedFor(true), askedFor(false)], [[4, 4], []]);
 });

@@ -27,7 +27,7 @@ it('detaches once the run has started, and returns the output of a failed start'
     assert.ok(isRunning(pid));
     process.kill(pid);
     assert.deepEqual(await start(`console.error('error: no such file'); process.exit(3)`), {
-      ...{ isUnderWay: false, status: 3, said: 'error: no such file\n' },
+      ...{ isUnderWay: false, status: 3, output: 'error: no such file\n' },
     });
     assert.equal(await readFile(log, 'utf8'), 'run\nerror: no such file\n');
     await rm(log);

@@ -13,7 +13,7 @@ const option = '--detach';
 /** The outcome of starting. If the command exited early, `status` is its exit status and `said` is its output. */
 export type Detached =
   | { readonly isUnderWay: true }
-  | { readonly isUnderWay: false; readonly status: number; readonly said: string };
+  | { readonly isUnderWay: false; readonly status: number; readonly output: string };
 
 /**
  * Resolves when the run has started, or with the command's output if it exits first. Until then, Ctrl-C is forwarded to
@@ -42,7 +42,7 @@ export async function startDetached({ argv, cwd, env }: World, log: string): Pro
     const output = Buffer.alloc((await file.stat()).size - size);
     await file.read(output, 0, output.length, size);
     if (size === 0) await rm(log);
-    return { isUnderWay: false, status, said: output.toString() };
+    return { isUnderWay: false, status, output: output.toString() };
   } finally {
     stopping.release();
     child.unref();

@@ -43,7 +43,7 @@ async function aLauncher(context: TestContext, changes: Partial<LocalRunOptions>
     wire: { listen: '127.0.0.1:0', certificates: null, isPlaintextAllowed: false },
     starting: (what) => said.push(what),
     warn: (message) => said.push(`warning: ${message}`),
-    stopping: { asked: false },
+    stopping: { isRequested: false },
     ...changes,
     env: { ...machine.env, ...changes.env },
   };
@@ -209,7 +209,7 @@ for (const [what, fail, error] of failures) {
 }
 
 test('no process starts once a stop is asked for', async (context) => {
-  const { start, started } = await aLauncher(context, { stopping: { asked: true } });
+  const { start, started } = await aLauncher(context, { stopping: { isRequested: true } });
   await assert.rejects(start(), { code: 'Cancelled', message: 'asked to stop before coordinator was started' });
   assert.deepEqual(started, []);
 });
@@ -227,7 +227,7 @@ test('the first signal requests a stop, later ones force it, and nohup ignores S
   let insisted = 0;
   const [usual, underNohup] = [watchSignals({}, () => insisted++), watchSignals({ THAW_NOHUP: '1' })];
   process.emit('SIGHUP', 'SIGHUP');
-  const afterFirst = [usual.asked, underNohup.asked, insisted];
+  const afterFirst = [usual.isRequested, underNohup.isRequested, insisted];
   process.emit('SIGINT', 'SIGINT');
   for (const stopping of [usual, underNohup]) stopping.release();
   assert.deepEqual(afterFirst, [true, false, 0]);

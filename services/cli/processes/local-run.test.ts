@@ -92,10 +92,10 @@ it('serves metrics where Prometheus is told to ask: the coordinator at the given
   await writeTinyJob(folder, lasting);
   const port = await freePorts(2);
   const thaw = await startThaw(['run', 'job.yaml'], { cwd: folder, env: { THAW_METRICS_LISTEN: `127.0.0.1:${port}` } });
-  const asked = (at: number) => fetch(`http://127.0.0.1:${at}/ready`).catch(() => undefined);
+  const isRequested = (at: number) => fetch(`http://127.0.0.1:${at}/ready`).catch(() => undefined);
   try {
-    await until(thaw, async () => (await asked(port + 1))?.status === 200 || undefined);
-    assert.equal((await asked(port))?.status, 200);
+    await until(thaw, async () => (await isRequested(port + 1))?.status === 200 || undefined);
+    assert.equal((await isRequested(port))?.status, 200);
     assert.match(
       await (await fetch(`http://127.0.0.1:${port}/metrics`)).text(),
       /^thaw_coordinator_generation\{finetunejob="tiny"\} 1$/m,

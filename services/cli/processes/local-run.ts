@@ -59,7 +59,7 @@ export interface LocalRunOptions {
   readonly starting: (activity: string) => void;
   readonly warn: (message: string) => void;
   /** No process is started after a stop request. */
-  readonly stopping: Pick<Stopping, 'asked'>;
+  readonly stopping: Pick<Stopping, 'isRequested'>;
 }
 
 /** The listen address and TLS settings of a run. */
@@ -108,7 +108,7 @@ export async function startLocalRun(options: LocalRunOptions, children: Child[])
   const slots = gpuIds?.length ?? Math.max(1, Math.floor(usableCpuCores() / options.threads));
   const files = resultFiles(out);
   const start = (child: ChildOptions): Child => {
-    if (stopping.asked) throw new ThawError('Cancelled', `asked to stop before ${child.name} was started`);
+    if (stopping.isRequested) throw new ThawError('Cancelled', `asked to stop before ${child.name} was started`);
     const started = startChild(child);
     children.push(started);
     return started;

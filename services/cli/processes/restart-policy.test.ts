@@ -13,7 +13,7 @@ import {
 const killed: Ending['exit'] = { code: null, signal: 'SIGKILL' };
 const finished: Ending['exit'] = { code: 0, signal: null };
 const failed: Ending['exit'] = { code: 1, signal: null };
-const asked: Ending['exit'] = { code: 143, signal: null };
+const isRequested: Ending['exit'] = { code: 143, signal: null };
 const restart = (afterMilliseconds: number, deaths: number): Verdict => ({
   kind: 'restart',
   afterMilliseconds,
@@ -56,8 +56,13 @@ const cases: readonly Case[] = [
   { what: 'killed when the job is over', circumstances: { isOver: true }, verdict: none },
   { what: 'finished that is one too many', ending: { exit: finished }, circumstances: { others: 2 }, verdict: none },
   { what: 'finished that is wanted again', ending: { exit: finished, deaths: 3 }, verdict: restart(1000, 3) },
-  { what: 'asked to leave that is one too many', ending: { exit: asked }, circumstances: { others: 2 }, verdict: none },
-  { what: 'asked to leave that is wanted', ending: { exit: asked }, verdict: restart(0, 1) },
+  {
+    what: 'asked to leave that is one too many',
+    ending: { exit: isRequested },
+    circumstances: { others: 2 },
+    verdict: none,
+  },
+  { what: 'asked to leave that is wanted', ending: { exit: isRequested }, verdict: restart(0, 1) },
   { what: 'with a reason, where others train', ending: { gaveReason: true, exit: failed }, verdict: giveUp },
   {
     what: 'with a reason, where too few others train',

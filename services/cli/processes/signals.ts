@@ -5,7 +5,7 @@ export interface Stopping {
   /** Resolves with the name of the first signal. */
   readonly requested: Promise<NodeJS.Signals>;
   /** Whether a stop signal has arrived. */
-  readonly asked: boolean;
+  readonly isRequested: boolean;
   /** Stops watching, so that signals end this process as usual. */
   release(): void;
 }
@@ -15,21 +15,21 @@ const stopSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM'];
 /** Watches signals, calling `onRepeat` for each one after the first. SIGHUP is not watched under nohup. */
 export function watchSignals(env: NodeJS.ProcessEnv, onRepeat: () => void = () => undefined): Stopping {
   const signals = env.THAW_NOHUP === '1' ? stopSignals : [...stopSignals, 'SIGHUP' as const];
-  let asked = false;
+  let isRequested = false;
   let request = (_signal: NodeJS.Signals): void => undefined;
   const requested = new Promise<NodeJS.Signals>((resolve) => {
     request = resolve;
   });
   const onSignal = (signal: NodeJS.Signals): void => {
-    if (asked) onRepeat();
-    asked = true;
+    if (isRequested) onRepeat();
+    isRequested = true;
     request(signal);
   };
   for (const signal of signals) process.on(signal, onSignal);
   return {
     requested,
-    get asked() {
-      return asked;
+    get isRequested() {
+      return isRequested;
     },
     release() {
       for (const signal of signals) process.off(signal, onSignal);

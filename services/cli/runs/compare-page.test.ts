@@ -63,7 +63,7 @@ test('more than eight numbers use a continuous axis, logarithmic for a wide rang
 
 test('if all runs are tested, mean and standard deviation replace the best run', () => {
   const runs = [{ ...run(1, 0.9), test: { loss: 0.5, accuracy: 0.75 } }, run(2, 0.5)];
-  const tested = { figures: [{ name: 'accuracy', mean: 0.8, deviation: 0.05 }] };
+  const tested = { metrics: [{ name: 'accuracy', mean: 0.8, deviation: 0.05 }] };
   const text = textOf(comparePage({ title: '', lead: '', metric: 'accuracy', runs, bestJob: null, tested }));
   assert.match(text, /standard deviation accuracy 80\.0 % ± 5\.0 % /);
   assert.match(text, /run 1 90\.0 % loss 0\.5000, accuracy 75\.0 % 2 1:10 .* run 2 50\.0 % – 2 1:10 /);
@@ -89,7 +89,7 @@ test('twelve settings get a chart at most', () => {
 test('tests sort by loss, and pooled metrics appear next to the mean', () => {
   const runs = [{ ...run(1, 0.9), test: { loss: 0.625, accuracy: 0.75 } }];
   const together = { loss: 1, accuracy: 0.7, count: 40, worstMistakes: [] };
-  const tested = { figures: [{ name: 'accuracy', mean: 0.8, deviation: 0.05 }], together };
+  const tested = { metrics: [{ name: 'accuracy', mean: 0.8, deviation: 0.05 }], together };
   const html = comparePage({ title: '', lead: '', metric: 'accuracy', runs, bestJob: null, tested });
   assert.match(html, /data-value="0\.625">loss 0\.6250/);
   assert.match(textOf(html), /pooled folds accuracy 80\.0 % ± 5\.0 % 70\.0 % Out-of-fold predictions 40 samples/);
@@ -97,7 +97,7 @@ test('tests sort by loss, and pooled metrics appear next to the mean', () => {
 
 test('a pooled metric is matched by name and shown by title', () => {
   const together = { loss: 1, accuracy: 0.7, macroF1: 0.65, count: 40, worstMistakes: [] };
-  const tested = { figures: [{ name: 'macroF1', mean: 0.6, deviation: 0.05 }], together };
+  const tested = { metrics: [{ name: 'macroF1', mean: 0.6, deviation: 0.05 }], together };
   const html = comparePage({ title: '', lead: '', metric: 'accuracy', runs: [run(1, 0.9)], bestJob: null, tested });
   assert.match(textOf(html), /pooled folds macro-F1 0\.60+ ± 0\.050+ 0\.650+ Out-of-fold/);
 });

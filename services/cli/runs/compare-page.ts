@@ -66,7 +66,7 @@ function settingsSection({ runs, metric }: Comparison): Section[] {
   const shares = influences(runs).slice(0, chartsMax);
   if (shares.length === 0) return [];
   const names = shortNames(Object.keys(runs[0]?.settings ?? {}));
-  const figures = shares.map(({ field, share }, index) => {
+  const charts = shares.map(({ field, share }, index) => {
     const name = names.get(field) ?? field;
     const chart = settingChart({ runs, metric, field, name, id: `setting-${index}` });
     return markup`<figure><figcaption>${name}: ${shareText(share)} of the variance</figcaption>${chart}</figure>`;
@@ -78,7 +78,7 @@ function settingsSection({ runs, metric }: Comparison): Section[] {
     {
       id: 'settings',
       title: 'Hyperparameter importance',
-      body: [markup`<div class="charts">${figures}</div>`, note(about)],
+      body: [markup`<div class="charts">${charts}</div>`, note(about)],
     },
   ];
 }
@@ -182,7 +182,7 @@ function valueText(value: number | null, metric: string): string {
 }
 
 interface TestedRuns {
-  readonly figures: readonly TestedMetric[];
+  readonly metrics: readonly TestedMetric[];
   /** Metrics of the pooled out-of-fold predictions; only for cross-validation. */
   readonly together?: PooledTest | undefined;
 }
@@ -191,13 +191,13 @@ interface TestedRuns {
  * Opening sections of a sweep page when every trial is tested: mean and standard deviation of the metrics and, for
  * cross-validation, the metrics of the pooled out-of-fold predictions. Pure.
  */
-function testedSections({ figures, together }: TestedRuns): Section[] {
+function testedSections({ metrics, together }: TestedRuns): Section[] {
   const pooledMetrics = new Map(
     namedMetricsIn(together ?? {}).map(({ name, value }) => [name, metricText(name, value)]),
   );
   const table = tableMarkup<TestedMetric>({
     caption: 'Test metrics',
-    rows: figures,
+    rows: metrics,
     columns: [
       { title: 'metric', cell: ({ name }) => metricTitle(name) },
       { title: 'mean ± standard deviation', isNumber: true, cell: spreadText },

@@ -22,7 +22,7 @@ export async function sweepComparison(out: string, record: SweepRecord, page: st
     title: sweep.metadata.name,
     lead,
     metric: shape.metric,
-    ...(metrics.length > 0 && { tested: { figures: metrics, together } }),
+    ...(metrics.length > 0 && { tested: { metrics, together } }),
     runs: await comparedTrials({ out, page, record }),
     bestJob: winner === null ? null : path.relative(page, sweepFiles(out).bestJob),
   };

@@ -27,7 +27,7 @@ export function isPreflight({ method, headers: requestHeaders }: IncomingMessage
 /** How long browsers may cache a preflight response. */
 const maxAgeSeconds = 600;
 
-export function answerPreflight(request: IncomingMessage, response: ServerResponse, allowed: readonly string[]): void {
+export function handlePreflight(request: IncomingMessage, response: ServerResponse, allowed: readonly string[]): void {
   const { origin = '', 'access-control-request-headers': requestedHeaders } = request.headers;
   if (!isAllowed(origin, allowed)) {
     sendJson(response, forbiddenOrigin(origin));

@@ -11,12 +11,12 @@ import { type ModelServer, startModelServer } from './model-server.ts';
 /** A model that says each word again, and breaks off at "break". */
 const asked: TextRequest[] = [];
 const echo: GenerationQueue = {
-  async write(request, { tell }) {
+  async write(request, { onText }) {
     asked.push(request);
     const words = String(request.text).split(' ');
     for (const word of words) {
       if (word === 'break') throw new ThawError('OutOfMemory', 'the process was ended');
-      tell(word);
+      onText(word);
     }
     return { text: words.join(''), tokens: words.length, givenTokens: 0, sparedTokens: 0, isEnded: true, seconds: 0.5 };
   },

@@ -38,23 +38,28 @@ export function generateRoute(queue: GenerationQueue): Route {
     close: queue.close,
     async serve(request, response) {
       requireCapacity(queue);
-      const { stream, ...asked } = await bodies.read(request, (body) =>
+      const { stream, ...generation } = await bodies.read(request, (body) =>
         requestOf(body, request.headers['content-type'] ?? ''),
       );
       const disconnect = new AbortController();
       response.once('close', () => disconnect.abort());
       const { signal } = disconnect;
-      if (stream ?? asksForEvents(request))
-        return sendEvents(response, (onText) => queue.write(asked, { tell: onText, signal }));
-      const { text, tokens, isEnded: ended, seconds } = await queue.write(asked, { tell: () => undefined, signal });
-      const reply = { status: 200, body: { prompt: asked.text, text, tokens, ended, seconds }, samples: 1 };
+      if (stream ?? acceptsEvents(request))
+        return sendEvents(response, (onText) => queue.write(generation, { onText, signal }));
+      const {
+        text,
+        tokens,
+        isEnded: ended,
+        seconds,
+      } = await queue.write(generation, { onText: () => undefined, signal });
+      const reply = { status: 200, body: { prompt: generation.text, text, tokens, ended, seconds }, samples: 1 };
       sendJson(response, reply);
       return reply;
     },
   };
 }
 
-function asksForEvents({ headers: { accept = '' } }: IncomingMessage): boolean {
+function acceptsEvents({ headers: { accept = '' } }: IncomingMessage): boolean {
   return accept.includes('text/event-stream');
 }
 

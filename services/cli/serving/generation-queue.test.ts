@@ -30,9 +30,9 @@ test('generation is deterministic, regardless of requests in between', async () 
   const { signal } = new AbortController();
   const pieces: string[] = [];
   const [first, other, again] = await Promise.all([
-    queue.write(request, { tell: (text) => void pieces.push(text), signal }),
-    queue.write({ ...request, text: 'Another one', seed: 2 }, { tell: () => undefined, signal }),
-    queue.write(request, { tell: () => undefined, signal }),
+    queue.write(request, { onText: (text) => void pieces.push(text), signal }),
+    queue.write({ ...request, text: 'Another one', seed: 2 }, { onText: () => undefined, signal }),
+    queue.write(request, { onText: () => undefined, signal }),
   ]);
   assert.equal(pieces.join(''), first.text);
   assert.ok(pieces.length > 1);
@@ -43,14 +43,14 @@ test('generation is deterministic, regardless of requests in between', async () 
 test('stops generating on disconnect and skips disconnected requests', async () => {
   const leaving = new AbortController();
   const { signal } = leaving;
-  const long = queue.write({ ...request, tokens: 100_000 }, { tell: () => leaving.abort(), signal });
-  const waiting = assert.rejects(queue.write(request, { tell: () => undefined, signal }), { code: 'Cancelled' });
+  const long = queue.write({ ...request, tokens: 100_000 }, { onText: () => leaving.abort(), signal });
+  const waiting = assert.rejects(queue.write(request, { onText: () => undefined, signal }), { code: 'Cancelled' });
   assert.ok((await long).tokens < 100_000);
   await waiting;
 });
 
 test('counts pending requests and is full at 64', async () => {
-  const listener = { tell: () => undefined, signal: AbortSignal.abort() };
+  const listener = { onText: () => undefined, signal: AbortSignal.abort() };
   const write = () => queue.write(request, listener).catch(() => null);
   const waiting = Array.from({ length: 63 }, write);
   requireCapacity(queue);
@@ -70,7 +70,8 @@ test('keeps the worker after a rejected request and replaces it after running ou
   });
   const own = await openGenerationQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
   context.after(() => own.close());
-  const write = (text: string) => own.write({ ...request, text }, { tell() {}, signal: new AbortController().signal });
+  const write = (text: string) =>
+    own.write({ ...request, text }, { onText() {}, signal: new AbortController().signal });
   for (const [code, processes] of [
     ['DataInvalid', 1],
     ['OutOfMemory', 2],

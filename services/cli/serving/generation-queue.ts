@@ -17,7 +17,7 @@ export interface GenerationQueue {
 
 export interface Listener {
   /** Called with each generated chunk. */
-  tell(text: string): void;
+  onText(text: string): void;
   /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
 }
@@ -38,7 +38,7 @@ export async function openGenerationQueue(options: ModelQueueOptions): Promise<G
     {
       atOnce: 1,
       warmUp: ({ generate }) => generate(warmUpRequest, () => undefined),
-      async answer(pending, { generate }) {
+      async serve(pending, { generate }) {
         const next = pending.shift();
         if (!next) return;
         const { text, listener } = next.request;
@@ -46,7 +46,7 @@ export async function openGenerationQueue(options: ModelQueueOptions): Promise<G
         try {
           if (signal.aborted) throw new ThawError('Cancelled', 'the client disconnected');
           const onNotice = (notice: { readonly kind: string; readonly text?: string }): void => {
-            if (notice.kind === 'written') listener.tell(notice.text ?? '');
+            if (notice.kind === 'written') listener.onText(notice.text ?? '');
           };
           next.resolve(await generate(text, onNotice, signal));
         } catch (thrown) {
@@ -61,7 +61,7 @@ export async function openGenerationQueue(options: ModelQueueOptions): Promise<G
     async write(text, listener) {
       waiting += 1;
       try {
-        return await queue.ask({ text, listener });
+        return await queue.submit({ text, listener });
       } finally {
         waiting -= 1;
       }

@@ -59,21 +59,21 @@ const bodiesMax = 8;
 
 /** `remedy` is appended to the error for an oversized body. */
 export function createBodies(bytesMax: number, remedy: string): Bodies {
-  let heldBytes = 0;
+  let bufferedBytes = 0;
   return {
     async read(request, work) {
       requireUncompressed(request);
       const announced = Number(request.headers['content-length'] ?? bytesMax);
       const reservedBytes = Math.min(announced, bytesMax);
-      if (heldBytes + reservedBytes > bodiesMax * bytesMax) throw tooBusy();
-      heldBytes += reservedBytes;
+      if (bufferedBytes + reservedBytes > bodiesMax * bytesMax) throw tooBusy();
+      bufferedBytes += reservedBytes;
       try {
         return await work(await bodyOf(request, { bytesMax, remedy }));
       } catch (thrown) {
         if (thrown instanceof TooLarge) request.resume(); // drain the body, so that the client receives the error
         throw thrown;
       } finally {
-        heldBytes -= reservedBytes;
+        bufferedBytes -= reservedBytes;
       }
     },
   };

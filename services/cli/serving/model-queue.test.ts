@@ -30,13 +30,13 @@ test('ends without waiting for processes that still open the model', async () =>
     {
       atOnce: 1,
       warmUp: async (inference) => opened.push(inference),
-      answer: async (waiting) => waiting.shift()?.resolve('answer'),
+      serve: async (waiting) => waiting.shift()?.resolve('answer'),
     },
   );
-  assert.equal(await queue.ask('asked'), 'answer');
+  assert.equal(await queue.submit('asked'), 'answer');
   await queue.close();
   assert.equal(opened.length, 1);
-  await assert.rejects(queue.ask('asked'), { code: 'Cancelled' });
+  await assert.rejects(queue.submit('asked'), { code: 'Cancelled' });
 });
 
 test('asks the first process first, and another one while it works', async () => {
@@ -47,7 +47,7 @@ test('asks the first process first, and another one while it works', async () =>
     {
       atOnce: 2,
       warmUp: async (inference) => opened.push(inference),
-      async answer(waiting, inference) {
+      async serve(waiting, inference) {
         const one = waiting.shift();
         if (one?.request === 'long') await new Promise<void>((resolve) => { release = resolve; }); // biome-ignore format: a line
         one?.resolve(opened.indexOf(inference));
@@ -56,11 +56,11 @@ test('asks the first process first, and another one while it works', async () =>
   );
   while (opened.length < 2) await turn();
   await turn();
-  const long = queue.ask('long');
-  assert.deepEqual(await Promise.all([queue.ask('short'), queue.ask('short')]), [1, 0]);
+  const long = queue.submit('long');
+  assert.deepEqual(await Promise.all([queue.submit('short'), queue.submit('short')]), [1, 0]);
   release();
   assert.equal(await long, 0);
-  assert.equal(await queue.ask('short'), 0);
+  assert.equal(await queue.submit('short'), 0);
   await queue.close();
 });
 
@@ -75,7 +75,7 @@ test('is unhealthy and rejects pending requests while no worker loads, then reco
       {
         atOnce: 1,
         warmUp: () => (hasRoom ? Promise.resolve() : Promise.reject(new ThawError('OutOfMemory', 'no room'))),
-        answer: async (waiting) => waiting.shift()?.resolve('answer'),
+        serve: async (waiting) => waiting.shift()?.resolve('answer'),
       },
     );
   const queue = await open();
@@ -84,13 +84,13 @@ test('is unhealthy and rejects pending requests while no worker loads, then reco
   hasRoom = false;
   await models[0]?.end(1);
   while (lost.length === 0) await turn();
-  await assert.rejects(queue.ask('asked'), { message: 'no room' });
+  await assert.rejects(queue.submit('asked'), { message: 'no room' });
   assert.equal(queue.unhealthy(), 'no room');
   await assert.rejects(open(), { message: 'no room' });
   hasRoom = true;
   while (queue.unhealthy() !== null) await turn();
   assert.deepEqual(
-    [await queue.ask('asked'), lost.slice(0, 2), pauses[0]],
+    [await queue.submit('asked'), lost.slice(0, 2), pauses[0]],
     ['answer', ['EngineUnavailable', 'OutOfMemory'], 1000],
   );
 });
@@ -107,13 +107,13 @@ test('a healthy worker serves the queue when another runs out of memory', async 
       async warmUp() {
         if (++opened > 1) await asked.then(() => Promise.reject(new ThawError('OutOfMemory', 'no room')));
       },
-      answer: (waiting) => lost.then(() => waiting.shift()?.resolve('answer')),
+      serve: (waiting) => lost.then(() => waiting.shift()?.resolve('answer')),
     },
   );
   context.after(() => queue.close());
-  const answer = queue.ask('asked');
+  const reply = queue.submit('asked');
   gate.emit('asked');
-  assert.deepEqual([await answer, await lost, queue.unhealthy()], ['answer', ['no room'], null]);
+  assert.deepEqual([await reply, await lost, queue.unhealthy()], ['answer', ['no room'], null]);
 });
 
 test('a process is replaced when its memory or its engine is gone, and not for a bad sample', () => {
@@ -131,10 +131,10 @@ test('finishes pending requests before stopping its worker', async (context) => 
     {
       atOnce: 1,
       warmUp: async () => undefined,
-      answer: (waiting) => turn().then(() => waiting.shift()?.resolve(models[0]?.signal)),
+      serve: (waiting) => turn().then(() => waiting.shift()?.resolve(models[0]?.signal)),
     },
   );
-  const answers = [queue.ask('first'), queue.ask('second')];
+  const answers = [queue.submit('first'), queue.submit('second')];
   await queue.close();
   assert.deepEqual([await Promise.all(answers), models[0]?.signal], [[null, null], 'SIGKILL']);
 });

@@ -22,22 +22,22 @@ export interface ModelQueueOptions {
 }
 
 /** A queued request with the functions that settle its promise. */
-export interface PendingRequest<Request, Answer> {
+export interface PendingRequest<Request, Reply> {
   readonly request: Request;
-  resolve(answer: Answer): void;
+  resolve(reply: Reply): void;
   reject(error: ThawError): void;
 }
 
-export interface ModelQueue<Request, Answer> {
+export interface ModelQueue<Request, Reply> {
   /** Throws if the worker dies, and Cancelled once the queue is closed. */
-  ask(request: Request): Promise<Answer>;
+  submit(request: Request): Promise<Reply>;
   /** Why the model is unavailable, or null if it is healthy. */
   unhealthy(): string | null;
   /** Finishes the pending requests, then stops the workers. */
   close(): Promise<void>;
 }
 
-export interface ModelWork<Request, Answer> {
+export interface ModelWork<Request, Reply> {
   /** Concurrent `answer` calls per worker: one call loads its samples while another computes. */
   readonly atOnce: number;
   /** Runs the model once, because the first call takes seconds longer. */
@@ -46,11 +46,11 @@ export interface ModelWork<Request, Answer> {
    * Removes some pending requests from the queue and processes them. `processes` is the number of workers sharing the
    * queue.
    */
-  answer(waiting: PendingRequest<Request, Answer>[], inference: Inference, processes: number): Promise<void>;
+  serve(waiting: PendingRequest<Request, Reply>[], inference: Inference, processes: number): Promise<void>;
 }
 
-interface QueueState<Request, Answer> {
-  readonly waiting: PendingRequest<Request, Answer>[];
+interface QueueState<Request, Reply> {
+  readonly waiting: PendingRequest<Request, Reply>[];
   /** Aborted after the last response. Stops all workers, including those still loading the model. */
   readonly ending: AbortController;
   /** Number of workers that have loaded the model. */
@@ -71,11 +71,11 @@ interface Idle {
 const restartMilliseconds = 1000;
 
 /** Resolves once the model is loaded. Throws if loading fails. */
-export async function openModelQueue<Request, Answer>(
+export async function openModelQueue<Request, Reply>(
   options: ModelQueueOptions,
-  work: ModelWork<Request, Answer>,
-): Promise<ModelQueue<Request, Answer>> {
-  const state: QueueState<Request, Answer> = {
+  work: ModelWork<Request, Reply>,
+): Promise<ModelQueue<Request, Reply>> {
+  const state: QueueState<Request, Reply> = {
     waiting: [],
     ending: new AbortController(),
     open: 0,
@@ -97,20 +97,20 @@ export async function openModelQueue<Request, Answer>(
     }
   };
   void startOthers();
-  const asked = new Set<Promise<Answer>>();
+  const inFlight = new Set<Promise<Reply>>();
   let isClosed = false;
   return {
-    async ask(request) {
+    async submit(request) {
       if (isClosed) throw new ThawError('Cancelled', 'the server is shutting down');
-      const answer = new Promise<Answer>((resolve, reject) => state.waiting.push({ request, resolve, reject }));
-      asked.add(answer);
+      const reply = new Promise<Reply>((resolve, reject) => state.waiting.push({ request, resolve, reject }));
+      inFlight.add(reply);
       wakeOne(state.idle);
-      return answer.finally(() => asked.delete(answer));
+      return reply.finally(() => inFlight.delete(reply));
     },
     unhealthy: () => (state.open > 0 ? null : state.lost),
     async close() {
       isClosed = true;
-      await Promise.allSettled(asked);
+      await Promise.allSettled(inFlight);
       state.ending.abort();
       await Promise.all(workers);
     },
@@ -135,9 +135,9 @@ interface WorkerOptions extends ModelQueueOptions {
 }
 
 /** Keeps one worker running until the queue closes. Gives up if the model fails to load the first time. */
-async function superviseWorker<Request, Answer>(
-  state: QueueState<Request, Answer>,
-  work: ModelWork<Request, Answer>,
+async function superviseWorker<Request, Reply>(
+  state: QueueState<Request, Reply>,
+  work: ModelWork<Request, Reply>,
   { worker, onOpen, onUnopened, ...options }: WorkerOptions,
 ): Promise<void> {
   const { engine, gpus = 0, env } = options;
@@ -177,13 +177,13 @@ interface LoadedWorker {
 }
 
 /** Throws when the worker process dies. */
-async function serveRequests<Request, Answer>(
-  state: QueueState<Request, Answer>,
-  { answer }: ModelWork<Request, Answer>,
+async function serveRequests<Request, Reply>(
+  state: QueueState<Request, Reply>,
+  { serve: reply }: ModelWork<Request, Reply>,
   { worker, inference }: LoadedWorker,
 ): Promise<never> {
   for (;;) {
-    if (state.waiting.length > 0) await answer(state.waiting, inference, state.open);
+    if (state.waiting.length > 0) await reply(state.waiting, inference, state.open);
     else await waitForRequest(state.idle, { worker, inference });
   }
 }
@@ -191,11 +191,11 @@ async function serveRequests<Request, Answer>(
 /** Throws if the worker process dies while idle. */
 async function waitForRequest(idle: Idle[], { worker, inference }: LoadedWorker): Promise<void> {
   let slot: Idle = { worker, wake: () => undefined };
-  const asked = new Promise<void>((wake) => {
+  const requested = new Promise<void>((wake) => {
     slot = { worker, wake };
     idle.push(slot);
   });
-  await Promise.race([asked, inference.ended]).finally(() => {
+  await Promise.race([requested, inference.ended]).finally(() => {
     const at = idle.indexOf(slot);
     if (at >= 0) idle.splice(at, 1);
   });

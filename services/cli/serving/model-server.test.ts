@@ -12,7 +12,7 @@ import { type SentSample, samplesMax } from './request-samples.ts';
 
 /** A model that reports how long a sample is, and cannot read one that begins with "x". */
 const lengths: PredictionQueue = {
-  async ask(samples) {
+  async submit(samples) {
     if (samples.some(({ name }) => name === 'huge.png')) throw new ThawError('OutOfMemory', 'the process was ended');
     return samples.map(({ bytes }): ServedPrediction => {
       return bytes[0] === 120 ? { error: 'cannot be decoded' } : { length: bytes.length };
@@ -80,7 +80,7 @@ test('reports what is wrong with a request, and with the model', async () => {
 test('reads the confidence threshold from the URL and rejects an invalid one', async (t) => {
   const scores: PredictionQueue = {
     ...lengths,
-    ask: async (samples) => samples.map(({ score = 'usual' }) => ({ score })),
+    submit: async (samples) => samples.map(({ score = 'usual' }) => ({ score })),
   };
   const objects = await start('objectDetection', scores);
   t.after(() => objects.close());
@@ -101,9 +101,9 @@ test('takes texts and questions as JSON', async (t) => {
   const heard: SentSample[] = [];
   const listening: PredictionQueue = {
     ...lengths,
-    ask: (samples) => {
+    submit: (samples) => {
       heard.push(...samples);
-      return lengths.ask(samples);
+      return lengths.submit(samples);
     },
   };
   const [texts, questions] = await Promise.all([
@@ -260,7 +260,7 @@ test('a replaced model finishes its requests before it is closed', async () => {
   const gate = new EventEmitter();
   const named = (name: string, wait = async (): Promise<unknown> => null): PredictionQueue => ({
     ...lengths,
-    ask: () => wait().then(() => [{ name }]),
+    submit: () => wait().then(() => [{ name }]),
     close: async () => void happened.push(`${name} is closed`),
   });
   const task = 'imageClassification';
@@ -270,11 +270,11 @@ test('a replaced model finishes its requests before it is closed', async () => {
     task,
     named('old', () => Promise.all([once(gate, 'answer'), gate.emit('asked')])),
   );
-  const ask = async () => happened.push(JSON.stringify((await post('a', 'image/png', `http://${own.address}`))[1]));
-  const early = ask();
+  const submit = async () => happened.push(JSON.stringify((await post('a', 'image/png', `http://${own.address}`))[1]));
+  const early = submit();
   await once(gate, 'asked');
   const replaced = replace('new');
-  await ask();
+  await submit();
   const before = happened.splice(0);
   gate.emit('answer');
   await Promise.all([early, replaced]);

@@ -10,7 +10,7 @@ import { foreignHost } from '@thaw/common/environment/local-host.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { createRegistry } from '@thaw/common/metrics/metrics-server.ts';
 import { chatError, chatErrorResponse, isOpenAiPath } from './chat/chat-errors.ts';
-import { answerPreflight, isPreflight, setCorsHeaders } from './cors.ts';
+import { handlePreflight, isPreflight, setCorsHeaders } from './cors.ts';
 import { errorResponse, type HttpResponse, headers, sendJson } from './http-responses.ts';
 import { servingMetrics } from './serving-metrics.ts';
 import { type ServedModel, type ServedPage, servingPage } from './serving-page.ts';
@@ -77,7 +77,7 @@ export async function startModelServer(options: ModelServerOptions): Promise<Mod
     const foreign = isLocal ? foreignHost(request.headers.host) : null;
     if (foreign !== null) return refuse(403, foreign);
     setCorsHeaders(request, response, origins);
-    if (endpoint && isPreflight(request)) return answerPreflight(request, response, origins);
+    if (endpoint && isPreflight(request)) return handlePreflight(request, response, origins);
     if (path === '/' && isReading) return sendPage(response, page);
     if (path === '/healthz' && isReading) return sendHealth(response, route.unhealthy());
     if (path === '/metrics' && isReading) return send(response, registry.contentType, await registry.metrics());

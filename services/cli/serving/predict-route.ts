@@ -30,7 +30,9 @@ export function predictRoute({ queue, bodyBytesMax, ...model }: PredictOptions):
       const reply = await bodies.read(request, async (body) => {
         const { samples, isList } = await samplesOf(body, request.headers['content-type'] ?? '', model);
         const score = scoreOf(request, model);
-        const predictions = await queue.ask(score === null ? samples : samples.map((sample) => ({ ...sample, score })));
+        const predictions = await queue.submit(
+          score === null ? samples : samples.map((sample) => ({ ...sample, score })),
+        );
         if (isList) return { status: 200, body: predictions, samples: samples.length };
         const [one = { error: 'has no prediction' }] = predictions;
         return { status: 'error' in one ? 422 : 200, body: one, samples: 1 };

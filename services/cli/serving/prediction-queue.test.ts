@@ -55,15 +55,15 @@ const images = (count: number) => Array.from({ length: count }, () => ({ name: '
 
 test('returns predictions in sample order, even with an unreadable sample', async () => {
   const unreadable = { name: 'b.png', bytes: Buffer.from('no picture') };
-  const [first, second, third] = await queue.ask([...images(1), unreadable, ...images(1)]);
+  const [first, second, third] = await queue.submit([...images(1), unreadable, ...images(1)]);
   assert.ok(first && 'probabilities' in first);
   assert.deepEqual(third, first);
   assert.ok(second && 'error' in second);
 });
 
 test('a killed worker fails only its current requests, and another one serves the queue', async () => {
-  const inWork = [queue.ask(images(blockSize)), queue.ask(images(blockSize))];
-  const waiting = queue.ask(images(blockSize));
+  const inWork = [queue.submit(images(blockSize)), queue.submit(images(blockSize))];
+  const waiting = queue.submit(images(blockSize));
   const answering = (await children()).find((pid) => !processesBefore.includes(pid));
   const failed = Promise.all(inWork.map((one) => assert.rejects(one, { code: 'OutOfMemory' })));
   process.kill(Number(answering), 'SIGKILL');
@@ -93,7 +93,7 @@ test('a video is a temporary file while it is processed, and counts as waiting',
   const result = { task: 'videoClassification', graph: { layers: [] }, weights: new Map(), preprocessing: {} } as never;
   const own = await openPredictionQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
   context.after(() => own.close());
-  assert.deepEqual(await own.ask([{ name: 'a.mp4', bytes: Buffer.from('frames') }]), [{ error: 'is torn' }]);
+  assert.deepEqual(await own.submit([{ name: 'a.mp4', bytes: Buffer.from('frames') }]), [{ error: 'is torn' }]);
   assert.deepEqual(
     seen.map(({ file, content, waiting }) => [existsSync(file), content, waiting]),
     [[false, 'frames', 1]],
@@ -112,7 +112,7 @@ test('batched images keep their own confidence thresholds', async (context) => {
   const own = await openPredictionQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
   context.after(() => own.close());
   const image = { name: 'a.png', bytes };
-  const answers = await own.ask([{ ...image, score: 0.25 }, image, { ...image, score: 0 }]);
+  const answers = await own.submit([{ ...image, score: 0.25 }, image, { ...image, score: 0 }]);
   assert.deepEqual(answers, [{ from: 0.25 }, { from: undefined }, { from: 0 }]);
 });
 
@@ -128,9 +128,9 @@ test('batched requests get their own predictions, and a failure does not kill th
   const result = { task: 'imageClassification', graph: { layers: [] }, weights: new Map(), preprocessing: {} } as never;
   const own = await openPredictionQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
   context.after(() => own.close());
-  const ask = (letters: string) => own.ask(Array.from(letters, (name) => ({ name, bytes: Buffer.from(name) })));
-  await Promise.all(['a', '!'].map((letters) => assert.rejects(ask(letters), { code: 'NonFinite' })));
+  const submit = (letters: string) => own.submit(Array.from(letters, (name) => ({ name, bytes: Buffer.from(name) })));
+  await Promise.all(['a', '!'].map((letters) => assert.rejects(submit(letters), { code: 'NonFinite' })));
   const requests = ['a', 'bcd', 'ef'];
   const expected = requests.map((letters) => Array.from(letters, (error) => ({ error })));
-  assert.deepEqual([await Promise.all(requests.map(ask)), models.length], [expected, 1]);
+  assert.deepEqual([await Promise.all(requests.map(submit)), models.length], [expected, 1]);
 });

@@ -20,7 +20,7 @@ export type ServedPrediction = Readonly<Record<string, unknown>> | { readonly er
 
 export interface PredictionQueue {
   /** Returns predictions in sample order. Throws if the worker process dies, and Cancelled once the queue is closed. */
-  ask(samples: readonly SentSample[]): Promise<readonly ServedPrediction[]>;
+  submit(samples: readonly SentSample[]): Promise<readonly ServedPrediction[]>;
   /** Number of samples queued or in progress. */
   waiting(): number;
   /** Why the model is unavailable, or null if it is healthy. */
@@ -40,14 +40,14 @@ export async function openPredictionQueue(options: ModelQueueOptions): Promise<P
     async warmUp(inference) {
       samplesAtOnce = await inference.prepare();
     },
-    answer: (asked, inference, processes) =>
-      processBatch(nextBatch(asked, { samplesAtOnce, processes }), { inference, result }),
+    serve: (queued, inference, processes) =>
+      processBatch(nextBatch(queued, { samplesAtOnce, processes }), { inference, result }),
   });
   return {
-    async ask(samples) {
+    async submit(samples) {
       waiting += samples.length;
       try {
-        return await queue.ask(samples);
+        return await queue.submit(samples);
       } finally {
         waiting -= samples.length;
       }
@@ -73,30 +73,30 @@ interface BatchLimits {
  * Takes one worker's fair share of the queued requests, at least one. A larger batch would leave other workers idle.
  */
 export function nextBatch<One extends { readonly request: readonly SentSample[] }>(
-  asked: One[],
+  queued: One[],
   { samplesAtOnce, processes }: BatchLimits,
 ): One[] {
-  const waiting = asked.reduce((sum, { request }) => sum + request.length, 0);
+  const waiting = queued.reduce((sum, { request }) => sum + request.length, 0);
   const samplesMax = Math.min(samplesAtOnce, Math.ceil(waiting / processes));
   let [requests, samples] = [0, 0];
-  for (const { request: requestSamples } of asked) {
+  for (const { request: requestSamples } of queued) {
     if (requests > 0 && samples + requestSamples.length > samplesMax) break;
     requests++;
     samples += requestSamples.length;
   }
-  return asked.splice(0, requests);
+  return queued.splice(0, requests);
 }
 
-async function processBatch(asked: readonly PendingPrediction[], work: Work): Promise<void> {
+async function processBatch(queued: readonly PendingPrediction[], work: Work): Promise<void> {
   try {
     const predictions = await predictBatch(
-      asked.flatMap(({ request }) => request),
+      queued.flatMap(({ request }) => request),
       work,
     );
-    for (const { request, resolve } of asked) resolve(predictions.splice(0, request.length));
+    for (const { request, resolve } of queued) resolve(predictions.splice(0, request.length));
   } catch (thrown) {
     const error = toThawError(thrown);
-    for (const { reject } of asked) reject(error);
+    for (const { reject } of queued) reject(error);
     if (isWorkerLost(error)) throw error;
   }
 }
@@ -112,9 +112,9 @@ async function predictBatch(unnamed: readonly SentSample[], work: Work): Promise
     return predictInOrder(sent, { samples, regions: null, unreadable: [] }, work);
   }
   return withTemporaryFiles(sent, async (files, scratch) => {
-    const { preprocessing, ...asked } = await prepareInputs(files, result, scratch);
+    const { preprocessing, ...queued } = await prepareInputs(files, result, scratch);
     const regions = await createLocalizer({ ...result, preprocessing }, {}, scratch);
-    return predictInOrder(sent, { ...asked, regions: regions && withScores(regions, sent) }, work);
+    return predictInOrder(sent, { ...queued, regions: regions && withScores(regions, sent) }, work);
   });
 }
 
@@ -152,7 +152,7 @@ async function predictInOrder(
   );
   const unbatchedInference = { predict: (rows: Parameters<Inference['predict']>[0]) => inference.predict(rows, true) };
   for await (const found of predictSamples(samples, { result, inference: unbatchedInference, regions })) {
-    const prediction = found.answer === null ? { error: found.reason } : found.answer.fields;
+    const prediction = found.prediction === null ? { error: found.reason } : found.prediction.fields;
     predictions.set(found.sample.name, prediction);
   }
   return Array.from(sent.keys(), (name) => predictions.get(name) ?? { error: 'has no prediction' });

@@ -6,15 +6,15 @@ import { expectedBody, samplesOf } from './request-samples.ts';
 const golden = goldenFile(import.meta.url);
 
 test('a text-pair model requires both texts, named as in transformers', async () => {
-  const ask = async (value: unknown, hasPairs: boolean): Promise<string[]> => {
+  const submit = async (value: unknown, hasPairs: boolean): Promise<string[]> => {
     const body = Buffer.from(JSON.stringify(value));
     const { samples } = await samplesOf(body, 'application/json', { task: 'textClassification', hasPairs });
     return samples.map(({ bytes }) => Buffer.from(bytes).toString());
   };
   const pair = { text: 'It\nrains.', text_pair: 'It is\nwet.' };
-  assert.deepEqual(await ask([pair, pair], true), ['It rains.\nIt is\nwet.', 'It rains.\nIt is\nwet.']);
-  await assert.rejects(ask({ text: 'It rains.' }, true), /expected .*\{"text": "…", "text_pair": "…"\}/);
-  await assert.rejects(ask(pair, false), /expected .*\{"text": "…"\}/);
+  assert.deepEqual(await submit([pair, pair], true), ['It rains.\nIt is\nwet.', 'It rains.\nIt is\nwet.']);
+  await assert.rejects(submit({ text: 'It rains.' }, true), /expected .*\{"text": "…", "text_pair": "…"\}/);
+  await assert.rejects(submit(pair, false), /expected .*\{"text": "…"\}/);
 });
 
 test('a request has at most 256 samples, and a form one question', async () => {

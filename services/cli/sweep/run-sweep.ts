@@ -195,13 +195,13 @@ class Sweep {
       for (const trial of [...ended, ...state.trials.slice(known.length)]) {
         if (trial.state !== 'running') this.#view.ended(trial);
       }
-      const isOver = this.#stopping.asked || state.failure !== null;
+      const isOver = this.#stopping.isRequested || state.failure !== null;
       for (const { trial, pause } of isOver ? [] : wantedRuns(this.#plan, state)) {
         if (state.winner !== null) return this.#finish(trial);
         if (!running.has(trial.number)) running.set(trial.number, this.#train(trial, pause));
       }
       if (running.size === 0) {
-        const message = this.#stopping.asked ? null : state.failure;
+        const message = this.#stopping.isRequested ? null : state.failure;
         return message === null ? { kind: 'stopped' } : { kind: 'failed', code: 'SweepFailed', message, isBegun: true };
       }
       const next = await Promise.race(running.values());
@@ -226,7 +226,7 @@ class Sweep {
       shared.reached(Number.POSITIVE_INFINITY),
     );
     const timed = { ...trial, seconds: trial.seconds + (systemClock.monotonic() - began) / 1000 };
-    if (this.#stopping.asked) return timed;
+    if (this.#stopping.isRequested) return timed;
     if (ending.kind === 'failed') return afterRun(timed, { failure: `[${ending.code}] ${ending.message}` });
     return afterRun(
       timed,

@@ -103,7 +103,7 @@ async function startOrResume({
     stopping,
     children,
   };
-  if (stopping.asked) throw new ThawError('Cancelled', 'interrupted before the trial started');
+  if (stopping.isRequested) throw new ThawError('Cancelled', 'interrupted before the trial started');
   return train(run).finally(() => {
     isOver = true;
   });

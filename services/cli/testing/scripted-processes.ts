@@ -96,7 +96,7 @@ export function scriptedModels(context: TestContext, script: ModelScript = {}): 
     const child = new ScriptedProcess();
     const respond = async (number: number, request: Request): Promise<void> => {
       const emit = (message: object): void => void child.emit('message', { number, ...message });
-      const reply = { ...defaultScript, ...script }[request.kind] as (...asked: unknown[]) => object;
+      const reply = { ...defaultScript, ...script }[request.kind] as (...isRequested: unknown[]) => object;
       try {
         const replied = await reply(request, (notice: Notice) => emit({ kind: 'notice', notice }));
         emit({ kind: 'reply', reply: { kind: replyKinds[request.kind], ...replied } });

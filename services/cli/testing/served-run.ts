@@ -16,7 +16,7 @@ import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 export interface ServedRun {
   readonly out: string;
   /** The requests received so far, as text. */
-  readonly asked: readonly string[];
+  readonly isRequested: readonly string[];
   /** Ends the job: writes the state to its marker and `events` to its log. */
   end(state: string, ...events: readonly object[]): Promise<void>;
   /** Simulates a coordinator that was killed before it recorded an outcome. */
@@ -41,26 +41,26 @@ export async function serveRun(
   { status = {}, view = {} }: ServedOptions = {},
 ): Promise<ServedRun> {
   const out = path.join(folder, 'out');
-  const asked: string[] = [];
+  const isRequested: string[] = [];
   let isOver = false;
   const now = (): JobStatus => ({ uid, name: 'digits', ...trainingStatus, ...status });
   const services = quietServices({
     status: now,
     ended: () => isOver,
-    cancel: (reason) => void asked.push(`cancel: ${reason}`),
+    cancel: (reason) => void isRequested.push(`cancel: ${reason}`),
     scale(replicas) {
-      asked.push(`scale: ${replicas}`);
+      isRequested.push(`scale: ${replicas}`);
       return null;
     },
     suspend(reason) {
-      asked.push(`suspend: ${reason}`);
+      isRequested.push(`suspend: ${reason}`);
       return null;
     },
     resume() {
-      asked.push('resume');
+      isRequested.push('resume');
       return null;
     },
-    exited: ({ name, reason }) => void asked.push(`exited: ${name} ${reason}`),
+    exited: ({ name, reason }) => void isRequested.push(`exited: ${name} ${reason}`),
     ...view,
   });
   const server: GrpcServer = await startGrpcServer('127.0.0.1:0', services, openAccess);
@@ -73,7 +73,7 @@ export async function serveRun(
   });
   return {
     out,
-    asked,
+    isRequested,
     async end(state, ...events) {
       isOver = true;
       await mkdir(out, { recursive: true });

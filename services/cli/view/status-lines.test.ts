@@ -13,7 +13,8 @@ const training: StatusFacts = {
   ...{ trainersReady: 1, trainersWanted: 2, guests: 1, progress },
 } as never;
 
-const linesOf = (...asked: Parameters<typeof statusLines>) => statusLines(...asked).map((spans) => paint(spans, false));
+const linesOf = (...isRequested: Parameters<typeof statusLines>) =>
+  statusLines(...isRequested).map((spans) => paint(spans, false));
 
 test('an active run shows its progress, metrics and ready trainers', () => {
   assert.deepEqual(linesOf(training, { doing: 'training', advice: 'more would help', page: ['http://x/', 'ssh'] }), [

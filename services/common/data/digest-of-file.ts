@@ -42,7 +42,7 @@ async function digestByStamp(
   try {
     const stamp = cache && (await handle.stat()).size > smallBytesMax ? settledStamp(handle.fd) : null;
     if (!cache || stamp === null) return await computeDigest();
-    const key = cache.keyOf({ file, look: stamp });
+    const key = cache.keyOf({ file, stamp });
     const known = cache.find(key);
     if (known !== undefined) return known as Digest;
     // A power failure can lose unsynced data but keep the file stamp. Some file systems do not support fsync.

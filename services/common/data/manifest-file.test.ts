@@ -60,19 +60,19 @@ test('a manifest of another version is refused', () => {
   });
 });
 
-const stretched = { ...listed, looks: contents, stretches: [0, 1500, 1500, 4000], offsets: [512, 2 ** 33] };
+const stretched = { ...listed, stamps: contents, timeRanges: [0, 1500, 1500, 4000], offsets: [512, 2 ** 33] };
 
 test('file stamps, time ranges and offsets round-trip together', () => {
   const { train, test: behind } = readManifest(
     writeManifest({ ...manifest, sets: { ...manifest.sets, train: stretched } }),
   ).sets;
-  const columns = [train.looks, train.stretches, train.offsets].map((column) => [...(column ?? [])]);
-  assert.deepEqual(columns, [contents, stretched.stretches, stretched.offsets]);
+  const columns = [train.stamps, train.timeRanges, train.offsets].map((column) => [...(column ?? [])]);
+  assert.deepEqual(columns, [contents, stretched.timeRanges, stretched.offsets]);
   assert.deepEqual([train.contents, asArrays(behind)], [undefined, asArrays(manifest.sets.test)]);
 });
 
 test('time ranges of one file share a file identity, and archive members do not', () => {
-  const { offsets, ...ofOneFile } = { ...stretched, paths: ['a.mp4', 'a.mp4'], looks: ['00', '00'] };
+  const { offsets, ...ofOneFile } = { ...stretched, paths: ['a.mp4', 'a.mp4'], stamps: ['00', '00'] };
   const different = (of: typeof identityOf, columns: SampleColumns) => new Set([of(columns, 0), of(columns, 1)]).size;
   assert.deepEqual([different(identityOf, ofOneFile), different(fileIdentityOf, ofOneFile)], [2, 1]);
   assert.equal(different(fileIdentityOf, { ...ofOneFile, offsets }), 2);
@@ -86,9 +86,9 @@ test('a sample is identified by its content, or by its file stamp and name', () 
 
 test('a time range round-trips through milliseconds, even with an open end', () => {
   const given = [{ start: 0.5, end: 2 }, { start: 3 }];
-  const stretches = Uint32Array.from(given.flatMap(timeRangeMilliseconds));
+  const timeRanges = Uint32Array.from(given.flatMap(timeRangeMilliseconds));
   assert.deepEqual(
-    [timeRangeOf({ stretches }, 0), timeRangeOf({ stretches }, 1), timeRangeOf({}, 0)],
+    [timeRangeOf({ timeRanges }, 0), timeRangeOf({ timeRanges }, 1), timeRangeOf({}, 0)],
     [...given, undefined],
   );
 });
@@ -100,21 +100,21 @@ test('paths equal to the IDs are stored once, and a missing split is reported', 
 });
 
 test("a sample's file is identified by its content or by a unique stamp", () => {
-  const { offsets: _offsets, stretches, ...looked } = { ...stretched, looks: ['00', '00'] };
-  assert.equal(fileIdentityOf({ ...listed, contents, stretches }, 1), contents[1]);
+  const { offsets: _offsets, timeRanges, ...looked } = { ...stretched, stamps: ['00', '00'] };
+  assert.equal(fileIdentityOf({ ...listed, contents, timeRanges }, 1), contents[1]);
   assert.equal(fileIdentityOf(looked, 1), identityOf(looked, 1));
-  assert.notEqual(fileIdentityOf({ ...looked, stretches }, 0), fileIdentityOf({ ...looked, stretches }, 1));
+  assert.notEqual(fileIdentityOf({ ...looked, timeRanges }, 0), fileIdentityOf({ ...looked, timeRanges }, 1));
   assert.notEqual(
-    fileIdentityOf({ ...looked, stretches }, 0),
-    fileIdentityOf({ ...looked, stretches, looks: ['01'] }, 0),
+    fileIdentityOf({ ...looked, timeRanges }, 0),
+    fileIdentityOf({ ...looked, timeRanges, stamps: ['01'] }, 0),
   );
 });
 
 test('a manifest is rewritten byte for byte, including its skeleton and stamp digest', () => {
-  const more = { skeleton: { names: ['nose'], mirrored: [0], sigmas: [0.5], links: [] }, looksDigest: 'sha256:looks' };
+  const more = { skeleton: { names: ['nose'], mirrored: [0], sigmas: [0.5], links: [] }, stampsDigest: 'sha256:looks' };
   const train = { ...stretched, contents: contents.toReversed() };
   const written = writeManifest({ ...manifest, ...more, sets: { ...manifest.sets, train } });
   const read = readManifest(written);
-  assert.deepEqual({ skeleton: read.skeleton, looksDigest: read.looksDigest }, more);
+  assert.deepEqual({ skeleton: read.skeleton, stampsDigest: read.stampsDigest }, more);
   assert.deepEqual([[...(read.sets.train.contents ?? [])], writeManifest(read)], [train.contents, written]);
 });

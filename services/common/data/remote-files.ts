@@ -3,7 +3,7 @@
 export interface RemoteSample {
   readonly path: string;
   /** Digest of the file's ETag when it was listed. */
-  readonly look?: string | undefined;
+  readonly stamp?: string | undefined;
   /** Byte offset of the sample, if it is a byte range of the file; `bytes` is its length. */
   readonly offset?: number | undefined;
   readonly bytes?: number | undefined;

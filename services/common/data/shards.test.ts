@@ -41,7 +41,7 @@ test('samples without classes are assigned round robin, in order of their ID has
   const [a, b, c, d, e] = byDigest(train.ids);
   assert.deepEqual(dealt(train, 2), [[a, c, e], [b, d]]); // biome-ignore format: a table
   // Only samples with both time ranges and annotations are sharded by file.
-  for (const more of [{ regions: new PieceList().packed() }, { stretches: [] }]) {
+  for (const more of [{ regions: new PieceList().packed() }, { timeRanges: [] }]) {
     assert.deepEqual(dealt({ ...train, ...more }, 2), dealt(train, 2));
   }
 });
@@ -49,7 +49,7 @@ test('samples without classes are assigned round robin, in order of their ID has
 test('parts of a long video stay together, and shards are filled one after the other', () => {
   const ids = ['a1', 'b1', 'a2', 'c1', 'b2', 'a3', 'd1'];
   const paths = ids.map((id) => `${id[0]}.mp4`);
-  const train = { ...none, ids, paths, regions: new PieceList().packed(), stretches: [] };
+  const train = { ...none, ids, paths, regions: new PieceList().packed(), timeRanges: [] };
   const inOrder = byDigest(new Set(paths)).flatMap((file) => ids.filter((_, row) => paths[row] === file));
   assert.deepEqual(dealt(train, 3), [inOrder.slice(0, 3), inOrder.slice(3, 5), inOrder.slice(5)]);
 });

@@ -10,8 +10,8 @@ export function shardTrainSet(
   { classes, sets }: Pick<DataManifest, 'classes' | 'sets'>,
   shards: number,
 ): Uint32Array[] {
-  const { ids, labels, regions, stretches } = sets.train;
-  if (regions && stretches) return shardByFile(sets.train, shards);
+  const { ids, labels, regions, timeRanges } = sets.train;
+  if (regions && timeRanges) return shardByFile(sets.train, shards);
   const assigned = Array.from({ length: shards }, (_, shard) => new Uint32Array(shardSize(ids.length, shards, shard)));
   let next = 0;
   for (const rows of rowsByClass(labels, classes.length)) {

@@ -8,8 +8,8 @@ test("a shard's metrics precede its statistics, and are zero for an empty shard"
   const statistics = BigInt64Array.of(5n, -6n);
   const joined = packMetrics({ correct: 2.5 }, statistics);
   assert.deepEqual([...joined], [BigInt(2.5 * 2 ** 24), 5n, -6n]);
-  assert.deepEqual(unpackMetrics(joined), { figures: { correct: 2.5 }, statistics });
-  assert.deepEqual(unpackMetrics(packMetrics(null, statistics)).figures, { correct: 0 });
+  assert.deepEqual(unpackMetrics(joined), { metrics: { correct: 2.5 }, statistics });
+  assert.deepEqual(unpackMetrics(packMetrics(null, statistics)).metrics, { correct: 0 });
 });
 
 test('targets per sample come from the training set, and the longest reply from all splits', () => {
@@ -27,6 +27,6 @@ test('targets per sample come from the training set, and the longest reply from 
     validation: set(reply(0, 1, 1, 1, 1, 1)),
     test: set(),
   } as unknown as Parameters<typeof lossMaskStats>[1]['sets'];
-  assert.deepEqual(lossMaskStats('chat' as never, { sets }), { usualWeight: 2, askedMax: 5 });
+  assert.deepEqual(lossMaskStats('chat' as never, { sets }), { usualWeight: 2, lossPositionsMax: 5 });
   assert.equal(lossMaskStats('imageClassification' as never, { sets }), null);
 });

@@ -22,11 +22,11 @@ export function packMetrics(metrics: StepMetrics | null, statistics: BigInt64Arr
 
 /** The inverse of packMetrics(): returns the metric values by name, and the batch statistics. */
 export function unpackMetrics(joined: BigInt64Array): {
-  readonly figures: Readonly<Record<string, number>>;
+  readonly metrics: Readonly<Record<string, number>>;
   readonly statistics: BigInt64Array;
 } {
   return {
-    figures: Object.fromEntries(stepMetrics.map((name, i) => [name, fromFixedPoint(joined[i] ?? 0n)])),
+    metrics: Object.fromEntries(stepMetrics.map((name, i) => [name, fromFixedPoint(joined[i] ?? 0n)])),
     statistics: joined.subarray(stepMetrics.length),
   };
 }

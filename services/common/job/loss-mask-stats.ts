@@ -9,21 +9,21 @@ export interface LossMaskStats {
   /** Mean loss weight of a training sample. */
   readonly usualWeight: number;
   /** Maximum number of positions in one sample for which the objective needs logits. */
-  readonly askedMax: number;
+  readonly lossPositionsMax: number;
 }
 
 /** Returns null for objectives without a loss mask. */
 export function lossMaskStats(task: TaskName, { sets }: Pick<DataManifest, 'sets'>): LossMaskStats | null {
   const { weightOf, lossPositions } = objectiveOf(task).learning;
   if (!weightOf || !lossPositions) return null;
-  let [weight, askedMax] = [0, 1];
+  let [weight, lossPositionsMax] = [0, 1];
   for (const set of splitNames) {
     for (const regions of sets[set].regions ?? []) {
       const found = unpackAnnotations(regions);
       if (found.kind !== 'mask') continue;
       if (set === 'train') weight += weightOf(found.mask);
-      askedMax = Math.max(askedMax, lossPositions(found.mask).length);
+      lossPositionsMax = Math.max(lossPositionsMax, lossPositions(found.mask).length);
     }
   }
-  return { usualWeight: weight / sets.train.ids.length, askedMax };
+  return { usualWeight: weight / sets.train.ids.length, lossPositionsMax };
 }

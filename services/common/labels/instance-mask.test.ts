@@ -24,19 +24,19 @@ const traced = (covered: readonly boolean[]): InstanceMask =>
 
 test('a mask contains the pixels it was built from, individually and as runs', () => {
   const holds = (covered: boolean[]): void => {
-    const outline = traced(covered);
+    const instanceMask = traced(covered);
     const visited = covered.map(() => false);
-    forEachColumnRun(outline, (x, top, bottom) => {
+    forEachColumnRun(instanceMask, (x, top, bottom) => {
       assert.ok(top < bottom && bottom <= height);
       visited.fill(true, x * height + top, x * height + bottom);
     });
     assert.deepEqual(visited, covered);
     assert.deepEqual(
-      covered.map((_, at) => isInMask(outline, Math.floor(at / height) + 0.9, (at % height) + 0.1)),
+      covered.map((_, at) => isInMask(instanceMask, Math.floor(at / height) + 0.9, (at % height) + 0.1)),
       covered,
     );
-    assert.equal(maskArea(outline), covered.filter(Boolean).length);
-    assert.ok(!isInMask(outline, 0, height) && !isInMask(outline, 1, -1));
+    assert.equal(maskArea(instanceMask), covered.filter(Boolean).length);
+    assert.ok(!isInMask(instanceMask, 0, height) && !isInMask(instanceMask, 1, -1));
   };
   fc.assert(fc.property(pixels, holds), seeded);
 });
@@ -77,7 +77,7 @@ test('a mask round-trips through COCO RLE, which counts every pixel', () => {
 
 test('objects round-trip with their instance masks or keypoints', () => {
   const box = { label: 300, isIgnored: true, edges: [0.5, 1, 6, 4.25] } as const;
-  const outline = maskFromRuns(
+  const instanceMask = maskFromRuns(
     [
       [0, 3],
       [30, 35],
@@ -91,7 +91,7 @@ test('objects round-trip with their instance masks or keypoints', () => {
       [0, 0, 0],
     ],
   } as const;
-  for (const more of [{ outline }, { pose }]) {
+  for (const more of [{ instanceMask }, { pose }]) {
     const boxes = [
       { ...box, ...more },
       { ...box, label: 0, isIgnored: false, ...more },
@@ -102,9 +102,9 @@ test('objects round-trip with their instance masks or keypoints', () => {
 });
 
 test('a box includes partly covered pixels, and a point on the top edge is inside', () => {
-  const outline = maskWithinBox([1.5, 0.5, 2.5, 2], height, () => true);
-  assert.deepEqual([outline.borders, maskBounds(outline)], [[5, 7, 10, 12], [1, 0, 3, 2]]); // biome-ignore format: a table
-  assert.ok(isInMask(outline, 1, 0));
+  const instanceMask = maskWithinBox([1.5, 0.5, 2.5, 2], height, () => true);
+  assert.deepEqual([instanceMask.borders, maskBounds(instanceMask)], [[5, 7, 10, 12], [1, 0, 3, 2]]); // biome-ignore format: a table
+  assert.ok(isInMask(instanceMask, 1, 0));
   assert.deepEqual(
     [maskBounds({ height, borders: [7, 8, 10, 14, 16, 17] }), maskBounds({ height, borders: [] })],
     [[1, 0, 4, 4], null],

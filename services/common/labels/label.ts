@@ -55,7 +55,7 @@ export interface LabeledBox {
   /** The object's keypoints. Either all objects of a dataset have them, or none do. */
   readonly pose?: Pose;
   /** The object's instance mask. Either all objects of a dataset have one, or none do. */
-  readonly outline?: InstanceMask;
+  readonly instanceMask?: InstanceMask;
 }
 
 export interface Pose {
@@ -104,7 +104,7 @@ export interface ContextWindow {
   /** The words of `text`, with their tokens. */
   readonly words: readonly WordTokens[];
   /** The window's zero-based index; `count` is the question's number of windows. */
-  readonly place: number;
+  readonly index: number;
   readonly count: number;
   /** Whether the question may be unanswerable. */
   readonly mayLack: boolean;

@@ -20,14 +20,14 @@ export function packAnswer({ first, last, right, window }: Packed): Uint8Array {
   return Buffer.concat([Uint8Array.from(bytes), ...texts]);
 }
 
-function windowNumbers({ start, place, count, mayLack, words }: ContextWindow): number[] {
+function windowNumbers({ start, index, count, mayLack, words }: ContextWindow): number[] {
   let previousEnd = 0;
   const wordFields = words.flatMap((word) => {
     const gap = word.start - previousEnd;
     previousEnd = word.end;
     return [gap, word.end - word.start, word.tokens];
   });
-  return [start, place, count, Number(mayLack), words[0]?.token ?? 0, words.length, ...wordFields];
+  return [start, index, count, Number(mayLack), words[0]?.token ?? 0, words.length, ...wordFields];
 }
 
 export function unpackAnswer(bytes: Uint8Array): Packed {
@@ -52,5 +52,5 @@ function unpackWindow(reader: PackedReader): Omit<ContextWindow, 'question' | 't
     token += tokens;
     return { start: begin, end: previousEnd, token: token - tokens, tokens };
   });
-  return { start, place: position, count, mayLack, words };
+  return { start, index: position, count, mayLack, words };
 }

@@ -8,20 +8,20 @@ import { PackedReader, pushVarint } from './varint.ts';
 export type ObjectForm = 'boxes' | 'points' | 'outlines';
 
 export function formOf([first]: readonly LabeledBox[]): ObjectForm {
-  return first?.pose ? 'points' : first?.outline ? 'outlines' : 'boxes';
+  return first?.pose ? 'points' : first?.instanceMask ? 'outlines' : 'boxes';
 }
 
 /** `width`: the image width. */
 export function packObjects(boxes: readonly LabeledBox[], width: number): Uint8Array {
   const bytes: number[] = [];
-  for (const { label, isIgnored, edges, pose, outline } of boxes) {
+  for (const { label, isIgnored, edges, pose, instanceMask } of boxes) {
     bytes.push(label & 255, (label >> 8) & 255, Number(isIgnored));
     pushFloats(bytes, edges);
     if (pose) {
       pushVarint(bytes, pose.points.length);
       pushFloats(bytes, [pose.area, ...pose.points.flat()]);
-    } else if (outline) {
-      const counts = rleCountsOf(outline, width);
+    } else if (instanceMask) {
+      const counts = rleCountsOf(instanceMask, width);
       pushVarint(bytes, counts.length);
       for (const count of counts) pushVarint(bytes, count);
     }
@@ -38,7 +38,7 @@ export function unpackObjects(bytes: Uint8Array, form: ObjectForm, height: numbe
     const isIgnored = reader.byte() === 1;
     const box = { label, isIgnored, edges: readFloats(reader, 4) as [number, number, number, number] };
     if (form === 'points') boxes.push({ ...box, pose: readPose(reader) });
-    else if (form === 'outlines') boxes.push({ ...box, outline: readInstanceMask(reader, height) });
+    else if (form === 'outlines') boxes.push({ ...box, instanceMask: readInstanceMask(reader, height) });
     else boxes.push(box);
   }
   return boxes;

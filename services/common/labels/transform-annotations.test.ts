@@ -45,12 +45,12 @@ test('a keypoint outside the input becomes unlabeled, and the area scales with t
 });
 
 test('an instance mask is flipped and scaled with its box', () => {
-  const outline = maskWithinBox(box.edges, 6, (x, y) => x === 1 || y === 3);
+  const instanceMask = maskWithinBox(box.edges, 6, (x, y) => x === 1 || y === 3);
   const placement = { width: 10, height: 12, map: { ...identityAffine, xx: -1, left: 10, yy: 2 } };
-  const [moved] = transformBoxes([{ ...box, outline }], placement).boxes;
+  const [moved] = transformBoxes([{ ...box, instanceMask }], placement).boxes;
   assert.deepEqual(moved?.edges, [5, 2, 9, 8]);
   assert.deepEqual(
-    moved?.outline,
+    moved?.instanceMask,
     maskWithinBox([5, 2, 9, 8], 12, (x, y) => x === 8 || y >= 6),
   );
 });
@@ -93,11 +93,11 @@ test('a flip keeps the keypoint order without a skeleton', () => {
 });
 
 test('an instance mask is rotated and scaled with its box, which maps back to the original', () => {
-  const outline = maskWithinBox(box.edges, 6, (x, y) => x === 1 || y === 3);
+  const instanceMask = maskWithinBox(box.edges, 6, (x, y) => x === 1 || y === 3);
   const placement = { width: 12, height: 14, map: { xx: 0, xy: -2, yx: 2, yy: 0, left: 12, top: 1 } };
   const edges = [4, 3, 10, 11] as const;
-  assert.deepEqual(transformBoxes([{ ...box, outline }], placement).boxes, [
-    { ...box, edges, outline: maskWithinBox(edges, 14, (x, y) => x < 6 || y < 5) },
+  assert.deepEqual(transformBoxes([{ ...box, instanceMask }], placement).boxes, [
+    { ...box, edges, instanceMask: maskWithinBox(edges, 14, (x, y) => x < 6 || y < 5) },
   ]);
   assert.deepEqual(boxToOriginal(edges, placement), box.edges);
 });

@@ -39,7 +39,7 @@ export function transformAnnotations(
  */
 export function transformBoxes(boxes: readonly LabeledBox[], placement: InputTransform, skeleton?: Skeleton): Boxes {
   const { map, width, height } = placement;
-  const moved = boxes.flatMap(({ edges: [left, top, right, bottom], pose, outline, ...box }): LabeledBox[] => {
+  const moved = boxes.flatMap(({ edges: [left, top, right, bottom], pose, instanceMask, ...box }): LabeledBox[] => {
     const corners = [left, right].flatMap((x) => [top, bottom].map((y) => transformPoint(map, x, y)));
     const [xs, ys] = [corners.map(([x]) => x), corners.map(([, y]) => y)];
     const whole = [Math.min(...xs), Math.min(...ys), Math.max(...xs), Math.max(...ys)] as const;
@@ -52,7 +52,9 @@ export function transformBoxes(boxes: readonly LabeledBox[], placement: InputTra
     ] as const;
     if (!(areaOf(edges) >= visibleFractionMin * areaOf(whole) && areaOf(edges) > 0)) return [];
     if (pose) return [{ ...box, edges, pose: transformPose(pose, placement, skeleton) }];
-    return [{ ...box, edges, ...(outline && { outline: transformInstanceMask(outline, edges, placement) }) }];
+    return [
+      { ...box, edges, ...(instanceMask && { instanceMask: transformInstanceMask(instanceMask, edges, placement) }) },
+    ];
   });
   return { kind: 'boxes', width, height, boxes: moved };
 }
@@ -80,13 +82,13 @@ export function transformPose(
 
 /** Resamples an instance mask within the transformed box, by nearest neighbor at pixel centers. */
 function transformInstanceMask(
-  outline: InstanceMask,
+  instanceMask: InstanceMask,
   edges: LabeledBox['edges'],
   { map, height }: InputTransform,
 ): InstanceMask {
   const { xx, xy, yx, yy, left, top } = inverse(map);
   return maskWithinBox(edges, height, (x, y) =>
-    isInMask(outline, xx * (x + 0.5) + xy * (y + 0.5) + left, yx * (x + 0.5) + yy * (y + 0.5) + top),
+    isInMask(instanceMask, xx * (x + 0.5) + xy * (y + 0.5) + left, yx * (x + 0.5) + yy * (y + 0.5) + top),
   );
 }
 

@@ -21,7 +21,7 @@ test('an answer comes back as it was packed, with the window of its text and wit
     question: 'Wer?',
     text: 'Größe und Gewicht',
     start: 200,
-    place: 3,
+    index: 3,
     count: 9,
     mayLack: true,
     words: [

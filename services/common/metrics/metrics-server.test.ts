@@ -57,13 +57,13 @@ it("a scrape returns Prometheus text format with the process's labels", async (c
 
 it('a scrape that hangs does not keep the server from closing', { timeout: 60_000 }, async () => {
   const registry = new Registry();
-  const isAsked = new Promise<void>((asked) => {
+  const isUnlabeled = new Promise<void>((asked) => {
     const collect = () => new Promise<void>(() => asked());
     new Gauge({ name: 'thaw_slow', help: 'A gauge that never answers.', registers: [registry], collect });
   });
   const server = await startMetricsServer({ registry, listen });
   const isCutOff = assert.rejects(fetch(`http://${server.address}/metrics`), /fetch failed/);
-  await isAsked;
+  await isUnlabeled;
   await server.close();
   await isCutOff;
 });

@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { clipModality } from './clips/clips.ts';
 import { imageModality } from './images/images.ts';
 import { pixelPresets } from './images/settings.ts';
-import { framingsOf, meanAnswer, testViewsSchema, testViewsText, viewCount } from './test-views.ts';
+import { framingsOf, meanOutputs, testViewsSchema, testViewsText, viewCount } from './test-views.ts';
 
 const side = 16;
 const ofImages = { height: side, width: side, resize: 'crop', ...pixelPresets.unit } as const;
@@ -28,7 +28,7 @@ test('views are evenly spaced, and the center view is the ordinary sample', () =
 });
 
 test('predictions are averaged elementwise, and the description names clips, crops or both', () => {
-  assert.deepEqual(meanAnswer([Float32Array.of(1, 0), Float32Array.of(0.5, 0.5)]), Float32Array.of(0.75, 0.25));
+  assert.deepEqual(meanOutputs([Float32Array.of(1, 0), Float32Array.of(0.5, 0.5)]), Float32Array.of(0.75, 0.25));
   const texts = [testViewsText({ clips: 5, crops: 3 }), testViewsText({ clips: 1, crops: 3 })];
   assert.deepEqual(texts, ['15 views (5 clips x 3 crops)', '3 crops']);
 });
@@ -49,10 +49,10 @@ test('temporal-only views have no crop', () => {
 test('clips span the video or its time range', async (context) => {
   const bytes = await smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
   const reader = await clipModality.open({ settings: ofClips, augment: [] });
-  const firstFrames = (stretch?: { readonly start: number; readonly end: number }) =>
+  const firstFrames = (timeRange?: { readonly start: number; readonly end: number }) =>
     Promise.all(
       framingsOf({ clips: 3, crops: 1 }).map(async (framing) =>
-        frameNumber((await reader.read({ bytes, stretch, framing }, null)).subarray(0, side * side * 3)),
+        frameNumber((await reader.read({ bytes, timeRange, framing }, null)).subarray(0, side * side * 3)),
       ),
     );
   // The video has 50 frames and a clip lasts for 10; of each five frames the third is taken.

@@ -62,7 +62,7 @@ function evenOffsets(count: number): (number | undefined)[] {
 }
 
 /** Averages the predictions of all views, summing in order in float64. A single prediction is returned unchanged. */
-export function meanAnswer(predictions: readonly Float32Array[]): Float32Array {
+export function meanOutputs(predictions: readonly Float32Array[]): Float32Array {
   const [first = new Float32Array()] = predictions;
   if (predictions.length === 1) return first;
   return first.map(

@@ -34,7 +34,7 @@ export function inflate(graph: Graph, weights: Weights, frames: number): Inflate
     const after = before + halvingsIn(layer);
     halvings.set(layer.path, after);
     const inputs = layer.inputs.map((input) => ({
-      picture: layers2d.get(input)?.outputShape ?? [],
+      image: layers2d.get(input)?.outputShape ?? [],
       clip: layers.get(input)?.outputShape ?? [],
     }));
     for (const { kernel, ...newLayer } of inflateLayer(layer, {
@@ -79,7 +79,7 @@ interface Context {
   /** Whether the model is a transformer. */
   readonly attends: boolean;
   /** The layer's input shapes in the 2D and the 3D model. */
-  readonly inputs: readonly { readonly picture: readonly number[]; readonly clip: readonly number[] }[];
+  readonly inputs: readonly { readonly image: readonly number[]; readonly clip: readonly number[] }[];
 }
 
 /** An inflated layer. `kernel` names the 2D source weight of its kernel, if that name differs. */
@@ -146,7 +146,7 @@ function inflateConvolution(layer: Layer, timeStride: number): object {
 }
 
 function inflateDepthwise(layer: Layer, { timeStride, inputs }: Context): Omit<InflatedLayer, 'path'> {
-  const channels = inputs[0]?.picture.at(-1) as number;
+  const channels = inputs[0]?.image.at(-1) as number;
   const { padding, use_bias, activation } = layer.config;
   const filters = channels * countOf(layer, 'depth_multiplier', 1);
   const config = { filters, groups: channels, padding, use_bias, activation, ...inflateConvolution(layer, timeStride) };
@@ -185,10 +185,10 @@ function inflateNoiseShape(noise: unknown): object {
 function inflateReshape(layer: Layer, { inputs, attends }: Context): object {
   const size = (shape: readonly number[] = []): number => shape.reduce((product, length) => product * length, 1);
   const [input] = inputs;
-  if (size(input?.picture) !== size(input?.clip)) {
+  if (size(input?.image) !== size(input?.clip)) {
     const others = 'a convolutional model, or a video model such as hf:facebook/vjepa2-vitl-fpc64-256';
     if (attends) throw refused(layer, 'an image transformer', others);
-    throw refused(layer, `a fixed 2D shape [${input?.picture}]`, 'a cut before this layer, or global pooling instead');
+    throw refused(layer, `a fixed 2D shape [${input?.image}]`, 'a cut before this layer, or global pooling instead');
   }
   if (layer.kind === 'Flatten') return {};
   return { target_shape: layer.outputShape.length === 3 ? [1, ...layer.outputShape] : layer.outputShape };

@@ -230,8 +230,12 @@ test('every position but the last predicts the next token', () => {
 test('the chat loss covers the selected positions and excludes padding', () => {
   const foretold = [[2, 0], [0, 1]]; // biome-ignore format: a table
   tf.tidy(() => {
-    const asked = { at: tf.tensor1d([1, 2, 5, 5], 'int32'), count: tf.tensor2d([1, 1, 1, 0], [2, 2]) };
-    const batch = { outputs: tf.tensor(foretold.map((text) => text.map(favouring))), targets: tf.tensor(texts), asked };
+    const lossPositions = { at: tf.tensor1d([1, 2, 5, 5], 'int32'), count: tf.tensor2d([1, 1, 1, 0], [2, 2]) };
+    const batch = {
+      outputs: tf.tensor(foretold.map((text) => text.map(favouring))),
+      targets: tf.tensor(texts),
+      lossPositions,
+    };
     assertJudged(chat.learning, batch, { losses: [(ofRight + ofWrong) / 2, ofRight], figures: [1 / 2, 1] });
   });
 });

@@ -46,7 +46,7 @@ export function jackknifeTally({ samples, videos }: TestedSplit, newAccumulator:
     add(evaluated) {
       const { sample, label, loss } = evaluated;
       // All windows of a question belong to the group of the first.
-      const window = typeof label === 'object' && 'window' in label ? (label.window?.place ?? 0) : 0;
+      const window = typeof label === 'object' && 'window' in label ? (label.window?.index ?? 0) : 0;
       const group = groupOf(sample - window);
       if (!group) return;
       group.count += 1;

@@ -26,10 +26,10 @@ test('oversized and missing annotations decode to null', () => {
 
 test('objects with oversized masks keep their boxes', () => {
   const box = { label: 1, edges: [0, 0, 100, 100], isIgnored: false } as const;
-  const outline = { height: 100, borders: Array.from({ length: 4000 }, (_, i) => i) };
+  const instanceMask = { height: 100, borders: Array.from({ length: 4000 }, (_, i) => i) };
   const regions = { kind: 'boxes', width: 100, height: 100, boxes: [box] } as const;
   assert.deepEqual(
-    decodeRetainedAnnotations(encodeRetainedAnnotations({ ...regions, boxes: [{ ...box, outline }] })),
+    decodeRetainedAnnotations(encodeRetainedAnnotations({ ...regions, boxes: [{ ...box, instanceMask }] })),
     regions,
   );
 });

@@ -18,7 +18,7 @@ export function encodeRetainedAnnotations(regions: Annotations): SampleDetails {
   const packed = packAnnotations(regions);
   if (packed.length > retainedBytesMax) {
     if (regions.kind !== 'boxes' || formOf(regions.boxes) === 'boxes') return {};
-    const boxes = regions.boxes.map(({ pose: _pose, outline: _outline, ...box }) => box);
+    const boxes = regions.boxes.map(({ pose: _pose, instanceMask: _instanceMask, ...box }) => box);
     return encodeRetainedAnnotations({ ...regions, boxes });
   }
   const bytes = Buffer.alloc(Math.ceil(packed.length / bytesOfNumber) * bytesOfNumber);

@@ -70,12 +70,12 @@ test('multi-label targets are independent, and predictions apply the thresholds'
 });
 
 test("a mask target has four times the output grid's resolution per side", () => {
-  const asked = { outputs: 2, grid: { height: 1, width: 1 }, scale } as EvaluationRequest;
-  assert.equal(semanticSegmentation.learning.targetSize?.(asked as never), 32);
+  const lossPositions = { outputs: 2, grid: { height: 1, width: 1 }, scale } as EvaluationRequest;
+  assert.equal(semanticSegmentation.learning.targetSize?.(lossPositions as never), 32);
   const classes = new Uint8Array(32);
   classes[0] = 1;
   classes[31] = ignoreIndex;
-  const target = targetOf(semanticSegmentation, 32, { kind: 'mask', width: 8, height: 4, classes }, asked);
+  const target = targetOf(semanticSegmentation, 32, { kind: 'mask', width: 8, height: 4, classes }, lossPositions);
   // Each cell covers two pixels, which add a quarter each.
   assert.deepEqual(
     [target.slice(0, 4), target.slice(-4)],
@@ -150,7 +150,7 @@ test("an object's cells regress its keypoints, weighted by size, and nearby cell
 
 test('a mask cell learns its foreground fraction, and the box weighted by that fraction', () => {
   const edges = [0, 0, 3, 2] as const;
-  const object = { label: 0, isIgnored: false, edges, outline: maskWithinBox(edges, 8, () => true) };
+  const object = { label: 0, isIgnored: false, edges, instanceMask: maskWithinBox(edges, 8, () => true) };
   const label = { width: 8, height: 8, boxes: [object] };
   const cells = targetOf(instanceSegmentation, 7 + 16 * 7, label, { grid: { height: 1, width: 1 } }).slice(7);
   assertNear(cells.slice(0, 7), [1, 1 / 16, 1 / 8, 1 / 8, 1 / 4, 1 / 8, 2 / 3]);

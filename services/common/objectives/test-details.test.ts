@@ -72,7 +72,7 @@ test("a label's metrics use its threshold, and correct samples are not listed as
 });
 
 test('a detector that finds nothing has missed every object, and its image is kept', () => {
-  const asked = { outputs: 6, grid: { height: 1, width: 1 }, isTest: true } as EvaluationRequest;
+  const lossPositions = { outputs: 6, grid: { height: 1, width: 1 }, isTest: true } as EvaluationRequest;
   const label = {
     kind: 'boxes',
     width: 10,
@@ -81,7 +81,7 @@ test('a detector that finds nothing has missed every object, and its image is ke
   } as const;
   const outputs = new Float32Array(6).fill(-30);
   const sums = sumsOf(1, (part) =>
-    objectDetection.evaluation.accumulator(asked).add(part, { sample: 1, label, outputs, loss: 0 }),
+    objectDetection.evaluation.accumulator(lossPositions).add(part, { sample: 1, label, outputs, loss: 0 }),
   );
   const { worstMistakes, tables = [] } = objectDetection.evaluation.details(sums, {
     names: ['cat', 'dog'],
@@ -108,13 +108,13 @@ test('a pixel between two cells gets the class with the higher interpolated prob
 });
 
 test('masks are evaluated on labeled pixels only', () => {
-  const asked = { outputs: 3, grid: { height: 1, width: 4 }, isTest: true } as EvaluationRequest;
+  const lossPositions = { outputs: 3, grid: { height: 1, width: 4 }, isTest: true } as EvaluationRequest;
   const classes = Uint8Array.of(0, 1, 1, ignoreIndex);
   const outputs = Float32Array.of(1, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 1);
   const label = { kind: 'mask', width: 4, height: 1, classes } as const;
   const sums = sumsOf(1, (part) => {
     part.add('loss', 0.5);
-    maskAccumulator(asked).add(part, { sample: 0, label, outputs, loss: 0.5 });
+    maskAccumulator(lossPositions).add(part, { sample: 0, label, outputs, loss: 0.5 });
   });
   // Class 0: one of the two that were found; class 1: one of two that there are.
   assert.deepEqual(maskMetrics(sums, { outputs: 3, scale }), {
@@ -137,9 +137,9 @@ test('an entity is correct only if its whole span matches', () => {
   const truth = Uint8Array.of(ignoreIndex, 1, 2, 0, 3);
   const answer = [0, 1, 0, 0, 3];
   const outputs = Float32Array.from(answer.flatMap((tag) => names.map((_, i) => Number(i === tag))));
-  const asked = { outputs: 5, isTest: true } as EvaluationRequest;
+  const lossPositions = { outputs: 5, isTest: true } as EvaluationRequest;
   const label = { kind: 'mask', width: 5, height: 1, classes: truth } as const;
-  const sums = sumsOf(1, (part) => entityAccumulator(asked).add(part, { sample: 0, label, outputs, loss: 0 }));
+  const sums = sumsOf(1, (part) => entityAccumulator(lossPositions).add(part, { sample: 0, label, outputs, loss: 0 }));
   const { entityF1, tokenAccuracy } = entityMetrics(sums, { outputs: 5, scale });
   assert.deepEqual([entityF1, tokenAccuracy], [0.5, 0.75]);
   const { worstMistakes, tables = [] } = entityDetails(sums, { names, ids, outputs: 5, scale });

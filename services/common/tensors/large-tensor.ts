@@ -21,7 +21,7 @@ export interface StoredForm {
   /** Whether `bytes` hold the transposed matrix, as PyTorch stores linear weights. */
   readonly isTransposed?: boolean;
   /** The location of the values, if they are in an open file. */
-  readonly place?: TensorLocation;
+  readonly location?: TensorLocation;
   /**
    * Identifies the values without reading them: tensors with the same origin are equal. Absent if that cannot be
    * guaranteed.

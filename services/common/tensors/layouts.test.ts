@@ -23,10 +23,14 @@ test("a kernel's values are ordered by position, input and output", () => {
     [9, 1, 3],
     [2, 70, 1],
   ] as const) {
-    const places = side * side;
-    const data = Float32Array.from({ length: outputs * inputs * places }, (_, i) => {
-      const [place, input, output] = [Math.floor(i / outputs / inputs), Math.floor(i / outputs) % inputs, i % outputs];
-      return (output * inputs + input) * places + place;
+    const locations = side * side;
+    const data = Float32Array.from({ length: outputs * inputs * locations }, (_, i) => {
+      const [location, input, output] = [
+        Math.floor(i / outputs / inputs),
+        Math.floor(i / outputs) % inputs,
+        i % outputs,
+      ];
+      return (output * inputs + input) * locations + location;
     });
     assert.deepEqual(channelsLast(counted(outputs, inputs, side, side)), {
       shape: [side, side, inputs, outputs],

@@ -48,9 +48,9 @@ function rearranged(tensor: Tensor, layout: Layout, shape: readonly number[], di
     fill(data);
     return { shape, data };
   }
-  const { type, place: position, origin } = form;
+  const { type, location: position, origin } = form;
   const moved = {
-    ...(position && { place: { ...position, layouts: [...position.layouts, layout] } }),
+    ...(position && { location: { ...position, layouts: [...position.layouts, layout] } }),
     ...(origin !== undefined && { origin: `${origin} ${layout}` }),
   };
   return filledTensor(shape, { type, ...moved }, { isInParts: false, fill });

@@ -47,8 +47,8 @@ test('a written file has its tensors at multiples of 64 bytes, and last those th
   const row = { shape: [16], data: values.slice(0, 16) };
   await writeSafetensorsFile(file, new Map(Object.entries({ a: small, b: row, c: row })), {});
   const bytes = await readFile(file);
-  const places = floatEntries(bytes, bytes.length, { what: file }).map(({ name, range }) => [name, range[0] % 64]);
-  assert.deepEqual(places, [
+  const locations = floatEntries(bytes, bytes.length, { what: file }).map(({ name, range }) => [name, range[0] % 64]);
+  assert.deepEqual(locations, [
     ['b', 0],
     ['c', 0],
     ['a', 0],
@@ -96,7 +96,7 @@ test('concurrent streams use separate buffers', async (context) => {
 test('a file that is opened for one use is closed after it, also when that fails', async (context) => {
   let descriptor = -1;
   const using = withSafetensors(await fileOf(context, 'F32'), { what: 'it' }, async (tensors) => {
-    descriptor = storedFormOf(tensors.get('large') as Tensor)?.place?.file.descriptor ?? -1;
+    descriptor = storedFormOf(tensors.get('large') as Tensor)?.location?.file.descriptor ?? -1;
     throw new Error('no room');
   });
   await assert.rejects(using, /no room/);

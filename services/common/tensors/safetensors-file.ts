@@ -81,7 +81,7 @@ export function tensorAt(location: TensorLocation, type: FloatType, origin?: str
   };
   const asStored = filledTensor(
     shape,
-    { type, place: { ...location, layouts: [] }, origin },
+    { type, location: { ...location, layouts: [] }, origin },
     { isInParts: true, fill },
   );
   return location.layouts.reduce((tensor, layout) => layouts[layout](tensor), asStored);

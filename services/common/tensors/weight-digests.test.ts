@@ -30,12 +30,12 @@ test('a value is computed once per weights and query, and again if either differ
   await writeFile(file, bytesOf(1));
   await utimes(file, 1000, 1000);
   let made = 0;
-  const find = (asked: string, bias = 0): string => {
+  const find = (query: string, bias = 0): string => {
     const weights: Weights = new Map([
       ...openSafetensors(file, file),
       ['bias', { shape: [1], data: Float32Array.of(bias) }],
     ]);
-    return memoizeByWeights({ findings: weightDigestCache({ cacheDirectory }), weights, asked }, () =>
+    return memoizeByWeights({ findings: weightDigestCache({ cacheDirectory }), weights, query }, () =>
       digestOf(`${++made}`),
     );
   };
@@ -88,7 +88,7 @@ test('without a cache everything is computed, whatever its origin', () => {
   const data = Float32Array.of(1);
   const tensor = largeTensor([1], { type: 'F32', origin: 'a file' }, () => data);
   assert.equal(`sha256:${tensorDigest(tensor)}`, digestOf(viewBytes(data)));
-  const question = { findings: weightDigestCache({}), weights: new Map([['kernel', tensor]]), asked: 'a' };
+  const question = { findings: weightDigestCache({}), weights: new Map([['kernel', tensor]]), query: 'a' };
   assert.equal(
     memoizeByWeights(question, () => 'computed'),
     'computed',

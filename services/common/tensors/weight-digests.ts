@@ -54,14 +54,14 @@ interface CachedQuery {
   readonly findings: DigestCache | null;
   readonly weights: Weights;
   /** Identifies the computation and all of its inputs other than the weights. */
-  readonly asked: unknown;
+  readonly query: unknown;
 }
 
 /** Returns the cached value for these weights, or computes and caches it. */
 export function memoizeByWeights<Found extends string>(
-  { findings, weights, asked }: CachedQuery,
+  { findings, weights, query }: CachedQuery,
   compute: () => Found,
 ): Found {
   const facts = findings && weightsCacheKey(weights);
-  return facts ? findings.once({ asked, facts }, compute) : compute();
+  return facts ? findings.once({ query, facts }, compute) : compute();
 }

@@ -134,7 +134,7 @@ describe('samples in a bucket', () => {
       return contents[names.indexOf(path)] as Buffer;
     },
   };
-  const looks = ['w', 'x', 'y', 'z'];
+  const stamps = ['w', 'x', 'y', 'z'];
 
   it('are sent as URLs, with their file stamps if known and their byte ranges', async (context) => {
     const addresses = async (columns: Partial<SampleColumns>, hasEtags: boolean) => {
@@ -143,13 +143,13 @@ describe('samples in a bucket', () => {
       assert.deepEqual([told, counted], [['3: 0 of 0, 0: 0 of 0'], [[0, 0]]]);
       return messages.flat().map(({ address }) => address);
     };
-    assert.deepEqual(await addresses({ looks }, true), [
-      { url: 'bucket/empty', look: 'z' },
-      { url: 'bucket/small', look: 'w' },
+    assert.deepEqual(await addresses({ stamps }, true), [
+      { url: 'bucket/empty', stamp: 'z' },
+      { url: 'bucket/small', stamp: 'w' },
     ]);
-    assert.deepEqual(await addresses({ looks, offsets: [0, 10, 20, 30] }, false), [
-      { url: 'bucket/empty', look: '', offset: 30, bytes: 0 },
-      { url: 'bucket/small', look: '', offset: 0, bytes: 3 },
+    assert.deepEqual(await addresses({ stamps, offsets: [0, 10, 20, 30] }, false), [
+      { url: 'bucket/empty', stamp: '', offset: 30, bytes: 0 },
+      { url: 'bucket/small', stamp: '', offset: 0, bytes: 3 },
     ]);
   });
 

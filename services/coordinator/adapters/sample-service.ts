@@ -63,7 +63,7 @@ interface RequestedFile extends SampleFile {
   /** The sample's path in the manifest. */
   readonly path: string;
   /** The file stamp in the manifest, from size and modification time or from the ETag. */
-  readonly look: string | undefined;
+  readonly stamp: string | undefined;
 }
 
 async function* messagesOf(data: ServedData, request: SamplesRequest__Output): AsyncGenerator<Message> {
@@ -105,16 +105,16 @@ function filesOf(
   const count = manifest.sets[name]?.ids.length ?? 0;
   return rows.map((row) => {
     if (row >= count) throw notFound(`row ${row} of the ${set} split`, `a row below ${count}`);
-    const { paths, looks } = columnsOf(manifest, name);
-    const listed = { row, path: paths.at(row) as string, look: looks?.at(row) };
+    const { paths, stamps } = columnsOf(manifest, name);
+    const listed = { row, path: paths.at(row) as string, stamp: stamps?.at(row) };
     return { ...sampleFile(manifest, dataRoot, { set: name, index: row }), ...listed };
   });
 }
 
 async function addressPart(file: RequestedFile, remote: RemoteFiles): Promise<Part> {
-  const { row, path, look = '', offset, bytes = 0 } = file;
+  const { row, path, stamp = '', offset, bytes = 0 } = file;
   const piece = offset !== undefined && { offset, bytes };
-  const address = { url: await remote.addressOf(path), look: remote.hasEtags ? look : '', ...piece };
+  const address = { url: await remote.addressOf(path), stamp: remote.hasEtags ? stamp : '', ...piece };
   return { row, totalBytes: 0, data: Buffer.alloc(0), address };
 }
 

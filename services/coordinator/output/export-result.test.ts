@@ -104,7 +104,7 @@ it('the best state is exported, with how samples are prepared and all that the j
   };
   const { read } = await exported(context, state, prepared, {
     blobs,
-    lookalikes: { conclude: async () => nearDuplicates },
+    duplicateSearch: { conclude: async () => nearDuplicates },
   });
   const report = await read('report');
   const weights = new Map(plain.weights).set('head/output/bias', { shape: [2], data: Float32Array.of(1, 2) });

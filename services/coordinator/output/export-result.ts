@@ -48,7 +48,7 @@ export interface ExportOptions {
   readonly blobs: BlobStore;
   readonly clock: Pick<Clock, 'wall'>;
   /** The near-duplicate search, if enabled. */
-  readonly lookalikes?: Pick<Search, 'conclude'>;
+  readonly duplicateSearch?: Pick<Search, 'conclude'>;
 }
 
 function missingSamples({ missing }: PreparedJob): Pick<Report, 'missingSamples'> {
@@ -83,10 +83,10 @@ export function resultExporter(options: ExportOptions): ResultExporter {
 }
 
 async function writeResult(state: JobState, trained: Weights, options: ExportOptions) {
-  const { out, prepared, blobs, clock, lookalikes } = options;
+  const { out, prepared, blobs, clock, duplicateSearch } = options;
   const startedAt = clock.wall();
   const weights = foldStandardization(prepared.graph, mergeAdapters(prepared.graph, trained));
-  const nearDuplicates = await lookalikes?.conclude();
+  const nearDuplicates = await duplicateSearch?.conclude();
   const facts = {
     weightsDigest: weightsDigest(weights),
     dataDigest: prepared.manifest.digest,

@@ -51,7 +51,7 @@ export function trainedTensors<T>(state: ReadonlyMap<string, T>): Map<string, T>
 
 /** The sha256 over the tensors in byte order of their names: name, shape, then float32 little-endian values. */
 export function weightsDigest(weights: Weights, findings: DigestCache | null = null): Digest {
-  return memoizeByWeights({ findings, weights, asked: 'result' }, () => digestOfValues(weights));
+  return memoizeByWeights({ findings, weights, query: 'result' }, () => digestOfValues(weights));
 }
 
 function digestOfValues(weights: Weights): Digest {

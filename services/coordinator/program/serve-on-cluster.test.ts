@@ -32,7 +32,7 @@ async function served(context: TestContext, takeOver: boolean, errors: Error[] =
     note('served');
     return errors.length > 0 ? Promise.reject(errors.shift()) : final;
   };
-  const serving = { serve, lookMilliseconds: 0, askMilliseconds: 0 };
+  const serving = { serve, pollMilliseconds: 0, retryMilliseconds: 0 };
   assert.equal(await serveOnCluster(own, options as ServeOptions, 'uid', serving), final);
   own.emit('SIGTERM');
   return await happened();

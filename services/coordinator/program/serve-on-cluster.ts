@@ -10,19 +10,19 @@ import { exitOnSignal } from './signals.ts';
 interface Serving {
   readonly serve: typeof serveJob;
   /** Polling interval for missing files. */
-  readonly lookMilliseconds: number;
+  readonly pollMilliseconds: number;
   /** Retry interval for an unreachable hub. */
-  readonly askMilliseconds: number;
+  readonly retryMilliseconds: number;
 }
 
-const defaults: Serving = { serve: serveJob, lookMilliseconds: 2000, askMilliseconds: 30_000 };
+const defaults: Serving = { serve: serveJob, pollMilliseconds: 2000, retryMilliseconds: 30_000 };
 
 /** Serves the job once all of its sources are available. */
 export async function serveOnCluster(
   nodeProcess: NodeJS.Process,
   options: ServeOptions,
   uid: string,
-  { serve, lookMilliseconds, askMilliseconds } = defaults,
+  { serve, pollMilliseconds, retryMilliseconds } = defaults,
 ): Promise<JobState> {
   const { given, takeOver, cacheDirectory, listen, token, secured } = options;
   exitOnSignal(nodeProcess);
@@ -32,9 +32,9 @@ export async function serveOnCluster(
     listen,
     onWait: (wait) => notifyLauncher(nodeProcess, { waiting: wait.message }),
   });
-  if (given && !takeOver) await untilUploaded(waiting, lookMilliseconds, () => requireUploads(given, cacheDirectory));
+  if (given && !takeOver) await untilUploaded(waiting, pollMilliseconds, () => requireUploads(given, cacheDirectory));
   await waiting.over();
-  return untilUploaded(waiting, askMilliseconds, () =>
+  return untilUploaded(waiting, retryMilliseconds, () =>
     serve({ ...options, waiting }).catch((thrown: unknown) => Promise.reject(orNotUploaded(thrown))),
   );
 }

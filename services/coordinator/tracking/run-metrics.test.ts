@@ -9,11 +9,11 @@ const trained = { epoch: 3, loss: 0.25, accuracy: 0.5, learningRate: 0.01, step:
 
 test('an epoch adds a point for each evaluated split', () => {
   const points = (event: object, stages: object[] = []) => pointsOf(event as JobEvent, stages as never);
-  const ofTraining = { set: 'train', epoch: 3, figures: { loss: 0.25, accuracy: 0.5, learning_rate: 0.01 } };
+  const ofTraining = { set: 'train', epoch: 3, metrics: { loss: 0.25, accuracy: 0.5, learning_rate: 0.01 } };
   assert.deepEqual(points({ kind: 'epochTrained', ...trained }), [ofTraining]);
   const retention = { accuracy: 0.9, loss: 0.1, drop: 0.02 };
-  const validated = { set: 'validation', epoch: 3, figures: { loss: 0.5, accuracy: 0.75 } };
-  const kept = { set: 'retention', epoch: 3, figures: { accuracy: 0.9, loss: 0.1 } };
+  const validated = { set: 'validation', epoch: 3, metrics: { loss: 0.5, accuracy: 0.75 } };
+  const kept = { set: 'retention', epoch: 3, metrics: { accuracy: 0.9, loss: 0.1 } };
   assert.deepEqual(points({ kind: 'epochEvaluated', epoch: 3, validation, retention }), [validated, kept]);
   const epochs = [{ ...trained, validation }];
   assert.deepEqual(points({ kind: 'stageReused', stage: 1 }, [{ epochs: [] }, { epochs }]), [ofTraining, validated]);
@@ -26,7 +26,7 @@ const news = (sequence: number, event: object, points: readonly object[] = []) =
 };
 
 test('MLflow gets metrics by the names that it knows, and how the run has ended', () => {
-  const point = { set: 'validation', epoch: 3, figures: { loss: 0.5 } };
+  const point = { set: 'validation', epoch: 3, metrics: { loss: 0.5 } };
   const events = [
     news(1, { kind: 'x' }, [point]),
     news(2, { kind: 'epochEvaluated' }, [point, { ...point, set: 'train' }]),
@@ -79,7 +79,7 @@ test('only the last of several requests advances the sequence number', () => {
 });
 
 test('the newest outcome sets the status, and each split has its own prefix', () => {
-  const points = ['test', 'retention'].map((set) => ({ set, epoch: 0, figures: { loss: 1 } }));
+  const points = ['test', 'retention'].map((set) => ({ set, epoch: 0, metrics: { loss: 1 } }));
   const events = [
     news(1, { kind: 'jobFailed', code: 'A', message: 'b' }),
     news(2, { kind: 'jobResumed' }),

@@ -13,7 +13,7 @@ export interface RunPoint {
   readonly set: TrackedSplit;
   readonly epoch: number;
   /** Values by metric name, such as `loss`, `accuracy` and the conventional `learning_rate`. */
-  readonly figures: Readonly<Record<string, number>>;
+  readonly metrics: Readonly<Record<string, number>>;
 }
 
 /** The points that an event adds. A reused or extended stage contributes its cached epochs from `stages`. */
@@ -27,7 +27,7 @@ export function pointsOf(event: JobEvent, stages: readonly Pick<StageRecord, 'ep
     case 'stageContinued':
       return (stages[event.stage]?.epochs ?? []).flatMap((epoch) => [trained(epoch), ...evaluated(epoch)]);
     case 'tested':
-      return [{ set: 'test', epoch: event.epoch, figures: valuesIn(event.test) }];
+      return [{ set: 'test', epoch: event.epoch, metrics: valuesIn(event.test) }];
     default:
       return [];
   }
@@ -36,13 +36,13 @@ export function pointsOf(event: JobEvent, stages: readonly Pick<StageRecord, 'ep
 type Trained = Pick<EpochRecord, 'epoch' | 'loss' | 'accuracy' | 'learningRate'>;
 
 function trained({ epoch, loss, accuracy, learningRate }: Trained): RunPoint {
-  return { set: 'train', epoch, figures: { ...valuesIn({ loss, accuracy }), learning_rate: learningRate } };
+  return { set: 'train', epoch, metrics: { ...valuesIn({ loss, accuracy }), learning_rate: learningRate } };
 }
 
 function evaluated({ epoch, validation, retention }: Pick<EpochRecord, 'epoch' | 'validation' | 'retention'>) {
   const points: RunPoint[] = [];
-  if (validation) points.push({ set: 'validation', epoch, figures: valuesIn(validation) });
-  if (retention) points.push({ set: 'retention', epoch, figures: valuesIn(retention) });
+  if (validation) points.push({ set: 'validation', epoch, metrics: valuesIn(validation) });
+  if (retention) points.push({ set: 'retention', epoch, metrics: valuesIn(retention) });
   return points;
 }
 

@@ -50,7 +50,7 @@ export function startTracking(options: TrackingOptions): Pick<TrackedRun, 'close
           openMlflowTracker({
             ...{ out, parameters, user: userName(), startedAt: now, record: files.mlflow },
             open: () => openStore(mlflow, clock),
-            place: withoutCredentials(mlflow.trackingUri),
+            location: withoutCredentials(mlflow.trackingUri),
             runId: mlflow.runId,
             experiment: { id: mlflow.experimentId, name: mlflow.experimentName },
             job: { uid, name: prepared.job.name, digest: prepared.jobDigest },

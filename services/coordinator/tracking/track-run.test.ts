@@ -54,10 +54,10 @@ for (const kind of ['stageReused', 'stageContinued']) {
     const points = tool.heard.map(({ events }) => events.flatMap((event) => event.points));
     assert.deepEqual(points, [
       [0, 1].flatMap((epoch) => [
-        { set: 'train', epoch, figures: { loss: 1, learning_rate: 0.1 } },
-        { set: 'validation', epoch, figures: { loss: 2 } },
+        { set: 'train', epoch, metrics: { loss: 1, learning_rate: 0.1 } },
+        { set: 'validation', epoch, metrics: { loss: 2 } },
       ]),
-      [{ set: 'test', epoch: 1, figures: { loss: 3, accuracy: 0.5 } }],
+      [{ set: 'test', epoch: 1, metrics: { loss: 3, accuracy: 0.5 } }],
     ]);
   });
 }
@@ -115,8 +115,8 @@ test('retention has its own curve', async () => {
   await write({ kind: 'epochEvaluated', epoch: 2, validation: { loss: 2 }, retention: { accuracy: 0.5 } });
   await run.close();
   assert.deepEqual(tool.heard[0]?.events[0]?.points, [
-    { set: 'validation', epoch: 2, figures: { loss: 2 } },
-    { set: 'retention', epoch: 2, figures: { accuracy: 0.5 } },
+    { set: 'validation', epoch: 2, metrics: { loss: 2 } },
+    { set: 'retention', epoch: 2, metrics: { accuracy: 0.5 } },
   ]);
 });
 

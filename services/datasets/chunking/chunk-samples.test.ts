@@ -105,7 +105,7 @@ test('three skipped texts are named, and a split that fills no sequence is rejec
 /** Chunks remote texts into one sequence each. A text consists of its name and stamp; `bad` is unreadable. */
 function chunkRemote(
   cacheDirectory: string,
-  looksDigest: string,
+  stampsDigest: string,
   changes: Partial<Chunker> = {},
   { task = 'languageModeling', ...more }: Fields = {},
 ) {
@@ -114,14 +114,19 @@ function chunkRemote(
     paths: ids,
     labels: ids.map((_, i) => i),
     byteLengths: [],
-    looks: ids.map(() => looksDigest),
+    stamps: ids.map(() => stampsDigest),
   });
   const sets = { train: setOf('a', 'b', 'bad', 'c'), validation: setOf('d'), test: setOf(...'efghij') };
-  const read = async ({ path: name, look }: { path: string; look: string }) => {
+  const read = async ({ path: name, stamp }: { path: string; stamp: string }) => {
     if (name === 'bad') throw new BadSample('is torn');
-    return Buffer.from(`${name}${look} `);
+    return Buffer.from(`${name}${stamp} `);
   };
-  const data = { manifest: { classes: [], sets, digest: 'd', looksDigest }, root: '/', warnings: [], remote: { read } };
+  const data = {
+    manifest: { classes: [], sets, digest: 'd', stampsDigest },
+    root: '/',
+    warnings: [],
+    remote: { read },
+  };
   const chunker: Chunker = {
     settings: {},
     key: 'k',

@@ -66,7 +66,7 @@ export async function chunkSamples(
   const { labels } = objectiveOf(spec.task);
   const { manifest } = data;
   const limit = badSampleLimitOf(spec.data);
-  const keyParts = [chunker.key, manifest.digest, manifest.looksDigest ?? null, limitInDigests(limit)];
+  const keyParts = [chunker.key, manifest.digest, manifest.stampsDigest ?? null, limitInDigests(limit)];
   // Regression has its own cache key, because older cache entries store labels as unsigned integers.
   const digest = digestOfJson(labelRules(labels).stored === 'number' ? [...keyParts, 'any numbers'] : keyParts);
   const folder = path.join(cacheDirectory, cutFolder);
@@ -137,9 +137,9 @@ type Read = (set: SplitName, row: number) => Promise<Uint8Array>;
 
 function readerOf({ manifest, root, remote }: IndexedDataset): Read {
   return (set, row) => {
-    const { paths, looks } = manifest.sets[set];
+    const { paths, stamps } = manifest.sets[set];
     const sample = sampleFile(manifest, root, { set, index: row });
-    if (remote) return remote.read({ ...sample, path: paths.at(row) as string, look: looks?.at(row) });
+    if (remote) return remote.read({ ...sample, path: paths.at(row) as string, stamp: stamps?.at(row) });
     return readSampleFile(sample);
   };
 }

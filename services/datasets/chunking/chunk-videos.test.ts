@@ -24,14 +24,14 @@ function videosOf(
     regions.push(packAnnotations({ kind: 'boxes', width: Math.ceil(seconds), height: 1, boxes }));
   }
   const names = videos.map((_, i) => `${i}.mp4`);
-  const stretches = videos.flatMap(({ seconds }) => [0, 1000 * seconds]);
+  const timeRanges = videos.flatMap(({ seconds }) => [0, 1000 * seconds]);
   return {
     ids: names,
     paths: names,
     labels: names.map(() => 0),
     byteLengths: [],
     regions: regions.packed(),
-    stretches,
+    timeRanges,
   };
 }
 
@@ -75,17 +75,17 @@ test('a window that two chunks share is counted once', () => {
 
 test('a chunk has the size and digest of its video, and a timestamp in its id', () => {
   const two = videosOf({ seconds: 3, moments: [] }, { seconds: 7400, moments: [] });
-  const known = { ...two, ids: ['b', 'a'], byteLengths: [5, 7], contents: ['x', 'y'], looks: ['v', 'w'] };
+  const known = { ...two, ids: ['b', 'a'], byteLengths: [5, 7], contents: ['x', 'y'], stamps: ['v', 'w'] };
   const {
     ids,
     paths,
     byteLengths,
     contents = [],
-    looks = [],
+    stamps = [],
   } = chunksIn(known, 'test', { ...windowing, seconds: 1, count: 3725 });
   assert.deepEqual([...ids], ['a from 00:00:00', 'a from 01:02:05', 'b from 00:00:00']);
   assert.deepEqual(
-    [paths, byteLengths, contents, looks].map((column) => [...column].join()),
+    [paths, byteLengths, contents, stamps].map((column) => [...column].join()),
     ['1.mp4,1.mp4,0.mp4', '7,7,5', 'y,y,x', 'w,w,v'],
   );
 });

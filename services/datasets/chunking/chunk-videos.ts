@@ -57,7 +57,7 @@ export function chunksIn(videos: SampleColumns, set: SplitName, { seconds, count
   const videoByChunk = Uint32Array.from(chunks, ({ video }) => video);
   const regions = new PieceList();
   for (const chunk of chunks) regions.push(segmentsOf(videos, chunk, { set, seconds, count }));
-  const { contents, looks, byteLengths } = videos;
+  const { contents, stamps, byteLengths } = videos;
   return {
     ids: textColumn(rows, (row) => chunkAt(row).id),
     paths: textColumn(rows, (row) => videos.paths.at(chunkAt(row).video) as string),
@@ -66,13 +66,13 @@ export function chunksIn(videos: SampleColumns, set: SplitName, { seconds, count
       Array.from(byteLengths).length === 0 ? [] : Float64Array.from(videoByChunk, (row) => byteLengths[row] ?? 0),
     regions: regions.packed(),
     videos: wholeVideos(videos, chunks, { seconds, count }),
-    stretches: Uint32Array.from(
+    timeRanges: Uint32Array.from(
       chunks.flatMap(({ first, windows }) => {
         return timeRangeMilliseconds({ start: first * seconds, end: (first + windows) * seconds }).map(Math.round);
       }),
     ),
     ...(contents && { contents: textColumn(videoByChunk, (row) => contents.at(row) as string) }),
-    ...(looks && { looks: textColumn(videoByChunk, (row) => looks.at(row) as string) }),
+    ...(stamps && { stamps: textColumn(videoByChunk, (row) => stamps.at(row) as string) }),
   };
 }
 

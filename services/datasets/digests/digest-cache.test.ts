@@ -12,9 +12,9 @@ test('reads the size, timestamps and digest of a file larger than the read buffe
   const contents = ['', 'abc', 'x'.repeat(1024 * 1024 + 5)];
   await writeFiles(folder, Object.fromEntries(contents.map((content, i) => [String(i), content])));
   const files = contents.map((_, i) => path.join(folder, String(i)));
-  const { looks, digests } = readFiles({ files, digests: true });
+  const { stamps, digests } = readFiles({ files, digests: true });
   for (const [i, content] of contents.entries()) {
-    const stamp = looks.subarray(i * stampLength);
+    const stamp = stamps.subarray(i * stampLength);
     const { ino, mtimeMs, ctimeMs } = await stat(files[i] as string);
     assert.equal(stamp[stampFields.bytes], content.length);
     assert.deepEqual(
@@ -24,9 +24,9 @@ test('reads the size, timestamps and digest of a file larger than the read buffe
     const digest = Buffer.from(digests.subarray(i * digestBytes, (i + 1) * digestBytes)).toString('hex');
     assert.equal(digest, createHash('sha256').update(content).digest('hex'));
   }
-  assert.equal(new Set(files.map((_, i) => looks[i * stampLength + stampFields.path])).size, 3);
+  assert.equal(new Set(files.map((_, i) => stamps[i * stampLength + stampFields.path])).size, 3);
   const only = readFiles({ files, digests: false });
-  assert.deepEqual([only.digests.length, only.looks], [0, looks]);
+  assert.deepEqual([only.digests.length, only.stamps], [0, stamps]);
   assert.throws(() => readFiles({ files: [path.join(folder, 'gone')], digests: false }), { code: 'SourceNotFound' });
 });
 
@@ -37,13 +37,13 @@ test('digests are found in any order, and only for matching stamps', async (cont
   await writeDigestCache(file, stamps, digests);
   const cached = await readDigestCache(file);
   assert.equal(cached.length, 4);
-  const look = (index: number): Float64Array => stamps.slice(index * stampLength, (index + 1) * stampLength);
+  const stamp = (index: number): Float64Array => stamps.slice(index * stampLength, (index + 1) * stampLength);
   assert.deepEqual(
-    [0, 1, 3, 0, 2, 2].map((index) => cached.find(look(index))?.[0]),
+    [0, 1, 3, 0, 2, 2].map((index) => cached.find(stamp(index))?.[0]),
     [0, 1, 3, 0, 2, 2],
   );
   for (let value = 0; value < stampLength; value++) {
-    const other = look(1);
+    const other = stamp(1);
     other[value] = (other[value] as number) + 1;
     assert.equal(cached.find(other), null);
   }

@@ -160,7 +160,7 @@ test('an oversized dataset is not read, and its stamps depend only on size and m
   // Reading a folder would fail.
   const all = [...files, path.dirname(cacheDirectory)];
   const found = await digestUpTo(10, all, { source: 'a', cacheDirectory, now: later() });
-  assert.ok('looks' in found);
-  const [one, two, three] = found.looks;
-  assert.deepEqual([found.looks.length, one === two, one === three], [4, true, false]);
+  assert.ok('stamps' in found);
+  const [one, two, three] = found.stamps;
+  assert.deepEqual([found.stamps.length, one === two, one === three], [4, true, false]);
 });

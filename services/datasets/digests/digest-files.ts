@@ -66,7 +66,7 @@ export interface StampedFiles {
   /** File sizes; NaN if unknown. */
   readonly bytes: Float64Array;
   /** A 32-digit stamp per file, derived from its size and modification time or from the server's metadata. */
-  readonly looks: DigestColumn;
+  readonly stamps: DigestColumn;
   /** True if the stamps come from a server and so are the same on every machine. Local modification times are not. */
   readonly isFromServer: boolean;
 }
@@ -87,18 +87,18 @@ export async function digestUpTo(
   const cacheFile = path.join(cacheDirectory, digestFolder, `${path.basename(source)}-${digestOf(source).slice(-12)}`);
   const { length } = files;
   const found: ScanResult = {
-    looks: new Float64Array(length * stampLength),
+    stamps: new Float64Array(length * stampLength),
     digests: new Uint8Array(length * digestBytes),
   };
   const fileAt = (index: number): string => files.at(index) as string;
   const readers = openReaders(length);
   try {
-    await readers.each({ length, fileAt, pieceAt, digests: false }, ({ start, looks }) =>
-      found.looks.set(looks, start * stampLength),
+    await readers.each({ length, fileAt, pieceAt, digests: false }, ({ start, stamps }) =>
+      found.stamps.set(stamps, start * stampLength),
     );
     const bytes = byteLengthsOf(found);
     if (bytes.reduce((sum, one) => sum + one, 0) > bytesMax)
-      return { bytes, looks: portableStamps(found), isFromServer: false };
+      return { bytes, stamps: portableStamps(found), isFromServer: false };
     const cached = await readDigestCache(cacheFile);
     const unread = copyCachedDigests(found, cached);
     const unsettled = new Set<number>();
@@ -117,14 +117,14 @@ export async function digestUpTo(
 
 /** The stamps and digests of all files, concatenated. */
 interface ScanResult {
-  readonly looks: Float64Array;
+  readonly stamps: Float64Array;
   readonly digests: Uint8Array;
 }
 
-function byteLengthsOf({ looks }: ScanResult): Float64Array {
+function byteLengthsOf({ stamps }: ScanResult): Float64Array {
   return Float64Array.from(
-    { length: looks.length / stampLength },
-    (_, i) => looks[i * stampLength + stampFields.bytes] ?? 0,
+    { length: stamps.length / stampLength },
+    (_, i) => stamps[i * stampLength + stampFields.bytes] ?? 0,
   );
 }
 
@@ -132,8 +132,8 @@ function byteLengthsOf({ looks }: ScanResult): Float64Array {
  * Reduces stamps to size and modification time, so that a copy with preserved timestamps has the same stamp at any
  * path.
  */
-function portableStamps({ looks }: ScanResult): DigestColumn {
-  const sizesAndTimes = looks.filter(
+function portableStamps({ stamps }: ScanResult): DigestColumn {
+  const sizesAndTimes = stamps.filter(
     (_, i) => i % stampLength === stampFields.bytes || i % stampLength === stampFields.modified,
   );
   return new DigestColumn(new Uint8Array(sizesAndTimes.buffer), 2 * 2 * Float64Array.BYTES_PER_ELEMENT);
@@ -141,12 +141,12 @@ function portableStamps({ looks }: ScanResult): DigestColumn {
 
 /** Copies the cached digests, and returns the indices of the files that must be read. */
 function copyCachedDigests(
-  { looks, digests }: ScanResult,
+  { stamps, digests }: ScanResult,
   cached: { find(stamp: Float64Array): Uint8Array | null },
 ): Uint32Array {
   const unread: number[] = [];
-  for (let index = 0; index * stampLength < looks.length; index++) {
-    const known = cached.find(looks.subarray(index * stampLength, (index + 1) * stampLength));
+  for (let index = 0; index * stampLength < stamps.length; index++) {
+    const known = cached.find(stamps.subarray(index * stampLength, (index + 1) * stampLength));
     if (known) digests.set(known, index * digestBytes);
     else unread.push(index);
   }
@@ -160,12 +160,12 @@ interface ReadState {
   readonly unsettled: Set<number>;
 }
 
-function storeBatch(found: ScanResult, { start, looks, digests }: FileBatch, { unread, unsettled }: ReadState): void {
-  for (let i = 0; i * stampLength < looks.length; i++) {
+function storeBatch(found: ScanResult, { start, stamps, digests }: FileBatch, { unread, unsettled }: ReadState): void {
+  for (let i = 0; i * stampLength < stamps.length; i++) {
     const index = unread[start + i] as number;
-    const stamp = looks.subarray(i * stampLength, (i + 1) * stampLength);
-    if (stamp.some((value, k) => value !== found.looks[index * stampLength + k])) unsettled.add(index);
-    found.looks.set(stamp, index * stampLength);
+    const stamp = stamps.subarray(i * stampLength, (i + 1) * stampLength);
+    if (stamp.some((value, k) => value !== found.stamps[index * stampLength + k])) unsettled.add(index);
+    found.stamps.set(stamp, index * stampLength);
     found.digests.set(digests.subarray(i * digestBytes, (i + 1) * digestBytes), index * digestBytes);
   }
 }
@@ -179,11 +179,11 @@ interface CacheState extends ReadState {
 /** Caches the digests. Write errors are ignored: they only make the next command slower. */
 async function cacheDigests(
   cacheFile: string,
-  { looks, digests }: ScanResult,
+  { stamps, digests }: ScanResult,
   { unread, unsettled, now, cached }: CacheState,
 ): Promise<void> {
   const isSettled = (index: number): boolean => {
-    const [modified = 0, changed = 0] = looks.subarray(index * stampLength + stampFields.modified);
+    const [modified = 0, changed = 0] = stamps.subarray(index * stampLength + stampFields.modified);
     return now - Math.max(modified, changed) > settledMilliseconds && !unsettled.has(index);
   };
   if (unread.every((index) => !isSettled(index)) && cached > 0) {
@@ -195,7 +195,7 @@ async function cacheDigests(
   const cachedStamps = new Float64Array(settled.length * stampLength);
   const cachedDigests = new Uint8Array(settled.length * digestBytes);
   for (const [i, index] of settled.entries()) {
-    cachedStamps.set(looks.subarray(index * stampLength, (index + 1) * stampLength), i * stampLength);
+    cachedStamps.set(stamps.subarray(index * stampLength, (index + 1) * stampLength), i * stampLength);
     cachedDigests.set(digests.subarray(index * digestBytes, (index + 1) * digestBytes), i * digestBytes);
   }
   await writeDigestCache(cacheFile, cachedStamps, cachedDigests).catch(() => undefined);

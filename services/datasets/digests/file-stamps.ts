@@ -27,7 +27,7 @@ export interface ReadRequest {
 
 export interface ReadFiles {
   /** Stamps of shape [files, stampLength]. A file that is read is stamped after reading. */
-  readonly looks: Float64Array;
+  readonly stamps: Float64Array;
   /** Digests of shape [files, digestBytes]; empty if only stamps were requested. */
   readonly digests: Uint8Array;
 }
@@ -50,7 +50,7 @@ export function readFiles({ files, pieces, digests: isRead }: ReadRequest): Read
       throw new ThawError('SourceNotFound', `the sample ${file} cannot be read: ${reason}`, { cause });
     }
   }
-  return { looks: fileStamps, digests };
+  return { stamps: fileStamps, digests };
 }
 
 /** A byte range of a file. */

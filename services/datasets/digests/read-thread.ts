@@ -9,7 +9,7 @@ export type ReadReply = ReadFiles | { readonly code: string; readonly message: s
 parentPort?.on('message', (request: ReadRequest) => {
   try {
     const read = readFiles(request);
-    parentPort?.postMessage(read, [read.looks.buffer as ArrayBuffer, read.digests.buffer as ArrayBuffer]);
+    parentPort?.postMessage(read, [read.stamps.buffer as ArrayBuffer, read.digests.buffer as ArrayBuffer]);
   } catch (thrown) {
     const { code, message } = toThawError(thrown);
     parentPort?.postMessage({ code, message } satisfies ReadReply);

@@ -4,13 +4,14 @@ import { cameraMove } from './camera-move.ts';
 import { clipOptions, clipVersionFor } from './camera-moves.ts';
 
 test('a run that started with clips of moving footage resumes with them', () => {
-  for (const rules of [1, 2, 3] as const) assert.deepEqual(clipVersionFor(rules), { held: new Set(), version: 'v1' });
+  for (const rules of [1, 2, 3] as const)
+    assert.deepEqual(clipVersionFor(rules), { stillScenes: new Set(), version: 'v1' });
   assert.deepEqual(clipVersionFor(4), clipVersionFor());
-  const { held, version } = clipVersionFor();
-  assert.deepEqual([held.size, version], [4, 'v2']);
+  const { stillScenes, version } = clipVersionFor();
+  assert.deepEqual([stillScenes.size, version], [4, 'v2']);
 });
 
-const scene = { name: 'cat', file: 'cat.mkv', width: 480, height: 360, length: 18, isHeld: false };
+const scene = { name: 'cat', file: 'cat.mkv', width: 480, height: 360, length: 18, isStill: false };
 
 function optionOf(name: string, changes: Partial<typeof scene>, number = 0): string {
   const options = clipOptions({ ...scene, ...changes }, 'pan-left', { number, file: 'clip.mp4' });
@@ -30,5 +31,5 @@ test('a clip has 16 frames, and can start at any frame that leaves that many', (
 test('the window moves before scaling, and over a single frame of a freeze-frame scene', () => {
   const moved = `${cameraMove(scene, 'pan-left', { frames: 16, number: 2 })},scale=112:112:`;
   assert.ok(optionOf('-vf', {}, 2).startsWith(moved));
-  assert.ok(optionOf('-vf', { isHeld: true }, 2).startsWith(`loop=loop=15:size=1,${moved}`));
+  assert.ok(optionOf('-vf', { isStill: true }, 2).startsWith(`loop=loop=15:size=1,${moved}`));
 });

@@ -79,7 +79,7 @@ export async function exampleCameraMoves(
   fetching?: DownloadListener,
   dataRules?: EarlierRules,
 ): Promise<string> {
-  const { held, version } = clipVersionFor(dataRules);
+  const { stillScenes, version } = clipVersionFor(dataRules);
   const folder = await ensureExample(`camera-moves-${clipsPerMove}-${version}`, cacheDirectory, async (work) => {
     const originals = path.join(work, 'footage');
     await mkdir(originals);
@@ -90,7 +90,7 @@ export async function exampleCameraMoves(
         }
       });
     }
-    await writeClips(originals, work, held);
+    await writeClips(originals, work, stillScenes);
     await rm(originals, { recursive: true });
   });
   return path.join(folder, 'clips.csv');
@@ -98,10 +98,10 @@ export async function exampleCameraMoves(
 
 /** Returns the scenes that use a freeze frame under these data rules, and the resulting version of the clips. */
 export function clipVersionFor(dataRules?: EarlierRules): {
-  readonly held: ReadonlySet<string>;
+  readonly stillScenes: ReadonlySet<string>;
   readonly version: string;
 } {
-  return isReadBy(3, dataRules) ? { held: new Set(), version: 'v1' } : { held: moving, version: 'v2' };
+  return isReadBy(3, dataRules) ? { stillScenes: new Set(), version: 'v1' } : { stillScenes: moving, version: 'v2' };
 }
 
 interface Scene extends Footage {
@@ -109,15 +109,15 @@ interface Scene extends Footage {
   /** Number of frames in the scene. */
   readonly length: number;
   /** Whether the scene's clips repeat a single frame. */
-  readonly isHeld: boolean;
+  readonly isStill: boolean;
 }
 
-async function writeClips(originals: string, target: string, held: ReadonlySet<string>): Promise<void> {
+async function writeClips(originals: string, target: string, stillScenes: ReadonlySet<string>): Promise<void> {
   const ffmpeg = await ffmpegProgram();
   const scenes: Scene[] = [];
   for (const [name, file] of footage.flatMap(([, files]) => Object.entries(files))) {
     const footage = await prepareFootage(ffmpeg, name, path.join(originals, name + path.extname(file)));
-    scenes.push({ ...footage, isHeld: held.has(name) });
+    scenes.push({ ...footage, isStill: stillScenes.has(name) });
   }
   await mkdir(path.join(target, 'clips'));
   const clipSpecs = scenes.flatMap((scene) =>
@@ -147,7 +147,7 @@ const quiet = ['-v', 'error', '-nostdin', '-threads', '1', '-flags', 'bitexact']
 /**
  * Converts footage to a common size and frame rate, with intra-frame coding only, for fast and frame-accurate seeking.
  */
-async function prepareFootage(ffmpeg: string, name: string, original: string): Promise<Omit<Scene, 'isHeld'>> {
+async function prepareFootage(ffmpeg: string, name: string, original: string): Promise<Omit<Scene, 'isStill'>> {
   const file = `${original}.mkv`;
   const isPhotograph = !/\.mp4$/.test(original);
   const input = isPhotograph
@@ -171,7 +171,7 @@ export function clipOptions(
 ): string[] {
   const start = Math.floor(seededUniform('start', scene.name, move, number)(0, Math.max(1, scene.length - frames + 1)));
   const filters = [
-    ...(scene.isHeld ? [`loop=loop=${frames - 1}:size=1`] : []),
+    ...(scene.isStill ? [`loop=loop=${frames - 1}:size=1`] : []),
     cameraMove(scene, move, { frames, number }),
     `scale=${side}:${side}:flags=area`,
     'tpad=stop=-1:stop_mode=clone',

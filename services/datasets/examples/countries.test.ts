@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type Country, countriesIn, factAsked, questionsAbout } from './countries.ts';
+import { type Country, countriesIn, factOfQuestion, questionsAbout } from './countries.ts';
 
 const countries = Array.from({ length: 41 }, (_, i): Country => ({ name: `Land${i}`, capital: `City${i}`, language: `Tongue${i}`, money: `coin${i}`, continent: 'Asia' })); // biome-ignore format: one line
 
@@ -36,7 +36,7 @@ it('uses the first language and currency, and skips countries with unknown facts
 });
 
 it('parses generated questions, and rejects others', () => {
-  assert.deepEqual(factAsked('Which city is Peru governed from?'), { country: 'Peru', fact: 'capital' });
+  assert.deepEqual(factOfQuestion('Which city is Peru governed from?'), { country: 'Peru', fact: 'capital' });
   for (const question of ['So: What is the capital of Peru?', 'What is the capital of Peru? Say it.'])
-    assert.throws(() => factAsked(question), { code: 'Internal', message: /Peru.*template/ });
+    assert.throws(() => factOfQuestion(question), { code: 'Internal', message: /Peru.*template/ });
 });

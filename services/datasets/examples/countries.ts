@@ -87,7 +87,7 @@ export interface CountryQuestion {
 }
 
 /** Returns the country and the fact that a generated question asks about. */
-export function factAsked(question: string): { readonly country: string; readonly fact: Fact } {
+export function factOfQuestion(question: string): { readonly country: string; readonly fact: Fact } {
   for (const fact of facts) {
     for (const template of questionTemplates[fact]) {
       const [before = '', after = ''] = template.split('+');
@@ -120,8 +120,8 @@ function questionsForPair(countries: readonly Country[]): CountryQuestion[] {
   }
   return countries.flatMap((country, i) => {
     // Ask about two of each country's three facts. The choice can differ between the two countries.
-    const askedFacts = facts.filter((_, index) => index !== hashBelow(`${countries[0]?.name} ${i}`, facts.length));
-    return askedFacts.map((fact) => {
+    const questionFacts = facts.filter((_, index) => index !== hashBelow(`${countries[0]?.name} ${i}`, facts.length));
+    return questionFacts.map((fact) => {
       const start = offsets.get(country.name + fact);
       const answers =
         start === undefined ? { text: [], answer_start: [] } : { text: [country[fact]], answer_start: [start] };

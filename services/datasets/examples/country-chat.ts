@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
 import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
-import { type CountryQuestion, exampleCountries, factAsked } from './countries.ts';
+import { type CountryQuestion, exampleCountries, factOfQuestion } from './countries.ts';
 
 /** Generates the example and returns the path of its JSONL file. Throws SourceNotFound if the download fails. */
 export async function exampleCountryChat(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
@@ -19,7 +19,7 @@ export async function exampleCountryChat(cacheDirectory: string, fetching?: Down
 
 /** Converts a question to a conversation. The user message contains the context, followed by the question. */
 export function conversationAbout({ question, context, answers }: CountryQuestion): object {
-  const { country, fact } = factAsked(question);
+  const { country, fact } = factOfQuestion(question);
   return {
     messages: [
       { role: 'user', content: `${context}\n\n${question}` },

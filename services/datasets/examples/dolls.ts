@@ -32,7 +32,7 @@ export function exampleDolls(cacheDirectory: string, fetching?: DownloadListener
       );
       const set = {
         folder,
-        pictures: images,
+        images,
         side,
         objects: new Map([['doll', dolls]]),
         photographs: photographsOf(folder),

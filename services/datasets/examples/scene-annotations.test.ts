@@ -6,9 +6,9 @@ test('boxes are left, top, width and height, and RLE is column-major', () => {
   const list = sceneAnnotations(['cat', 'dog']);
   const image = { width: 4, height: 3, data: new Uint8Array(36) };
   const owners = Int8Array.from([...[-1, 0, 0, -1], ...[-1, 0, 1, 1], ...[-1, -1, 1, -1]]);
-  list.add('1.png', { picture: image as never, labels: ['dog', 'cat'], owners, sources: [] });
+  list.add('1.png', { image: image as never, labels: ['dog', 'cat'], owners, sources: [] });
   list.add('2.png', {
-    picture: image as never,
+    image: image as never,
     labels: ['cat'],
     owners: Int8Array.from({ length: 12 }, () => 0),
     sources: [],
@@ -60,10 +60,10 @@ test('a keypoint is visible, occluded or outside, and a flip swaps left and righ
   ] as const;
   const image = { width: 4, height: 2, pixels: new Uint8Array(32), points };
   const unmoved = { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 };
-  const sources = [unmoved, { ...unmoved, xx: -1, left: 4 }].map((map) => ({ picture: image, map }));
+  const sources = [unmoved, { ...unmoved, xx: -1, left: 4 }].map((map) => ({ image, map }));
   const list = sceneAnnotations(['doll'], skeleton);
   list.add('1.png', {
-    picture: image,
+    image,
     labels: ['doll', 'doll'],
     owners: Int8Array.of(-1, 1, 1, -1, 0, -1, -1, 1),
     sources,

@@ -45,7 +45,7 @@ export function sceneAnnotations(classes: readonly string[], skeleton?: Skeleton
     coco,
     add(file, scene) {
       const { labels, owners } = scene;
-      const { width, height } = scene.picture;
+      const { width, height } = scene.image;
       const image = coco.images.length + 1;
       coco.images.push({ id: image, file_name: file, width, height });
       const areas = visiblePixels(owners, labels.length);
@@ -65,8 +65,8 @@ export function sceneAnnotations(classes: readonly string[], skeleton?: Skeleton
   };
 }
 
-function keypointsOf({ picture: { width, height }, owners, sources }: Scene, object: number, skeleton: Skeleton) {
-  const { picture: image, map } = sources[object] as Scene['sources'][number];
+function keypointsOf({ image: { width, height }, owners, sources }: Scene, object: number, skeleton: Skeleton) {
+  const { image, map } = sources[object] as Scene['sources'][number];
   const { points } = transformPose({ points: image.points ?? [], area: 0 }, { width, height, map }, skeleton);
   const keypoints = points.flatMap(([x, y, confidence]) => {
     const isVisible = owners[Math.floor(y) * width + Math.floor(x)] === object;

@@ -16,7 +16,7 @@ const square = (...color: readonly number[]) => ({
 test('a split is read back as COCO, with a box wherever its image shows an object', async (context) => {
   const work = await temporaryFolder(context);
   const parts = { objects: new Map([['red', [square(255, 0, 0)]]]), photographs: [square(0, 120, 0)] };
-  await writeSplit(work, { folder: 'valid', pictures: 1, side: [0.2, 0.2], ...parts }, sceneAnnotations(['red']));
+  await writeSplit(work, { folder: 'valid', images: 1, side: [0.2, 0.2], ...parts }, sceneAnnotations(['red']));
   const folder = path.join(work, 'valid');
   assert.deepEqual((await readdir(folder)).sort(), ['0001.jpg', '_annotations.coco.json']);
   const { width, height, pixels } = await loadImage(path.join(folder, '0001.jpg'));

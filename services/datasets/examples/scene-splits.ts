@@ -66,13 +66,13 @@ export async function loadImage(file: string): Promise<RgbaImage> {
 
 interface SceneSplit extends Omit<SceneParts, 'size'> {
   readonly folder: SceneFolder;
-  readonly pictures: number;
+  readonly images: number;
 }
 
 /** Renders the images of a split into its subfolder of `work`, and writes their annotations. */
 export async function writeSplit(
   work: string,
-  { folder, pictures: images, ...parts }: SceneSplit,
+  { folder, images, ...parts }: SceneSplit,
   annotations: SceneAnnotations,
 ): Promise<void> {
   const { default: sharp } = await import('sharp');
@@ -81,7 +81,7 @@ export async function writeSplit(
   for (let number = 1; number <= images; number++) {
     const scene = drawScene({ ...parts, size }, keyedStream(sceneSeed, 'example', folder, number));
     const file = `${String(number).padStart(4, '0')}.jpg`;
-    const { pixels, ...raw } = scene.picture;
+    const { pixels, ...raw } = scene.image;
     await sharp(pixels, { raw: { ...raw, channels: 4 } })
       .removeAlpha()
       .jpeg({ quality: 90 })

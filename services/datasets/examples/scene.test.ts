@@ -29,7 +29,7 @@ const parts = {
 const scenes = Array.from({ length: 60 }, (_, i) => drawScene(parts, keyedStream(1, 'example', 'test', i)));
 
 test('a pixel that belongs to an object has its color, and the others have the photograph’s', () => {
-  for (const { picture: image, labels, owners } of scenes) {
+  for (const { image, labels, owners } of scenes) {
     let blurred = 0;
     for (const [at, owner] of owners.entries()) {
       const [r, g, b] = image.pixels.subarray(at * 4) as unknown as [number, number, number];
@@ -60,7 +60,7 @@ test('the annotations have the box and column-major RLE of every object', () => 
     ...[0, 1, -1], //
   ]);
   const scene: Scene = {
-    picture: { width: 3, height: 2, pixels: new Uint8Array(24) },
+    image: { width: 3, height: 2, pixels: new Uint8Array(24) },
     labels: ['b', 'a'],
     owners,
     sources: [],
@@ -101,7 +101,7 @@ test("an object's transform maps source coordinates to scene coordinates", () =>
   for (let row = 0; row < 12; row++) marked.pixels.set(square(12, [255, 0, 0]).pixels.subarray(0, 48), 4 * 24 * row);
   for (let i = 0; i < 8; i++) {
     const stream = keyedStream(1, 'example', 'marked', i);
-    const { picture: image, sources } = drawScene(
+    const { image, sources } = drawScene(
       { ...parts, objects: new Map([['marked', [marked]]]), side: [0.5, 0.6] },
       stream,
     );

@@ -23,13 +23,13 @@ export interface SceneParts {
 }
 
 export interface Scene {
-  readonly picture: RgbaImage;
+  readonly image: RgbaImage;
   /** Classes of the objects in the scene, from back to front. */
   readonly labels: readonly string[];
   /** The object that is visible at each pixel: its index in `labels`, or -1 for the photograph. */
   readonly owners: Int8Array;
   /** The source image of each object, and its transform into the scene. */
-  readonly sources: readonly { readonly picture: RgbaImage; readonly map: Affine }[];
+  readonly sources: readonly { readonly image: RgbaImage; readonly map: Affine }[];
 }
 
 /** Minimum and maximum number of attempts to add an object to a scene. */
@@ -58,21 +58,21 @@ export function drawScene({ objects, photographs, size, side = defaultSide }: Sc
   for (let i = 0; i < tries; i++) {
     const label = oneOf([...objects.keys()], stream);
     const source = oneOf(objects.get(label) ?? [], stream);
-    const object = placeObject(source, { size, side }, stream);
+    const object = positionObject(source, { size, side }, stream);
     const after = owners.slice();
     forEachOverlap(object, size, (from, to) => {
-      if ((object.picture.pixels[from * 4 + 3] as number) >= solidMin) after[to] = labels.length;
+      if ((object.image.pixels[from * 4 + 3] as number) >= solidMin) after[to] = labels.length;
     });
-    const fullArea = solidPixels(object.picture);
+    const fullArea = solidPixels(object.image);
     const visibleAreas = visiblePixels(after, labels.length + 1);
     if ([...areas, fullArea].some((area, one) => (visibleAreas[one] as number) < visibleMin * area)) continue;
     paste(object, image);
     owners = after;
     labels.push(label);
     areas.push(fullArea);
-    sources.push({ picture: source, map: object.map });
+    sources.push({ image: source, map: object.map });
   }
-  return { picture: image, labels, owners, sources };
+  return { image, labels, owners, sources };
 }
 
 /** Number of visible pixels of each object. */
@@ -106,8 +106,8 @@ function backgroundOf(photograph: RgbaImage, size: SampleSize, stream: RandomStr
   return { ...size, pixels: pixels.map((value, i) => Math.min(255, Math.round(value * (factors[i % 4] as number)))) };
 }
 
-interface PlacedObject {
-  readonly picture: RgbaImage;
+interface PositionedObject {
+  readonly image: RgbaImage;
   readonly left: number;
   readonly top: number;
   /** Maps source image coordinates to scene coordinates. */
@@ -115,11 +115,11 @@ interface PlacedObject {
 }
 
 /** Randomly scales, rotates, flips and positions an object. */
-function placeObject(
+function positionObject(
   object: RgbaImage,
   { size, side }: Required<Pick<SceneParts, 'size' | 'side'>>,
   stream: RandomStream,
-): PlacedObject {
+): PositionedObject {
   const scale = (size.height * uniformBetween(stream, side)) / object.height;
   const mirror = stream.uniform() < 0.5 ? -1 : 1;
   const angle = (uniformBetween(stream, [-rotationDegreesMax, rotationDegreesMax]) * Math.PI) / 180;
@@ -127,7 +127,7 @@ function placeObject(
   const width = Math.ceil(object.width * (Math.abs(cos) + Math.abs(sin)));
   const to = { xx: cos * mirror, xy: -sin, yx: sin * mirror, yy: cos, left: 0, top: 0 };
   const middle = object.width / 2;
-  const placed = {
+  const positioned = {
     ...to,
     left: width / 2 - (to.xx + to.xy) * middle,
     top: width / 2 - (to.yx + to.yy) * middle,
@@ -135,8 +135,8 @@ function placeObject(
   const randomOffset = (sceneLength: number): number =>
     Math.round(uniformBetween(stream, [-outsideMax * width, sceneLength - (1 - outsideMax) * width]));
   const [left, top] = [randomOffset(size.width), randomOffset(size.height)];
-  const map = { ...placed, left: placed.left + left, top: placed.top + top };
-  return { picture: resampled(object, inverse(placed), { width, height: width }), left, top, map };
+  const map = { ...positioned, left: positioned.left + left, top: positioned.top + top };
+  return { image: resampled(object, inverse(positioned), { width, height: width }), left, top, map };
 }
 
 /**
@@ -182,8 +182,8 @@ function solidPixels({ pixels }: RgbaImage): number {
 }
 
 /** Calls `use` with the index of each object pixel and of the scene pixel that it covers. */
-function forEachOverlap(object: PlacedObject, size: SampleSize, use: (from: number, to: number) => void): void {
-  const { left, top, picture: image } = object;
+function forEachOverlap(object: PositionedObject, size: SampleSize, use: (from: number, to: number) => void): void {
+  const { left, top, image } = object;
   for (let y = Math.max(0, -top); y < Math.min(image.height, size.height - top); y++) {
     for (let x = Math.max(0, -left); x < Math.min(image.width, size.width - left); x++) {
       use(y * image.width + x, (y + top) * size.width + x + left);
@@ -192,8 +192,8 @@ function forEachOverlap(object: PlacedObject, size: SampleSize, use: (from: numb
 }
 
 /** Alpha-blends the object onto the background, in place. */
-function paste(object: PlacedObject, background: RgbaImage): void {
-  const { pixels } = object.picture;
+function paste(object: PositionedObject, background: RgbaImage): void {
+  const { pixels } = object.image;
   forEachOverlap(object, background, (from, to) => {
     const opacity = (pixels[from * 4 + 3] as number) / 255;
     for (let c = 0; c < 3; c++) {

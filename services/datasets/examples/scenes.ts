@@ -15,15 +15,15 @@ import { loadImage, openPhotographs, type SceneFolder, sceneSeed, writeSplit } f
 
 interface EmojiSplit {
   readonly folder: SceneFolder;
-  readonly pictures: number;
+  readonly images: number;
   /** Cumulative fraction of each class's emoji that this split and the preceding splits use. */
   readonly emojiUntil: number;
 }
 
 const sets: readonly EmojiSplit[] = [
-  { folder: 'train', pictures: 120, emojiUntil: 0.65 },
-  { folder: 'valid', pictures: 30, emojiUntil: 0.75 },
-  { folder: 'test', pictures: 60, emojiUntil: 1 },
+  { folder: 'train', images: 120, emojiUntil: 0.65 },
+  { folder: 'valid', images: 30, emojiUntil: 0.75 },
+  { folder: 'test', images: 60, emojiUntil: 1 },
 ];
 
 /** Class names by Unicode subcategory. */
@@ -52,13 +52,13 @@ export function exampleScenes(cacheDirectory: string, fetching?: DownloadListene
     await withPackage(emojiPackage, use, async (unpacked) => {
       const source = path.join(unpacked, 'package');
       const list = JSON.parse(await readFile(path.join(source, 'emoji.json'), 'utf8')) as SceneEmoji[];
-      for (const { folder, pictures: images } of sets) {
+      for (const { folder, images } of sets) {
         const objects = new Map<string, RgbaImage[]>();
         for (const [name, emoji] of emojiOf(list, folder)) {
           const files = emoji.map((one) => path.join(source, 'img', 'google', '64', one.image));
           objects.set(name, await Promise.all(files.map(loadImage)));
         }
-        const set = { folder, pictures: images, objects, photographs: photographsOf(folder) };
+        const set = { folder, images, objects, photographs: photographsOf(folder) };
         await writeSplit(work, set, sceneAnnotations([...classes.values()]));
       }
     });

@@ -32,7 +32,7 @@ export function mergeListings(root: string, parts: readonly ListingPart[], field
     const found = `found ${what} in ${names.join(' and ')}, but not in the others`;
     throw new ThawError('DataInvalid', `${field}: ${found}; expected the same columns in all of them`);
   };
-  inAll('time ranges', (listing) => listing.samples.stretches);
+  inAll('time ranges', (listing) => listing.samples.timeRanges);
   inAll('inline samples', (listing) => listing.samples.offsets.length > 0);
   if (parts.every(({ set }) => !set)) inAll('a split column', (listing) => listing.samples.at(0)?.set);
   const arePairs = inAll('text pairs', (listing) => listing.arePairs);
@@ -44,13 +44,13 @@ function append(samples: SampleList, { name, listing, set, idOf }: ListingPart, 
   const part = listing.samples;
   samples.skeleton ??= part.skeleton;
   if (part.skeleton && samples.skeleton)
-    requireSameKeypoints(part.skeleton, samples.skeleton, { place: `${field}.${name}`, of: 'the training set' });
+    requireSameKeypoints(part.skeleton, samples.skeleton, { location: `${field}.${name}`, of: 'the training set' });
   const remap = mergeClasses(samples, part.annotationClasses);
   for (const sample of part) samples.push({ ...remap(sample), id: idOf(sample.id), ...(set && { set }) });
   samples.lists.push(...part.lists);
   samples.labelForm ??= part.labelForm;
   samples.groupColumn ??= part.groupColumn;
-  samples.alike ??= part.alike;
+  samples.likelyGroupSource ??= part.likelyGroupSource;
   samples.searched ??= part.searched;
   samples.segmentCount += part.segmentCount;
   for (const id of part.missing) samples.missing.push(idOf(id));

@@ -76,7 +76,7 @@ export interface SampleReadOptions {
   /** Folder for cached indexes of large files. Without it, nothing is cached. */
   readonly cacheDirectory?: string | undefined;
   /** True for inference, where questions have no answers. */
-  readonly isAsked?: boolean;
+  readonly isUnlabeled?: boolean;
   /** Receives the account of the input. */
   readonly ledger?: InputLedger | undefined;
 }

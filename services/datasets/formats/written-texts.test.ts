@@ -104,8 +104,8 @@ for (const writer of writersOf('entities')) {
           const { start, end } = words[at % words.length] ?? { start: 0, end: 0 };
           const found = own.slice(start, end);
           wanted.push([`${name} ${found}`]);
-          const place = { start: charactersIn(own.slice(0, start)), end: charactersIn(own.slice(0, end)) };
-          const entities = [{ class: name, text: found, score: 0.75, ...place }];
+          const position = { start: charactersIn(own.slice(0, start)), end: charactersIn(own.slice(0, end)) };
+          const entities = [{ class: name, text: found, score: 0.75, ...position }];
           return { name: 'a.txt', doubt: 0.5, texts: [own], label: { kind: 'entities', entities } };
         });
         const read = await readBack(

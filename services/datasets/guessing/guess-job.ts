@@ -151,7 +151,7 @@ const descriptions: Readonly<Record<LabelKind, Description>> = {
 /** Whether most files have several time ranges, which suggests action segments in long videos. */
 function haveSegments(samples: SampleList): boolean {
   const rows = new Map<string, number>();
-  if (samples.stretches) for (const file of samples.files) rows.set(file, (rows.get(file) ?? 0) + 1);
+  if (samples.timeRanges) for (const file of samples.files) rows.set(file, (rows.get(file) ?? 0) + 1);
   return [...rows.values()].filter((count) => count > 1).length > rows.size / 2;
 }
 

@@ -53,10 +53,10 @@ test('of a large dataset 4000 training samples are compared, and 1000 of each ot
 });
 
 test('byte ranges and time ranges are preserved', () => {
-  const pieces = columns('a', [5, 7], { offsets: [0, 5], stretches: [1500, 2000, 0, 2 ** 32 - 1] });
+  const pieces = columns('a', [5, 7], { offsets: [0, 5], timeRanges: [1500, 2000, 0, 2 ** 32 - 1] });
   assert.deepEqual(comparedSamples(manifestOf(pieces)), [
-    { set: 'train', id: 'a0', path: 'a0.png', stretch: { start: 1.5, end: 2 }, piece: { offset: 0, bytes: 5 } },
-    { set: 'train', id: 'a1', path: 'a1.png', stretch: { start: 0 }, piece: { offset: 5, bytes: 7 } },
+    { set: 'train', id: 'a0', path: 'a0.png', timeRange: { start: 1.5, end: 2 }, piece: { offset: 0, bytes: 5 } },
+    { set: 'train', id: 'a1', path: 'a1.png', timeRange: { start: 0 }, piece: { offset: 5, bytes: 7 } },
   ]);
 });
 
@@ -96,7 +96,7 @@ test('time ranges of one file are compared by what each of them shows', async (c
     set,
     id: `${set} ${start}`,
     path: 'a.mp4',
-    stretch: { start },
+    timeRange: { start },
   });
   const { check } = await checkSplits([from('train', 1), from('test', 1), from('test', 2)], {
     fingerprints: {

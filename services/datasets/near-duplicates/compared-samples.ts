@@ -17,7 +17,7 @@ export interface ComparedSample {
   readonly id: string;
   /** Path relative to the dataset root, or the URL of a remote sample. */
   readonly path: string;
-  readonly stretch?: TimeRange | undefined;
+  readonly timeRange?: TimeRange | undefined;
   /** The sample's byte range, if it is not a whole file. */
   readonly piece?: Pick<SampleFile, 'offset' | 'bytes'>;
 }
@@ -41,7 +41,7 @@ export function comparedSamples({ sets }: DataManifest, limits = comparedMax): C
     return rows.map((row, i) => {
       const [id, path] = [ids.at(row) as string, paths.at(row) as string];
       const piece = offsets && { piece: { offset: offsets[row], bytes: byteLengths[row] } };
-      return { turn: i / rows.length, sample: { set, id, path, stretch: timeRangeOf(sets[set], row), ...piece } };
+      return { turn: i / rows.length, sample: { set, id, path, timeRange: timeRangeOf(sets[set], row), ...piece } };
     });
   });
   return selected.sort((a, b) => a.turn - b.turn).map(({ sample }) => sample);

@@ -23,7 +23,7 @@ before(async () => {
 after(() => rm(folder, { recursive: true, force: true }));
 
 /** Twelve soft spots of color on gray; another image for another name. */
-function picture(name: string) {
+function syntheticImage(name: string) {
   const stream = keyedStream(1, 'initialise', 'picture', name);
   const spots = Array.from({ length: 12 }, () => {
     const [x, y, r] = [stream.uniform() * 160, stream.uniform() * 120, 10 + stream.uniform() * 25];
@@ -34,7 +34,7 @@ function picture(name: string) {
   return sharp(Buffer.from(svg)).flatten();
 }
 
-async function written(name: string, image: ReturnType<typeof picture>): Promise<string> {
+async function written(name: string, image: ReturnType<typeof syntheticImage>): Promise<string> {
   const file = path.join(folder, name);
   await writeFile(file, await image.toBuffer());
   return name;
@@ -54,21 +54,21 @@ const spot = Buffer.from('<svg width="40" height="40"><circle cx="20" cy="20" r=
 it('finds copies at another size, quality and brightness, and no other image', async () => {
   const train = ['a', 'b', 'c', 'd', 'e', 'f'];
   const files = {
-    train: await Promise.all(train.map((name) => written(`${name}.png`, picture(name).png()))),
+    train: await Promise.all(train.map((name) => written(`${name}.png`, syntheticImage(name).png()))),
     validation: [
-      await written('a-small.png', picture('a').resize(60, 45).png()),
-      await written('x.png', picture('x').png()),
+      await written('a-small.png', syntheticImage('a').resize(60, 45).png()),
+      await written('x.png', syntheticImage('x').png()),
       await written('flat.png', sharp({ create: { width: 40, height: 30, channels: 3, background: '#c63' } }).png()),
     ],
     test: [
-      await written('b-poor.jpg', picture('b').jpeg({ quality: 20 })),
-      await written('c-bright.png', picture('c').linear(0.8, 30).png()),
-      await written('x-again.webp', picture('x').webp({ quality: 40 })),
-      await written('c-mirrored.png', picture('c').flop().png()),
-      await written('y.png', picture('y').png()),
+      await written('b-poor.jpg', syntheticImage('b').jpeg({ quality: 20 })),
+      await written('c-bright.png', syntheticImage('c').linear(0.8, 30).png()),
+      await written('x-again.webp', syntheticImage('x').webp({ quality: 40 })),
+      await written('c-mirrored.png', syntheticImage('c').flop().png()),
+      await written('y.png', syntheticImage('y').png()),
       await written(
         'd-with-more.png',
-        picture('d')
+        syntheticImage('d')
           .composite([{ input: spot, left: 60, top: 40 }])
           .png(),
       ),
@@ -93,7 +93,7 @@ it('finds copies at another size, quality and brightness, and no other image', a
 
 it('compares a bounded number of evenly spaced images, fewer if they are large', async () => {
   const names = await Promise.all(
-    Array.from({ length: 9 }, (_, i) => written(`many-${i}.png`, picture(`many ${i}`).png())),
+    Array.from({ length: 9 }, (_, i) => written(`many-${i}.png`, syntheticImage(`many ${i}`).png())),
   );
   const manifest = manifestOf({ train: names, validation: names, test: [] });
   const limits = { train: 3, validation: 3, test: 3 };
@@ -110,7 +110,9 @@ it('compares a bounded number of evenly spaced images, fewer if they are large',
 });
 
 it('covers the same fraction of every split when it stops early', async () => {
-  const names = await Promise.all(Array.from({ length: 8 }, (_, i) => written(`${i}.png`, picture(`${i}`).png())));
+  const names = await Promise.all(
+    Array.from({ length: 8 }, (_, i) => written(`${i}.png`, syntheticImage(`${i}`).png())),
+  );
   const manifest = manifestOf({ train: names, validation: names.slice(4), test: names.slice(6) });
   let stamps = 0;
   const { check, isWhole } = await checkSplits(comparedSamples(manifest), {
@@ -122,7 +124,7 @@ it('covers the same fraction of every split when it stops early', async () => {
 });
 
 it('runs in a child process, which finishes a small dataset and stops on request', async () => {
-  const names = await Promise.all(['p', 'q'].map((name) => written(`${name}.png`, picture(name).png())));
+  const names = await Promise.all(['p', 'q'].map((name) => written(`${name}.png`, syntheticImage(name).png())));
   const manifest = manifestOf({ train: names, validation: names, test: [] });
   const failures: string[] = [];
   const failed = (reason: string): void => void failures.push(reason);
@@ -144,7 +146,7 @@ it('runs in a child process, which finishes a small dataset and stops on request
 });
 
 it('does not repeat a completed search on the same data', async () => {
-  const names = await Promise.all(['r', 's'].map((name) => written(`${name}.png`, picture(name).png())));
+  const names = await Promise.all(['r', 's'].map((name) => written(`${name}.png`, syntheticImage(name).png())));
   const manifest = { ...manifestOf({ train: names, validation: names, test: [] }), digest: 'sha256:ab' };
   const cacheDirectory = path.join(folder, 'cache');
   const options = {

@@ -42,7 +42,7 @@ export async function checkSplits(
     const bytes = await readSample(sample, dataRoot).catch(() => null);
     if (bytes === null) continue;
     read += 1;
-    const print = await fingerprints.of(bytes, sample.stretch).catch(() => null);
+    const print = await fingerprints.of(bytes, sample.timeRange).catch(() => null);
     if (print) fingerprinted[sample.set].push({ ...sample, print });
   }
   const { train, validation, test } = fingerprinted;

@@ -60,7 +60,7 @@ test('split folders in a bucket define the splits, and files outside their class
     'train/dog/deep/3.png dog train',
     'val/dog/4.png dog validation',
   ]);
-  assert.deepEqual([[...looked.bytes], new Set(looked.looks).size], [[5, 6, 7, 8], 4]);
+  assert.deepEqual([[...looked.bytes], new Set(looked.stamps).size], [[5, 6, 7, 8], 4]);
   golden('split folders', warnings);
 });
 
@@ -277,7 +277,7 @@ test("a table on a web server uses the job's columns and encoding, and its diges
   const twoWays = await findSamples({ ...spec, source: `${address}/b.csv` }, directories);
   assert.deepEqual([latin.listed.labels, twoWays.listed.labels], [['Käfer'], ['Café']]);
   const files = await latin.filesOf();
-  assert.ok('looks' in files);
+  assert.ok('stamps' in files);
   const stamp = createHash('sha256').update(lists['a.csv']).digest('hex').slice(0, 32);
-  assert.deepEqual([[...files.looks], files.isFromServer, latin.remote?.hasEtags], [[stamp, stamp], true, false]);
+  assert.deepEqual([[...files.stamps], files.isFromServer, latin.remote?.hasEtags], [[stamp, stamp], true, false]);
 });

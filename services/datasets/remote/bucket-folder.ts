@@ -23,7 +23,7 @@ export interface RemoteSamples extends SampleListing {
   /** Size of each sample's file; NaN if the server did not report it. */
   readonly bytes: Column<number>;
   /** Stamp of each sample: a 32-digit hexadecimal digest of its ETag, used to detect changes. */
-  readonly looks: Column<string>;
+  readonly stamps: Column<string>;
 }
 
 interface BucketOptions {
@@ -50,13 +50,13 @@ export async function readBucketFolder(root: BucketRoot, options: BucketOptions)
     while (index < all.files.length && all.files.at(index) !== id) index += 1;
     invariant(index < all.files.length, `${id} comes in the order of the listing`);
     bytes.push(all.bytes.at(index) as number);
-    fileStamps.push(all.looks.at(index) as string);
+    fileStamps.push(all.stamps.at(index) as string);
   }
-  return { ...listed, bytes, looks: fileStamps };
+  return { ...listed, bytes, stamps: fileStamps };
 }
 
 /** A listing with the size and stamp of each file. */
-type BucketListing = FolderListing & Pick<RemoteSamples, 'bytes' | 'looks'>;
+type BucketListing = FolderListing & Pick<RemoteSamples, 'bytes' | 'stamps'>;
 
 /** Lists the root recursively, without system files. Nested folders are inferred from object keys. */
 async function listingOf(root: BucketRoot, field: string): Promise<BucketListing> {
@@ -80,7 +80,7 @@ async function listingOf(root: BucketRoot, field: string): Promise<BucketListing
     folders.add(name);
     for (const object of objects) add(object);
   }
-  return { files, folders: [...folders], bytes, looks: fileStamps };
+  return { files, folders: [...folders], bytes, stamps: fileStamps };
 }
 
 /** Lists the folders that contain `paths`, and returns their objects by path. Paths are relative to the root. */

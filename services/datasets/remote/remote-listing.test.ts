@@ -10,7 +10,7 @@ const stampOf = (content: string): string => createHash('md5').update(content).d
 test('a sample that has changed since it was listed is rejected, if files are identified by their ETags', async (context) => {
   const root = bucketRoot('s3://data', 'data', { endpoint: await smallBucket(context, { 'a.png': 'new' }) });
   const read = async (hasEtags: boolean, listedAs: string) =>
-    String(await filesOf(root, hasEtags).read({ path: 'a.png', look: stampOf(listedAs) }));
+    String(await filesOf(root, hasEtags).read({ path: 'a.png', stamp: stampOf(listedAs) }));
   assert.deepEqual([await read(true, 'new'), await read(false, 'old')], ['new', 'new']);
   await assert.rejects(read(true, 'old'), {
     code: 'DataInvalid',

@@ -18,7 +18,7 @@ import type { SampleList } from '../sample-list.ts';
 
 export interface RemoteListing {
   /** URL of the dataset, for messages. */
-  readonly place: string;
+  readonly location: string;
   readonly format: DataFormat;
   readonly samples: SampleList;
   readonly warnings: readonly string[];
@@ -43,12 +43,12 @@ const signedUrlSeconds = 3600;
 export function filesOf(root: RemoteRoot, hasEtags: boolean): RemoteFiles {
   return {
     hasEtags,
-    async read({ path, look, offset, bytes: length = 0 }) {
+    async read({ path, stamp, offset, bytes: length = 0 }) {
       const file = root.fileAt(path);
       const part = offset === undefined ? undefined : { offset, bytes: length };
       if (part?.bytes === 0) return Buffer.alloc(0);
       const { bytes, etag } = await readRemote(file, 'a sample', { bytesMax: sampleBytesMax, part });
-      if (!hasEtags || look === undefined || etagStamp(etag ?? '') === look) return bytes;
+      if (!hasEtags || stamp === undefined || etagStamp(etag ?? '') === stamp) return bytes;
       const found = `${file.shown}: the ETag ${etag} differs from the one at the start of the job`;
       throw new ThawError('DataInvalid', `${found}: the data changed during the run`);
     },

@@ -85,9 +85,9 @@ describe('a bucket', () => {
     const found = await indexed('s3://data/sets/one/', server.reader);
     assert.deepEqual(toldOf(found), toldOf(await indexed('file:set')));
     assert.equal(found.root, 's3://data/sets/one');
-    const { ids, looks } = found.manifest.sets.test;
+    const { ids, stamps } = found.manifest.sets.test;
     assert.deepEqual(
-      [...(looks ?? [])],
+      [...(stamps ?? [])],
       Array.from(ids, (id) => md5(files[id] as string)),
     );
     assert.match(found.warnings.join(), /^not used: .*the file lone\.png/);
@@ -107,9 +107,9 @@ describe('a bucket', () => {
     assert.deepEqual([found.format, found.manifest.classes], ['csv', ['cat', 'odd, one']]);
     const all = splitNames.flatMap((set) => [...found.manifest.sets[set].paths]);
     assert.equal(all.filter((file) => files[file] !== undefined).length, 10);
-    const bytes = await found.remote?.read({ path: 'cat/2.png', look: md5('cat 2') });
+    const bytes = await found.remote?.read({ path: 'cat/2.png', stamp: md5('cat 2') });
     assert.equal(bytes?.toString(), 'cat 2');
-    await assert.rejects(found.remote?.read({ path: 'cat/2.png', look: md5('dog') }) ?? Promise.resolve(), {
+    await assert.rejects(found.remote?.read({ path: 'cat/2.png', stamp: md5('dog') }) ?? Promise.resolve(), {
       code: 'DataInvalid',
       message: /data changed/,
     });

@@ -64,17 +64,17 @@ export async function listRemote(spec: DataSpec, options: RemoteOptions): Promis
   );
   fetching?.(`the listing of ${root.shown}`);
   const group = spec.split.kind === 'hash' ? spec.split.group : undefined;
-  const { samples, warnings, bytes, looks } = await readBucketFolder(root, {
+  const { samples, warnings, bytes, stamps } = await readBucketFolder(root, {
     field,
     of: spec.of,
     dataRules,
     ledger,
     group,
   });
-  const looked = { bytes: Float64Array.from(bytes), looks: digestsOf(looks), isFromServer: true };
+  const looked = { bytes: Float64Array.from(bytes), stamps: digestsOf(stamps), isFromServer: true };
   const { shown } = root;
   return {
-    place: shown,
+    location: shown,
     format: 'imageFolder',
     samples,
     warnings: [...columnWarnings, ...warnings],
@@ -95,10 +95,10 @@ async function readBucketTable(spec: DataSpec, { s3 = {}, ...options }: RemoteOp
   const facts = Array.from(samples.files, (file) => objects.get(pathOf(file)) as ListedObject);
   const looked = {
     bytes: Float64Array.from(facts, ({ bytes }) => bytes),
-    looks: digestsOf(facts.map(({ etag }) => etagStamp(etag))),
+    stamps: digestsOf(facts.map(({ etag }) => etagStamp(etag))),
     isFromServer: true,
   };
-  const found = { place: list.shown, format: 'csv', samples, warnings, looked } as const;
+  const found = { location: list.shown, format: 'csv', samples, warnings, looked } as const;
   return { ...found, root: root.shown, remote: filesOf(root, true) };
 }
 
@@ -109,11 +109,17 @@ async function readWebTable(
 ): Promise<RemoteListing> {
   const { samples, warnings, digest } = await samplesOf(root.list, { root, spec, ...options });
   const fileStamps = new DigestColumn(Buffer.alloc((samples.length * contentDigits) / 2, digest, 'hex'), contentDigits);
-  const looked = { bytes: new Float64Array(samples.length).fill(Number.NaN), looks: fileStamps, isFromServer: true };
+  const looked = { bytes: new Float64Array(samples.length).fill(Number.NaN), stamps: fileStamps, isFromServer: true };
   const warning =
     `changes to the files listed in ${root.list.shown} are not detected: cached results are reused until that ` +
     'table changes; use --fresh to recompute them';
-  const found = { place: root.list.shown, format: 'csv', samples, warnings: [...warnings, warning], looked } as const;
+  const found = {
+    location: root.list.shown,
+    format: 'csv',
+    samples,
+    warnings: [...warnings, warning],
+    looked,
+  } as const;
   return { ...found, root: root.shown, remote: filesOf(root, false) };
 }
 

@@ -40,10 +40,10 @@ function toldOf({ manifest: { classes, sets } }: IndexedDataset): unknown {
 }
 
 async function requireSamples({ manifest, remote }: IndexedDataset): Promise<void> {
-  const { ids, paths, looks, byteLengths, offsets } = manifest.sets.test;
+  const { ids, paths, stamps, byteLengths, offsets } = manifest.sets.test;
   for (const [row, id] of [...ids].entries()) {
-    const place = { path: paths.at(row) as string, offset: offsets?.[row], bytes: byteLengths[row] };
-    const read = await remote?.read({ ...place, look: looks?.at(row) });
+    const location = { path: paths.at(row) as string, offset: offsets?.[row], bytes: byteLengths[row] };
+    const read = await remote?.read({ ...location, stamp: stamps?.at(row) });
     assert.ok(read?.equals(bytesOf(path.basename(id, '.png'))));
   }
 }

@@ -75,11 +75,11 @@ export async function listRemoteTars(spec: DataSpec, options: RemoteOptions): Pr
   const stamps = new Map(tars.map(({ path, etag }) => [`${shown}/${path}`, etagStamp(etag)]));
   const looked = {
     bytes: Float64Array.from(samples.lengths),
-    looks: digestsOf(Array.from(samples.files, (file) => stamps.get(file) as string)),
+    stamps: digestsOf(Array.from(samples.files, (file) => stamps.get(file) as string)),
     isFromServer: true,
   };
   const hasEtags = tars.every(({ etag }) => etag !== '');
-  const origin = { place: spec.source, format: 'webdataset', root: shown } as const;
+  const origin = { location: spec.source, format: 'webdataset', root: shown } as const;
   return { ...origin, samples, warnings, looked, remote: filesOf(root, hasEtags) };
 }
 

@@ -56,7 +56,7 @@ test('time ranges of a file stay together whatever their groups are called', () 
     file: `/data/${film(i)}`,
     group: film(i),
     likelyGroup: `scene ${i >> 1}`,
-    stretch: { start: i % 4, end: (i % 4) + 1 },
+    timeRange: { start: i % 4, end: (i % 4) + 1 },
   }));
   list.groupColumn = 'group';
   assert.equal(tornOf(assignSplits(list, { split, of: clipModality }), film), 0);

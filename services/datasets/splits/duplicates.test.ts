@@ -53,7 +53,7 @@ it('three samples with two labels are reported, and time ranges of one file may 
     duplicateWarnings(twice, 'text').join(),
     /^4 texts .*one class.*: w \(a\) = w2 \(b\), x \(a\) = x2 \(b\), y \(a\) = y2 \(b\), and 1 more$/,
   );
-  assert.deepEqual(duplicateWarnings(twice.map((sample, start) => ({ ...sample, stretch: { start } }))), []);
+  assert.deepEqual(duplicateWarnings(twice.map((sample, start) => ({ ...sample, timeRange: { start } }))), []);
 });
 
 it('finds the indices of all duplicates, comparing the full digest', () => {

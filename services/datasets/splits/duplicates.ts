@@ -11,7 +11,7 @@ export interface HashedSample {
   readonly set: SplitName;
   readonly sha256: string;
   /** The sample's time range, if it is not the whole file. */
-  readonly stretch?: TimeRange | undefined;
+  readonly timeRange?: TimeRange | undefined;
 }
 
 const copiesNamedMax = 3;
@@ -40,7 +40,7 @@ export function duplicateWarnings(samples: readonly HashedSample[], noun = 'file
  * labels.
  */
 function labelsWarning(all: readonly HashedSample[], noun: string): string | null {
-  const samples = all.filter(({ stretch }) => stretch === undefined);
+  const samples = all.filter(({ timeRange }) => timeRange === undefined);
   const firsts = new Map<string, HashedSample>();
   const conflicts = new Map<string, readonly [HashedSample, HashedSample]>();
   for (const sample of samples) {

@@ -5,7 +5,9 @@ import { type ListedSample, SampleList } from '../sample-list.ts';
 import { likelyGroups, regrouped } from './likely-groups.ts';
 
 /** A sample list whose column "group" has these values. */
-function inColumn(...samples: readonly Pick<ListedSample, 'file' | 'likelyGroup' | 'stretch' | 'group'>[]): SampleList {
+function inColumn(
+  ...samples: readonly Pick<ListedSample, 'file' | 'likelyGroup' | 'timeRange' | 'group'>[]
+): SampleList {
   const list = new SampleList(
     '/',
     samples.map((sample, i) => ({ id: String(i), label: 'a', ...sample })),
@@ -40,16 +42,16 @@ test('clips in a tar are grouped by their own names', () => {
 });
 
 test('groups that share a file are one, however long the chain', () => {
-  const stretch = { start: 0, end: 1 };
+  const timeRange = { start: 0, end: 1 };
   const samples = inColumn(
-    { file: '/1', likelyGroup: 'd', stretch },
-    { file: '/1', likelyGroup: 'c', stretch },
-    { file: '/2', likelyGroup: 'b', stretch },
-    { file: '/2', likelyGroup: 'a', stretch },
-    { file: '/3', likelyGroup: 'e', stretch },
-    { file: '/4', likelyGroup: 'c', stretch },
-    { file: '/4', likelyGroup: 'b', stretch },
-    { file: '/5', likelyGroup: 'd', stretch },
+    { file: '/1', likelyGroup: 'd', timeRange },
+    { file: '/1', likelyGroup: 'c', timeRange },
+    { file: '/2', likelyGroup: 'b', timeRange },
+    { file: '/2', likelyGroup: 'a', timeRange },
+    { file: '/3', likelyGroup: 'e', timeRange },
+    { file: '/4', likelyGroup: 'c', timeRange },
+    { file: '/4', likelyGroup: 'b', timeRange },
+    { file: '/5', likelyGroup: 'd', timeRange },
   );
   assert.deepEqual(groupsOf(samples), ['a', 'a', 'a', 'a', 'e', 'a', 'a', 'a']);
 });
@@ -80,13 +82,13 @@ test('regrouping replaces existing groups', () => {
 
 test('samples without a value in the column belong to no likely group, and time ranges keep their own', () => {
   assert.equal(groupsOf(inColumn({ file: '/1' }, { file: '/2' })), null);
-  const stretch = { start: 0, end: 1 };
+  const timeRange = { start: 0, end: 1 };
   const samples = inColumn(
-    { file: '/1', likelyGroup: 'x', stretch },
-    { file: '/1', stretch },
-    { file: '/2', likelyGroup: 'x', stretch },
-    { file: '/3', group: 'own', stretch },
-    { file: '/3', group: 'own', stretch },
+    { file: '/1', likelyGroup: 'x', timeRange },
+    { file: '/1', timeRange },
+    { file: '/2', likelyGroup: 'x', timeRange },
+    { file: '/3', group: 'own', timeRange },
+    { file: '/3', group: 'own', timeRange },
   );
   assert.deepEqual(groupsOf(samples), ['x', 'x', 'x', 'own', 'own']);
 });

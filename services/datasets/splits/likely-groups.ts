@@ -19,7 +19,8 @@ export interface LikelyGroups {
 
 /** Returns the inferred groups; null if there is no evidence, or if no two samples belong together. */
 export function likelyGroups(samples: SampleList, { sourceOf }: Pick<SampleFiles, 'sourceOf'>): LikelyGroups | null {
-  if (samples.alike !== undefined) return { what: samples.alike, of: ({ likelyGroup }) => likelyGroup };
+  if (samples.likelyGroupSource !== undefined)
+    return { what: samples.likelyGroupSource, of: ({ likelyGroup }) => likelyGroup };
   if (samples.groupColumn !== undefined) {
     const column = samples.groupColumn;
     const groups = { what: `from the column "${column}"`, column, of: joinedByFile(samples) };
@@ -36,7 +37,7 @@ export function likelyGroups(samples: SampleList, { sourceOf }: Pick<SampleFiles
 
 /** Merges groups that share a file, for tables with several time ranges per file. */
 function joinedByFile(samples: SampleList): LikelyGroups['of'] {
-  if (!samples.stretches) return ({ likelyGroup }) => likelyGroup;
+  if (!samples.timeRanges) return ({ likelyGroup }) => likelyGroup;
   const leaders = new Map<string, string>();
   const leaderOf = (name: string): string => {
     const next = leaders.get(name);

@@ -27,7 +27,7 @@ function open(source = 'hf:owner/net', more: Partial<SnapshotOptions> = {}): Pro
     cacheDirectory,
     hub: { endpoint: hub.endpoint },
     limits: { pauseMilliseconds: 1, triesMax: 2 },
-    asking: { triesMax: 1 },
+    requestOptions: { triesMax: 1 },
     ...more,
   });
 }
@@ -212,7 +212,7 @@ it('a busy hub is neither waited for nor asked again where a commit is known', a
   hub.busy.push(1);
   assert.match((await open()).warning ?? '', /cached .* in 1 s$/);
   hub.busy.push(0);
-  assert.match((await open('hf:owner/net', { asking: { triesMax: 4 } })).warning ?? '', /cached/);
+  assert.match((await open('hf:owner/net', { requestOptions: { triesMax: 4 } })).warning ?? '', /cached/);
 });
 
 it('a cached listing is specific to its model and folder', async () => {

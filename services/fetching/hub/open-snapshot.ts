@@ -36,7 +36,7 @@ export interface SnapshotOptions extends WithDownloadListener, Pick<HubFileOptio
   readonly shipped?: string;
   readonly limits?: Partial<DownloadLimits>;
   /** Timeout and retry settings for the Hub's metadata requests. */
-  readonly asking?: HubRequestOptions;
+  readonly requestOptions?: HubRequestOptions;
 }
 
 export interface Snapshot {
@@ -91,7 +91,7 @@ async function findCommit(
   { cacheDirectory, shipped = shippedFolder('hub'), hub: { clientCache } = {}, fetching, ...options }: SnapshotOptions,
 ): Promise<CachedListing & Pick<Snapshot, 'warning'>> {
   const listingAt = (revision: string): string => listingPath(cacheDirectory, { ...name, revision });
-  const requestOptions = { fetching, ...options.asking };
+  const requestOptions = { fetching, ...options.requestOptions };
   const known = (await readListing(listingAt(name.revision))) ?? (await readListing(listingPath(shipped, name)));
   if (known && isCommit(name.revision)) return { ...known, warning: null };
   try {

@@ -16,13 +16,13 @@ test('a packed model opens from another cache folder, though no hub answers ther
     await temporaryFolder(context),
     await temporaryFolder(context),
   ];
-  const options = { hub: { endpoint: hub.endpoint }, asking: { triesMax: 1 } };
+  const options = { hub: { endpoint: hub.endpoint }, requestOptions: { triesMax: 1 } };
   const names = ['config.json', 'preprocessor_config.json'];
   const packed = await packSnapshot('hf:owner/net', { ...options, cacheDirectory: here, names, scratch });
   await hub.close();
   for (const file of packed) {
     await mkdir(path.dirname(path.join(there, file.path)), { recursive: true });
-    await copyFile(file.place, path.join(there, file.path));
+    await copyFile(file.localPath, path.join(there, file.path));
   }
   for (const source of ['hf:owner/net', `hf:owner/net@${hub.commit}`]) {
     const copied = await openSnapshot(source, { ...options, cacheDirectory: there });
@@ -43,8 +43,8 @@ test('namesInstead selects the files, which precede the listings and have digest
     namesInstead: async ({ files }) => files.map(({ name }) => name).filter((name) => name.endsWith('.onnx')),
   });
   assert.match(packed.map((file) => file.path).join(), /^sources\/\w+\/net\.onnx(,sources\/hub\/\w+\.json){2}$/);
-  for (const { place, bytes, sha256 } of packed) {
-    const content = await readFile(place);
+  for (const { localPath, bytes, sha256 } of packed) {
+    const content = await readFile(localPath);
     assert.deepEqual([bytes, sha256], [content.length, createHash('sha256').update(content).digest('hex')]);
   }
 });

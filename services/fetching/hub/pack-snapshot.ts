@@ -10,7 +10,7 @@ export interface PackedFile {
   /** Path from the cache folder, with '/' between its parts. */
   readonly path: string;
   /** Absolute path of the file on this machine. */
-  readonly place: string;
+  readonly localPath: string;
   readonly bytes: number;
   /** Digest of the file, in hexadecimal. */
   readonly sha256: string;
@@ -41,7 +41,7 @@ export async function packSnapshot(source: string, packOptions: PackOptions): Pr
     const { file: localFile, sha256 } = fetched;
     packed.push({
       path: relativePath(options.cacheDirectory, localFile),
-      place: localFile,
+      localPath: localFile,
       bytes: listed.bytes,
       sha256,
     });
@@ -50,7 +50,7 @@ export async function packSnapshot(source: string, packOptions: PackOptions): Pr
     const localFile = await cacheListing(scratch, { ...named, revision }, snapshot);
     const text = await readFile(localFile);
     const sha256 = createHash('sha256').update(text).digest('hex');
-    packed.push({ path: relativePath(scratch, localFile), place: localFile, bytes: text.length, sha256 });
+    packed.push({ path: relativePath(scratch, localFile), localPath: localFile, bytes: text.length, sha256 });
   }
   return packed;
 }

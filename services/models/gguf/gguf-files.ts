@@ -49,7 +49,7 @@ export async function writeGguf(out: string, model: ExportableModel): Promise<vo
   const { chat } = model.preprocessing as TextSettings;
   const tokenizer = await ggufTokenizer(model.tokenizer, facts.tokens, chat);
   const hyperparameters = Object.entries({
-    context_length: { whole: facts.places },
+    context_length: { whole: facts.positions },
     block_count: { whole: facts.blocks },
     embedding_length: { whole: facts.width },
     feed_forward_length: { whole: facts.inner },

@@ -13,7 +13,7 @@ import { memoizeByWeights } from '@thaw/common/tensors/weight-digests.ts';
 export function digestOfModel({ layers }: Graph, weights: Weights, findings: DigestCache | null = null): Digest {
   const topology = JSON.stringify(layers.map(({ path, kind, config, inputs }) => [path, kind, config, inputs]));
   const specs = layers.flatMap((layer) => layer.weights);
-  return memoizeByWeights({ findings, weights, asked: ['network', topology, specs] }, (): Digest => {
+  return memoizeByWeights({ findings, weights, query: ['network', topology, specs] }, (): Digest => {
     const hash = createHash('sha256').update(topology);
     for (const { name, shape } of specs) {
       const tensor = weights.get(name);

@@ -30,7 +30,7 @@ test('omitted fields have the transformers defaults', () => {
     width: 768,
     inner: 3072,
     epsilon: 1e-12,
-    places: 512,
+    positions: 512,
     types: 2,
     tokens: 100,
   };
@@ -156,12 +156,12 @@ test('RoPE settings are read from old and new configs', () => {
   });
   assert.deepEqual(rotary({ rope_scaling: { rope_type: 'llama3', factor: 8 } }), {
     base: 10_000,
-    scaling: { kind: 'llama3', factor: 8, low: 1, high: 4, places: 8192 },
+    scaling: { kind: 'llama3', factor: 8, low: 1, high: 4, positions: 8192 },
   });
   const own = { factor: 8, low_freq_factor: 2, high_freq_factor: 3, original_max_position_embeddings: 64 };
   assert.deepEqual(rotary({ rope_scaling: { rope_type: 'llama3', ...own } }), {
     base: 10_000,
-    scaling: { kind: 'llama3', factor: 8, low: 2, high: 3, places: 64 },
+    scaling: { kind: 'llama3', factor: 8, low: 2, high: 3, positions: 64 },
   });
 });
 

@@ -108,7 +108,7 @@ export function decoderFacts(config: Config, defaults: FamilyDefaults): Omit<Dec
     labels: [],
     dropout: { attention: config.attention_dropout },
     tokens: config.vocab_size,
-    places: maxSequenceLength(config),
+    positions: maxSequenceLength(config),
     biases: 'none',
     hasBiasedMlp: false,
     hasHeadNorms: false,

@@ -21,7 +21,7 @@ function normSettings({ epsilon, normOffset: offset }: DecoderFacts): object {
 }
 
 function addBlock(add: Add, index: number, { x, facts }: { readonly x: string; readonly facts: DecoderFacts }): string {
-  const { width, inner, heads, places, keyHeads, headWidth, biases, hasBiasedMlp, hasHeadNorms } = facts;
+  const { width, inner, heads, positions, keyHeads, headWidth, biases, hasBiasedMlp, hasHeadNorms } = facts;
   const { activation = 'silu', queryScale: scale, scoreCap: cap } = facts;
   const name = `block_${index}_`;
   const sliding = facts.sliding?.blocks.includes(index) ? facts.sliding : undefined;
@@ -40,7 +40,7 @@ function addBlock(add: Add, index: number, { x, facts }: { readonly x: string; r
   const withRope = (part: string, headCount: number): string => {
     const projected = project(part, headCount);
     const normed = hasHeadNorms ? norm(`${part}_norm`, projected, { heads: headCount }) : projected;
-    return add(`${name}${part}_turned`, 'Rotary', [normed], { heads: headCount, places, ...rotary });
+    return add(`${name}${part}_turned`, 'Rotary', [normed], { heads: headCount, places: positions, ...rotary });
   };
   const parts = [withRope('query', heads), withRope('key', keyHeads), project('value', keyHeads)];
   const attentionOutput = add(`${name}attention`, 'Attention', parts, {

@@ -108,7 +108,7 @@ export interface TextFacts extends CommonFacts {
   /** Vocabulary size. */
   readonly tokens: number;
   /** The config's limit on positions, such as `max_position_embeddings`. */
-  readonly places: number;
+  readonly positions: number;
   /** Position ID of the first token. Defaults to 0. */
   readonly firstPosition?: number;
   /** Number of token type embeddings; absent if the model has none. */

@@ -42,8 +42,11 @@ test('VideoMAE defaults to its pretraining size; at other sizes each patch gets 
   assert.doesNotMatch(modelSummary('file:videomae', usual).preparation, /tokens/, 'its positions are not text tokens');
   const other = await open('videomae', { frames: 2, inputShape: [16, 16, 24, 3] });
   const rowsOf = ({ weights }: typeof usual): string[] => {
-    const { shape: [places = 0, width = 0] = [], data } = weights.get('backbone/places/embeddings') ?? {};
-    return Array.from({ length: places }, (_, place) => data?.slice(place * width, (place + 1) * width).join() ?? '');
+    const { shape: [positions = 0, width = 0] = [], data } = weights.get('backbone/places/embeddings') ?? {};
+    return Array.from(
+      { length: positions },
+      (_, place) => data?.slice(place * width, (place + 1) * width).join() ?? '',
+    );
   };
   const trained = rowsOf(usual);
   const numbers = rowsOf(other).map((row) => trained.indexOf(row));

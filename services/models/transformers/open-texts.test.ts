@@ -66,8 +66,8 @@ test('token types are a layer for pairs, and are otherwise folded into the posit
   };
   const read = async (arePairs: boolean) => {
     const { graph, weights } = await opened(context, { tensors, arePairs });
-    const places = weights.get('backbone/places/embeddings')?.data.subarray(0, 4) ?? [];
-    return [graph.layers.find(({ kind }) => kind === 'TokenTypes')?.config.separator, [...places]];
+    const positions = weights.get('backbone/places/embeddings')?.data.subarray(0, 4) ?? [];
+    return [graph.layers.find(({ kind }) => kind === 'TokenTypes')?.config.separator, [...positions]];
   };
   assert.deepEqual(await read(true), [256, [10, 10, 10, 10]]);
   assert.deepEqual(await read(false), [undefined, [11, 12, 11, 12]]);

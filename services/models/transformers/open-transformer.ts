@@ -102,7 +102,7 @@ async function openForTexts<File extends { readonly file: string }>(
   const { tensors, files } = await readTensors(fetch, options);
   const isPooled = hasPooler(facts, tensors.keys());
   const separator = arePairs && facts.hasSecondType ? await separatorOf(tokenizer) : undefined;
-  const sequenceLength = inputShape[0] ?? Math.min(defaultSequenceLength, facts.places);
+  const sequenceLength = inputShape[0] ?? Math.min(defaultSequenceLength, facts.positions);
   const poolsMean = facts.meanPoolingBias !== undefined || (options.poolsMean && facts.labels.length === 0);
   const graph = textGraph(facts, { sequenceLength, isPooled, poolsMean, separator });
   const { pooling: activation } = facts.family;

@@ -29,11 +29,11 @@ test('a table that already fits or is not square is unchanged', () => {
 });
 
 test('the class token is added to the first row only', () => {
-  const places = { shape: [2, 2], data: Float32Array.of(1, 2, 3, 4) };
-  const { data } = withClassToken(places, { shape: [1, 1, 2], data: Float32Array.of(10, 20) });
+  const positions = { shape: [2, 2], data: Float32Array.of(1, 2, 3, 4) };
+  const { data } = withClassToken(positions, { shape: [1, 1, 2], data: Float32Array.of(10, 20) });
   assert.deepEqual([...data], [11, 22, 3, 4]);
   const wider = { shape: [3], data: Float32Array.of(10, 20, 30) };
-  assert.equal(withClassToken(places, wider), wider, 'which the reader refuses by its shape');
+  assert.equal(withClassToken(positions, wider), wider, 'which the reader refuses by its shape');
 });
 
 test('each column of a table is resized by itself', () => {

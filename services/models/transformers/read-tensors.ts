@@ -68,7 +68,7 @@ function tensorsOf(
   { isIgnored, findings }: { readonly isIgnored: typeof isBuffer; readonly findings: DigestCache | null },
 ): ReadonlyMap<string, Tensor> {
   const tensors = openSafetensors(file, what, isIgnored);
-  memoizeByWeights({ findings, weights: tensors, asked: 'are finite' }, () => {
+  memoizeByWeights({ findings, weights: tensors, query: 'are finite' }, () => {
     for (const [name, tensor] of tensors) {
       let first = 0;
       for (const piece of floatPieces(tensor)) {

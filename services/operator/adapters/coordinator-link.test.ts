@@ -33,7 +33,7 @@ it('the final status of an ended job survives a disconnect', async (context) => 
   for (const state of ['Succeeded', 'Failed', 'Cancelled']) {
     const { link } = await hungUpAfter(context, { state });
     // The reply arrives on the same connection, after the end of the watch.
-    await link.ask({ kind: 'resume' });
+    await link.send({ kind: 'resume' });
     assert.deepEqual([link.facts().reported?.state, link.facts().isReachable], [state, true]);
   }
 });

@@ -14,7 +14,7 @@ export interface CoordinatorLink {
   /** The coordinator's latest status, and whether it is reachable. */
   facts(): CoordinatorFacts;
   /** Resolves when the coordinator has accepted the request. Throws with the reason if it refuses. */
-  ask(request: CoordinatorRequest): Promise<void>;
+  send(request: CoordinatorRequest): Promise<void>;
   close(): void;
 }
 
@@ -56,9 +56,9 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
     opened.once('status', () => {
       // A job that has ended sends no further status.
       if (isClosed || (reported && endStates.includes(reported.state))) return;
-      const hasAnswered = isReachable || waitsFor !== null;
+      const hasResponded = isReachable || waitsFor !== null;
       [isReachable, waitsFor] = [false, null];
-      if (hasAnswered) changed();
+      if (hasResponded) changed();
       timer = setTimeout(watch, retryMilliseconds);
     });
   };
@@ -66,7 +66,7 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
 
   return {
     facts: () => ({ reported, isReachable, ...(waitsFor && { waitsFor }) }),
-    ask: (request) =>
+    send: (request) =>
       new Promise((resolve, reject) => {
         const onReply = (error: ServiceError | null): void => (error ? reject(new Error(error.details)) : resolve());
         const options = { deadline: Date.now() + requestMilliseconds };

@@ -28,7 +28,7 @@ export interface LeaseOptions {
   readonly signal: AbortSignal;
 }
 
-export interface HeldLease {
+export interface StoredLease {
   /** Resolves when the lease could not be renewed in time, even while a request for that hangs. */
   readonly lost: Promise<void>;
   /** Releases the lease, so that the next operator can start immediately. */
@@ -42,7 +42,7 @@ const renewMilliseconds = 5000;
 const retryMilliseconds = 2000;
 
 /** Resolves once this process holds the lease. */
-export async function acquireLease(options: LeaseOptions): Promise<HeldLease> {
+export async function acquireLease(options: LeaseOptions): Promise<StoredLease> {
   const { identity, log, signal } = options;
   // Expiry is measured on the local clock from the last observed change, to tolerate clock skew.
   let lastChange = { version: '', at: 0 };
@@ -65,7 +65,7 @@ export async function acquireLease(options: LeaseOptions): Promise<HeldLease> {
   }
 }
 
-function keepRenewing(options: LeaseOptions, acquired: Lease): HeldLease {
+function keepRenewing(options: LeaseOptions, acquired: Lease): StoredLease {
   const { signal, log } = options;
   let current = acquired;
   let lose = (): void => undefined;

@@ -13,7 +13,7 @@ import { slowExchangeText } from '@thaw/common/results/advice-text.ts';
 import { activeTrainers, type Facts, isKnownToRun, isRecent, type Problem, podsOf, recentlyLostPod } from './facts.ts';
 import type { Outcome } from './outcome.ts';
 import { checkpointSecondsMax } from './overdue.ts';
-import { isHeld } from './pausing.ts';
+import { isKeptPaused } from './pausing.ts';
 import { hasNoPods, isStopped, notAdmitted, trainersAdmitted, trainersNeeded } from './queue.ts';
 import { quotaShortfallText } from './queue-quota.ts';
 import { waitsForEarlier } from './wanted-pods.ts';
@@ -73,7 +73,7 @@ function running(facts: Facts, outcome: Outcome | null): ConditionState {
     return falseCondition('Cancelling', `saving a checkpoint (up to ${checkpointSecondsMax} s) before the job ends`);
   }
   if (facts.job.spec.suspend) return falseCondition('Suspended', 'spec.suspend is true');
-  if (isHeld(facts)) return falseCondition('Paused', 'paused while the sweep compares this trial with others');
+  if (isKeptPaused(facts)) return falseCondition('Paused', 'paused while the sweep compares this trial with others');
   const refusal = notAdmitted(facts);
   if (refusal) return falseCondition(refusal.reason, refusal.message);
   if (waitsForEarlier(facts)) {

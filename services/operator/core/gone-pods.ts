@@ -17,7 +17,7 @@ export function partitionByLiveness(
   now: number,
 ): { readonly pods: readonly PodFacts[]; readonly gone: readonly GonePod[] } {
   const isGone = (pod: Pod): boolean => endedPhases.includes(pod.status?.phase) || isLost(pod, now);
-  const gone = pods.filter((pod) => isGone(pod) && !hasEndedAsAsked(pod)).map((pod) => gonePod(pod, now));
+  const gone = pods.filter((pod) => isGone(pod) && !hasEndedOnRequest(pod)).map((pod) => gonePod(pod, now));
   return {
     pods: pods.filter((pod) => !isGone(pod)).map((pod) => podFacts(pod, now)),
     gone: gone.sort((a, b) => b.at - a.at),
@@ -27,7 +27,7 @@ export function partitionByLiveness(
 /**
  * Whether a pod terminated because it was deleted (by scaling, draining or a user). Evicted pods have a status reason.
  */
-function hasEndedAsAsked({ metadata, status }: Pod): boolean {
+function hasEndedOnRequest({ metadata, status }: Pod): boolean {
   return metadata.deletionTimestamp !== undefined && endedPhases.includes(status?.phase) && !status?.reason;
 }
 

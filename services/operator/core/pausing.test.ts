@@ -21,7 +21,7 @@ describe('a trial of a sweep', () => {
   const pausing = reconcile(someFacts({ job: aTrial(pauseAt(3)), says }));
 
   it('loses its pods at the pause point, and reports its score', () => {
-    assert.deepEqual([pausing.replicas.trainer, pausing.ask], [0, null]);
+    assert.deepEqual([pausing.replicas.trainer, pausing.request], [0, null]);
     assert.equal(pausing.status.state, 'Suspending');
     assert.deepEqual(pausing.status.paused, { at: pauseAt(3), epochs: 3, value: 0.9, loss: 0.4, isTrained: false });
     const { status, replicas } = reconcile(someFacts({ ...noPods, job: aTrial(pauseAt(3), pausing.status) }));
@@ -42,7 +42,7 @@ describe('a trial of a sweep', () => {
       const { status, replicas } = reconcile(someFacts({ ...noPods, job: aTrial(next, pausing.status) }));
       assert.deepEqual([status.paused, replicas.coordinator], [undefined, 1]);
       const resumed = reconcile(someFacts({ job: aTrial(next), says: { ...says, standing: null } }));
-      assert.deepEqual(resumed.ask, { kind: 'resume' });
+      assert.deepEqual(resumed.request, { kind: 'resume' });
     });
   }
 

@@ -15,6 +15,6 @@ export function pausedOf({ job, coordinator }: Pick<Facts, 'job' | 'coordinator'
 }
 
 /** Whether the job must have no pods because it is suspended or paused by its sweep. */
-export function isHeld(facts: Pick<Facts, 'job' | 'coordinator'>): boolean {
+export function isKeptPaused(facts: Pick<Facts, 'job' | 'coordinator'>): boolean {
   return facts.job.spec.suspend || pausedOf(facts) !== undefined;
 }

@@ -143,9 +143,9 @@ describe('a job that asks for more trainers', () => {
   ];
   for (const [what, situation, scale, pods, said] of cases) {
     it(what, () => {
-      const { ask, replicas, status } = decided(situation);
+      const { request, replicas, status } = decided(situation);
       const { reason, message } = status.conditions.find(({ type }) => type === 'Resizing') ?? {};
-      assert.deepEqual(ask, scale && { kind: 'scale', replicas: scale });
+      assert.deepEqual(request, scale && { kind: 'scale', replicas: scale });
       assert.deepEqual([replicas.trainer, status.state], [pods, 'Training']);
       assert.match(`${reason}: ${message}`, said);
     });
@@ -153,13 +153,15 @@ describe('a job that asks for more trainers', () => {
 
   it('is suspended to release quota that its minimum needs', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4, min: 3 } });
-    assert.deepEqual(decided({ replicas: 4, working: 4, more: [evicted], facts: { job } }).ask, { kind: 'suspend' });
+    assert.deepEqual(decided({ replicas: 4, working: 4, more: [evicted], facts: { job } }).request, {
+      kind: 'suspend',
+    });
   });
 
   it('trains on where its minimum is left after an eviction', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4, min: 2 } });
-    const { ask } = decided({ replicas: 4, working: 4, more: [evicted], facts: { job } });
-    assert.deepEqual(ask, { kind: 'scale', replicas: 2 });
+    const { request } = decided({ replicas: 4, working: 4, more: [evicted], facts: { job } });
+    assert.deepEqual(request, { kind: 'scale', replicas: 2 });
   });
 
   it('autoscales beyond its quota only if the quota can grow', () => {

@@ -4,7 +4,7 @@
 // flavor unless the flavors differ in a label. Such an unusable addition is deactivated.
 
 import { type AdditionFacts, type Facts, podsOf, type WorkloadFacts } from './facts.ts';
-import { isHeld } from './pausing.ts';
+import { isKeptPaused } from './pausing.ts';
 
 export type QuotaStep =
   /** Creates an addition for this many trainers. */
@@ -18,7 +18,7 @@ export type QuotaStep =
 export function quotaStep(facts: Facts, isOver: boolean, needed: number): QuotaStep | null {
   const { name, workload, additions = [] } = facts.queue ?? {};
   const inUse = Math.max(podsOf(facts, 'trainer').length, facts.deployments.get('trainer')?.replicas ?? 0);
-  if (name === null || workload?.state !== 'admitted' || isOver || isHeld(facts)) {
+  if (name === null || workload?.state !== 'admitted' || isOver || isKeptPaused(facts)) {
     // A readmitted job requests all its trainers in one Workload.
     const spare = additions.find(({ state }) => name === null || inUse === 0 || !mayHavePods(state));
     return spare ? { kind: 'withdraw', name: spare.name } : null;

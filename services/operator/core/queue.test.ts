@@ -45,25 +45,28 @@ describe('a job that waits in a queue', () => {
 
   it('has all its trainers once it has left the queue, whatever its Workload reports', () => {
     for (const workload of [{}, { ...admitted, trainers: 1 }]) {
-      const { status, ask } = decided(inQueue(workload, null));
-      assert.deepEqual([status.state, status.trainers.readyOfWanted, ask], ['Training', '2/2', null]);
+      const { status, request } = decided(inQueue(workload, null));
+      assert.deepEqual([status.state, status.trainers.readyOfWanted, request], ['Training', '2/2', null]);
     }
   });
 
   it('is suspended when it is evicted, and resumes from its checkpoint', () => {
     const evicted = inQueue({ state: 'evicted', problem: { reason: 'Preempted', message: 'for another' } });
     const first = decided(evicted);
-    assert.deepEqual([first.ask, first.replicas.trainer, first.status.state], [{ kind: 'suspend' }, 2, 'Suspending']);
+    assert.deepEqual(
+      [first.request, first.replicas.trainer, first.status.state],
+      [{ kind: 'suspend' }, 2, 'Suspending'],
+    );
     assert.equal(conditionText(first.status, 'Running'), 'False Preempted: for another');
     assert.equal(decided(evicted, { says: { state: 'Suspended', trainersReady: 0 } }).replicas.trainer, 0);
     const again = decided(inQueue(admitted), { says: { state: 'Suspended' }, replicas: { trainer: 0 } });
-    assert.deepEqual([again.ask, again.replicas.trainer], [{ kind: 'resume' }, 2]);
+    assert.deepEqual([again.request, again.replicas.trainer], [{ kind: 'resume' }, 2]);
   });
 
   it('has as many trainers as its quota covers, and explains how to get more if it cannot grow', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4 } });
-    const { replicas, ask, status } = decided(inQueue({ ...admitted, canGrow: false }), { job });
-    assert.deepEqual([replicas.trainer, ask], [2, null]);
+    const { replicas, request, status } = decided(inQueue({ ...admitted, canGrow: false }), { job });
+    assert.deepEqual([replicas.trainer, request], [2, null]);
     assert.match(conditionText(status, 'Resizing'), /^True WaitingForQuota: 2 of 2 .* 4 trainers, suspend/);
   });
 });

@@ -4,7 +4,7 @@
 import type { PodRole } from '@thaw/common/cluster/names.ts';
 import { type Facts, type Problem, podsOf } from './facts.ts';
 import type { Outcome } from './outcome.ts';
-import { isHeld } from './pausing.ts';
+import { isKeptPaused } from './pausing.ts';
 import { type QuotaStep, quotaStep, trainerQuota } from './queue-quota.ts';
 
 /**
@@ -24,7 +24,7 @@ function workloadStep(facts: Facts, outcome: Outcome | null): WorkloadStep | nul
   if (queue === null) return null;
   const { name, workload } = queue;
   const isEmpty = hasNoPods(facts);
-  if (workload === null) return name !== null && !outcome && !isHeld(facts) && isEmpty ? 'ask' : null;
+  if (workload === null) return name !== null && !outcome && !isKeptPaused(facts) && isEmpty ? 'ask' : null;
   if (name === null) return 'withdraw';
   const { state, isActive, matchesSpec, hasStarted } = workload;
   if (state === 'finished') return outcome || !isEmpty ? null : 'withdraw';
@@ -33,7 +33,7 @@ function workloadStep(facts: Facts, outcome: Outcome | null): WorkloadStep | nul
   if (!isEmpty) return null;
   if (outcome) return 'finish';
   if (state === 'evicted') return 'giveBack';
-  if (isHeld(facts)) return isActive ? 'withdraw' : null;
+  if (isKeptPaused(facts)) return isActive ? 'withdraw' : null;
   return state === 'waiting' && !matchesSpec ? 'renew' : null;
 }
 
@@ -51,7 +51,7 @@ function hasRequiredPods(facts: Facts): boolean {
 
 /** Whether the job is suspended, paused or not admitted by Kueue. */
 export function isStopped(facts: Facts): boolean {
-  return isHeld(facts) || notAdmitted(facts) !== null;
+  return isKeptPaused(facts) || notAdmitted(facts) !== null;
 }
 
 /** Why Kueue has not admitted the job. Null if the job is admitted or not managed by Kueue. */

@@ -116,8 +116,8 @@ describe('unschedulable trainers', () => {
   const asked = (trainers: readonly PodFacts[], says: object = {}, min = 1) => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, min } });
     const pods = [aPod('broker'), aPod('coordinator'), ...trainers];
-    const { ask, replicas } = reconcile(someFacts({ job, pods, says: { state: 'Gathering', ...says } }));
-    return [ask, replicas.trainer];
+    const { request, replicas } = reconcile(someFacts({ job, pods, says: { state: 'Gathering', ...says } }));
+    return [request, replicas.trainer];
   };
   const one = { kind: 'scale', replicas: 1 };
 
@@ -136,7 +136,7 @@ describe('unschedulable trainers', () => {
     const facts = someFacts({ pods: [aPod('broker'), aPod('coordinator'), placed], says: { state: 'Gathering' } });
     const refusal = { reason: 'QuotaExceeded', message: 'exceeded quota: small' };
     const deployments = new Map(facts.deployments).set('trainer', { replicas: 2, refusal });
-    assert.deepEqual(reconcile({ ...facts, deployments }).ask, one);
+    assert.deepEqual(reconcile({ ...facts, deployments }).request, one);
   });
 
   it('are waited for where the job starts with no fewer', () => {
@@ -151,8 +151,8 @@ describe('unschedulable trainers', () => {
 describe('scaling', () => {
   it('asks the coordinator and adds pods at once', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4 } });
-    const { ask, replicas, status } = reconcile(someFacts({ job }));
-    assert.deepEqual(ask, { kind: 'scale', replicas: 4 });
+    const { request, replicas, status } = reconcile(someFacts({ job }));
+    assert.deepEqual(request, { kind: 'scale', replicas: 4 });
     assert.equal(replicas.trainer, 4);
     assert.equal(condition(status, 'Resizing'), 'True TrainersStarting');
     assert.equal(status.trainers.readyOfWanted, '2/4');
@@ -176,8 +176,8 @@ describe('scaling', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 3 } });
     const pods = [aPod('coordinator'), aPod('trainer'), aPod('trainer', { isReady: false })];
     const says = { trainersAsked: 3, trainersMax: 1, trainersWanted: 1, trainersReady: 1 };
-    const { ask, replicas, status } = reconcile(someFacts({ job, replicas: { trainer: 3 }, says, pods }));
-    assert.deepEqual([ask, replicas.trainer, status.trainers.readyOfWanted], [null, 1, '1/1']);
+    const { request, replicas, status } = reconcile(someFacts({ job, replicas: { trainer: 3 }, says, pods }));
+    assert.deepEqual([request, replicas.trainer, status.trainers.readyOfWanted], [null, 1, '1/1']);
     assert.equal(condition(status, 'Resizing'), 'False AsWanted');
   });
 
@@ -199,8 +199,8 @@ describe('scaling', () => {
 
   it('changes nothing while the model is exported', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4 } });
-    const { ask, replicas } = reconcile(someFacts({ job, says: { state: 'Exporting' } }));
-    assert.deepEqual([ask, replicas], [null, { broker: 1, coordinator: 1, trainer: 2 }]);
+    const { request, replicas } = reconcile(someFacts({ job, says: { state: 'Exporting' } }));
+    assert.deepEqual([request, replicas], [null, { broker: 1, coordinator: 1, trainer: 2 }]);
   });
 
   it('never counts more trainers than there are pods', () => {
@@ -228,7 +228,7 @@ describe('suspending', () => {
   const job = aJob({ suspend: true });
   it('stores first, then takes trainers, coordinator and broker away in this order', () => {
     const first = reconcile(someFacts({ job }));
-    assert.deepEqual([first.ask, first.replicas.trainer], [{ kind: 'suspend' }, 2]);
+    assert.deepEqual([first.request, first.replicas.trainer], [{ kind: 'suspend' }, 2]);
     assert.equal(condition(first.status, 'Suspended'), 'False Suspending');
     const stored = { state: 'Suspended', trainersReady: 0, trainersWanted: 0 };
     const pods = (...roles: ('broker' | 'coordinator' | 'trainer')[]) => roles.map((role) => aPod(role));
@@ -267,8 +267,8 @@ describe('suspending', () => {
   });
 
   it('continues when it is resumed', () => {
-    const { ask, replicas } = reconcile(someFacts({ replicas: { trainer: 0 }, says: { state: 'Suspended' } }));
-    assert.deepEqual([ask, replicas.trainer], [{ kind: 'resume' }, 2]);
+    const { request, replicas } = reconcile(someFacts({ replicas: { trainer: 0 }, says: { state: 'Suspended' } }));
+    assert.deepEqual([request, replicas.trainer], [{ kind: 'resume' }, 2]);
   });
 });
 
@@ -318,7 +318,7 @@ describe('the end', () => {
   it('comes when its user cancels it, after the coordinator has stored what there is', () => {
     const job = aJob();
     const cancelled = { ...job, metadata: { ...job.metadata, annotations: { [annotations.cancelled]: 'enough' } } };
-    assert.deepEqual(reconcile(someFacts({ job: cancelled })).ask, { kind: 'cancel', reason: 'enough' });
+    assert.deepEqual(reconcile(someFacts({ job: cancelled })).request, { kind: 'cancel', reason: 'enough' });
     const { status } = reconcile(someFacts({ job: cancelled, says: { state: 'Cancelled', message: 'enough' } }));
     assert.deepEqual([condition(status, 'Failed'), status.state], ['True Cancelled', 'Cancelled']);
   });

@@ -23,7 +23,7 @@ export interface Decision {
   readonly needsWorkspace: boolean;
   readonly replicas: Readonly<Record<PodRole, number>>;
   /** The request to send to the coordinator. */
-  readonly ask: CoordinatorRequest | null;
+  readonly request: CoordinatorRequest | null;
   /** The next action on the job's Kueue Workloads. */
   readonly queueStep: QueueStep | null;
   /** The autoscaler's new value for `spec.trainers.replicas`, or null for no change. */
@@ -37,7 +37,7 @@ export interface Decision {
 
 export function reconcile(facts: Facts): Decision {
   const outcome = outcomeOf(facts);
-  const { replicas, ask } = wantedPods(facts, outcome);
+  const { replicas, request } = wantedPods(facts, outcome);
   const isDone = outcome !== null && facts.pods.length === 0 && Object.values(replicas).every((count) => count === 0);
   return {
     needsObjects: outcome === null && !isStopped(facts) && !waitsForEarlier(facts),
@@ -45,9 +45,9 @@ export function reconcile(facts: Facts): Decision {
     takesOver: facts.isForeign && outcome === null && (replicas.broker > 0 || !hasNoPods(facts)),
     needsWorkspace: outcome === null && needsWorkspace(facts),
     replicas,
-    ask,
+    request,
     queueStep: queueStep(facts, outcome),
-    rescale: outcome === null && ask === null ? advisedReplicas(facts) : null,
+    rescale: outcome === null && request === null ? advisedReplicas(facts) : null,
     status: statusOf(facts, outcome),
     isDone,
     isExpired: isDone && isTtlExpired(facts, outcome),

@@ -14,7 +14,7 @@ import { activeTime } from './active-time.ts';
 import { conditionsOf } from './conditions.ts';
 import { activeTrainers, type CoordinatorProgress, type Facts, isKnownToRun, podsOf } from './facts.ts';
 import type { Outcome } from './outcome.ts';
-import { isHeld, pausedOf } from './pausing.ts';
+import { isKeptPaused, pausedOf } from './pausing.ts';
 import { isStopped, trainersNeeded } from './queue.ts';
 
 export function statusOf(facts: Facts, outcome: Outcome | null): FineTuneJobStatus {
@@ -74,7 +74,7 @@ function stateOf(facts: Facts, outcome: Outcome | null): string {
   if (outcome?.type === 'Complete') return 'Complete';
   if (outcome) return outcome.reason === 'Cancelled' ? 'Cancelled' : 'Failed';
   if (isStopped(facts) && pods.length > 0) return 'Suspending';
-  if (isStopped(facts)) return job.spec.suspend ? 'Suspended' : isHeld(facts) ? 'Paused' : 'Queued';
+  if (isStopped(facts)) return job.spec.suspend ? 'Suspended' : isKeptPaused(facts) ? 'Paused' : 'Queued';
   if (facts.isForeign) return 'Pending';
   const { reported, isReachable } = coordinator;
   if (reported && isReachable) return reported.state;

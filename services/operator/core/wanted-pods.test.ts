@@ -16,7 +16,7 @@ for (const [what, job] of [
   it(`a job that is ${what} keeps its pods while its coordinator is unreachable, and nothing is asked`, () => {
     const facts = someFacts({ job });
     const wanted = wantedPods({ ...facts, coordinator: { ...facts.coordinator, isReachable: false } }, null);
-    assert.deepEqual(wanted, { replicas: { broker: 1, coordinator: 1, trainer: 2 }, ask: null });
+    assert.deepEqual(wanted, { replicas: { broker: 1, coordinator: 1, trainer: 2 }, request: null });
   });
 }
 
@@ -34,7 +34,7 @@ it('trainers that have no pod are waited for, unless a quota refuses them', () =
   const refusal = { reason: 'QuotaExceeded', message: '' };
   const refused = { ...facts, deployments: new Map(facts.deployments).set('trainer', { replicas: 5, refusal }) };
   assert.deepEqual(
-    [facts, refused].map((one) => wantedPods(one, null).ask),
+    [facts, refused].map((one) => wantedPods(one, null).request),
     [5, 3].map((replicas) => ({ kind: 'scale', replicas })),
   );
 });

@@ -16,7 +16,7 @@ export type CoordinatorRequest =
 export interface Wanted {
   readonly replicas: Readonly<Record<PodRole, number>>;
   /** The request to send to the coordinator before the Deployments are scaled. */
-  readonly ask: CoordinatorRequest | null;
+  readonly request: CoordinatorRequest | null;
 }
 
 /** Reasons for which a pod has no node. */
@@ -26,13 +26,13 @@ const unschedulableReasons: readonly string[] = ['Unschedulable', 'WaitingForQuo
 export const lingerSeconds = 20;
 
 export function wantedPods(facts: Facts, outcome: Outcome | null): Wanted {
-  if (outcome) return { replicas: afterEnd(facts), ask: null };
-  if (waitsForEarlier(facts)) return { replicas: currentReplicas(facts), ask: null };
+  if (outcome) return { replicas: afterEnd(facts), request: null };
+  if (waitsForEarlier(facts)) return { replicas: currentReplicas(facts), request: null };
   // The operator cannot reach this coordinator. Terminating trainers trigger a checkpoint themselves.
-  if (facts.isForeign && !hasNoPods(facts)) return { replicas: teardownReplicas(facts), ask: null };
+  if (facts.isForeign && !hasNoPods(facts)) return { replicas: teardownReplicas(facts), request: null };
   const reason = facts.job.metadata.annotations?.[annotations.cancelled];
   if (reason !== undefined && facts.coordinator.isReachable) {
-    return { replicas: currentReplicas(facts), ask: { kind: 'cancel', reason } };
+    return { replicas: currentReplicas(facts), request: { kind: 'cancel', reason } };
   }
   return isStopped(facts) ? suspending(facts) : running(facts);
 }
@@ -44,16 +44,16 @@ function running(facts: Facts): Wanted {
   const wanted = trainersNeeded(facts);
   const { reported, isReachable } = facts.coordinator;
   const pods = (trainer: number) => ({ broker: 1, coordinator: 1, trainer });
-  if (!reported || !isReachable) return { replicas: pods(now), ask: null };
-  if (reported.state === 'Suspended') return { replicas: pods(wanted), ask: { kind: 'resume' } };
-  if (reported.state === 'Exporting') return { replicas: pods(now), ask: null };
-  const ask: CoordinatorRequest | null = reported.trainersAsked === replicas ? null : { kind: 'scale', replicas };
+  if (!reported || !isReachable) return { replicas: pods(now), request: null };
+  if (reported.state === 'Suspended') return { replicas: pods(wanted), request: { kind: 'resume' } };
+  if (reported.state === 'Exporting') return { replicas: pods(now), request: null };
+  const request: CoordinatorRequest | null = reported.trainersAsked === replicas ? null : { kind: 'scale', replicas };
   // Kubernetes removes pods first that are not ready, which are the released ones.
   const areReleased =
-    ask === null &&
+    request === null &&
     reported.trainersReady <= wanted &&
     podsOf(facts, 'trainer').filter(({ isReady }) => isReady).length <= wanted;
-  return { replicas: pods(wanted >= now || areReleased ? wanted : now), ask };
+  return { replicas: pods(wanted >= now || areReleased ? wanted : now), request };
 }
 
 /**
@@ -78,9 +78,9 @@ function suspending(facts: Facts): Wanted {
   const hasRun = facts.job.status?.startTime !== undefined || (reported?.trainersReady ?? 0) > 0;
   const isStored = now.coordinator === 0 || !hasRun || reported?.state === 'Suspended';
   if (!isStored && !isOverdue(facts, 'Suspended', 'Suspending')) {
-    return { replicas: now, ask: isReachable ? { kind: 'suspend' } : null };
+    return { replicas: now, request: isReachable ? { kind: 'suspend' } : null };
   }
-  return { replicas: teardownReplicas(facts), ask: null };
+  return { replicas: teardownReplicas(facts), request: null };
 }
 
 /** Whether the job has to wait for pods of an earlier job of this name, which still write into its folder. */

@@ -30,7 +30,7 @@ function workloadFacts(job: FineTuneJob, workload: Workload): WorkloadFacts {
       spec.queueName === queueOf(job) &&
       (spec.priorityClassRef?.name ?? null) === priorityClassOf(job) &&
       trainersOf(workload) === job.spec.trainers.replicas,
-    canGrow: !isPlacedByCheck(workload),
+    canGrow: !isAssignedByCheck(workload),
   };
 }
 
@@ -56,12 +56,12 @@ function isElsewhere(addition: Workload, first: Workload | undefined): boolean {
   );
   return (
     Object.entries(addedFlavors).some(([resource, flavor]) => firstFlavors[resource] !== flavor) ||
-    isPlacedByCheck(addition)
+    isAssignedByCheck(addition)
   );
 }
 
 /** Whether an admission check adds fields to the trainer pods, which ties them to this Workload's capacity. */
-function isPlacedByCheck({ status }: Workload): boolean {
+function isAssignedByCheck({ status }: Workload): boolean {
   const updates = status?.admissionChecks?.flatMap(({ podSetUpdates = [] }) => podSetUpdates) ?? [];
   return updates.some((update) => isTrainerPodSet(update) && Object.keys(update).length > 1);
 }

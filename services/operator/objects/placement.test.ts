@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Deployment } from './kubernetes.ts';
-import { placedTemplate, type ResourceFlavor } from './placement.ts';
+import { assignedTemplate, type ResourceFlavor } from './placement.ts';
 import type { Workload } from './workload.ts';
 
 it("pods are scheduled on the nodes of their assigned flavor, and keep the job's own settings", () => {
@@ -33,8 +33,8 @@ it("pods are scheduled on the nodes of their assigned flavor, and keep the job's
   } as unknown as Workload;
   const flavor = { spec: { nodeLabels: { gpu: 'h100' }, tolerations: [spot] } } as unknown as ResourceFlavor;
   const before = { disk: 'ssd', gpu: 'a100', zone: 'one' };
-  const held = { spec: { template: { spec: { containers: [], nodeSelector: before } } } } as unknown as Deployment;
-  assert.deepEqual(placedTemplate(workload, { role: 'trainer', flavors: [flavor], held }), {
+  const current = { spec: { template: { spec: { containers: [], nodeSelector: before } } } } as unknown as Deployment;
+  assert.deepEqual(assignedTemplate(workload, { role: 'trainer', flavors: [flavor], current }), {
     metadata: { labels: {}, annotations },
     spec: { nodeSelector: { zone: null, disk: 'ssd', gpu: 'h100' }, tolerations: [own, spot] },
   });

@@ -19,11 +19,11 @@ export interface Placement {
   readonly role: PodRole;
   readonly flavors: readonly ResourceFlavor[];
   /** The role's existing Deployment. Placement from an earlier admission is removed. */
-  readonly held: Deployment | undefined;
+  readonly current: Deployment | undefined;
 }
 
 /** A strategic merge patch of the Deployment's template that places the role's pods. */
-export function placedTemplate(workload: Workload, { role, flavors, held }: Placement): object {
+export function assignedTemplate(workload: Workload, { role, flavors, current }: Placement): object {
   const { nodeSelector, tolerations = [] } =
     workload.spec.podSets.find(({ name }) => name === role)?.template.spec ?? {};
   const checks = workload.status?.admissionChecks ?? [];
@@ -34,7 +34,7 @@ export function placedTemplate(workload: Workload, { role, flavors, held }: Plac
   const merged = (part: 'labels' | 'annotations' | 'nodeSelector') =>
     Object.assign({}, ...updates.map((update) => update[part])) as Readonly<Record<string, string>>;
   const wanted = { ...nodeSelector, ...merged('nodeSelector') };
-  const staleKeys = Object.keys(held?.spec.template?.spec.nodeSelector ?? {}).filter((key) => !(key in wanted));
+  const staleKeys = Object.keys(current?.spec.template?.spec.nodeSelector ?? {}).filter((key) => !(key in wanted));
   return {
     metadata: { labels: merged('labels'), annotations: merged('annotations') },
     spec: {

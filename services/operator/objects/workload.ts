@@ -109,7 +109,7 @@ export interface Addition {
  * Builds a Workload for more trainers. It has the same priority as the job's first Workload, so it cannot preempt it.
  */
 export function additionTo(first: Workload, { name, trainers, nodeLabels }: Addition): Workload {
-  const { namespace, labels: held = {}, ownerReferences = [] } = first.metadata;
+  const { namespace, labels: current = {}, ownerReferences = [] } = first.metadata;
   const { queueName = '', priorityClassRef, priority } = first.spec;
   const podSets = trainerSets(first).map(({ name: role, template }) => {
     const spec = { ...template.spec, nodeSelector: { ...template.spec.nodeSelector, ...nodeLabels } };
@@ -118,7 +118,7 @@ export function additionTo(first: Workload, { name, trainers, nodeLabels }: Addi
   return {
     apiVersion: kueueVersion,
     kind: 'Workload',
-    metadata: { name, namespace, labels: held, ownerReferences },
+    metadata: { name, namespace, labels: current, ownerReferences },
     spec: {
       queueName,
       podSets,
@@ -179,9 +179,9 @@ function condition(type: string, isTrue: boolean, reason: string, message: strin
 function withConditions(workload: Workload, now: Date, updates: readonly ObjectCondition[]): Workload {
   const before = workload.status?.conditions ?? [];
   const dated = updates.map((one) => {
-    const held = before.find(({ type }) => type === one.type);
-    const isSame = held?.status === one.status && held.lastTransitionTime !== undefined;
-    return { ...one, lastTransitionTime: isSame ? held.lastTransitionTime : now.toISOString() };
+    const current = before.find(({ type }) => type === one.type);
+    const isSame = current?.status === one.status && current.lastTransitionTime !== undefined;
+    return { ...one, lastTransitionTime: isSame ? current.lastTransitionTime : now.toISOString() };
   });
   const others = before.filter(({ type }) => !updates.some((one) => one.type === type));
   return { ...workload, status: { ...workload.status, conditions: [...others, ...dated] } };

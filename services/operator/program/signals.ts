@@ -1,13 +1,13 @@
 // Operator shutdown. On a signal it releases its lease, so that the next operator can start immediately.
 
 import type { Logger } from '@thaw/common/system/logger.ts';
-import type { HeldLease } from '../adapters/lease.ts';
+import type { StoredLease } from '../adapters/lease.ts';
 
 export interface Shutdown {
   /** Aborts when the operator ends. */
   readonly signal: AbortSignal;
   /** Registers the lease to release on a signal. */
-  hold(lease: HeldLease): void;
+  hold(lease: StoredLease): void;
   /** Ends the process with status 1, because its lease could not be renewed. */
   endWithoutLease(): Promise<void>;
 }
@@ -21,7 +21,7 @@ export function handleShutdown(
   log: Pick<Logger, 'info'>,
 ): Shutdown {
   const ending = new AbortController();
-  let lease: HeldLease | null = null;
+  let lease: StoredLease | null = null;
   const end = async (reason: string, status: number): Promise<void> => {
     log.info({ reason }, 'the operator is shutting down');
     ending.abort();
@@ -31,8 +31,8 @@ export function handleShutdown(
   for (const name of ['SIGTERM', 'SIGINT'] as const) currentProcess.once(name, () => void end(name, 0));
   return {
     signal: ending.signal,
-    hold(held) {
-      lease = held;
+    hold(running) {
+      lease = running;
     },
     endWithoutLease: () => end('the lease was lost', 1),
   };

@@ -44,7 +44,7 @@ export async function applyDecision(facts: Facts, decision: Decision, dependenci
   if (decision.needsObjects && existing.size < 3) await makeObjects(api, job, { settings: await settings(), key });
   if (decision.needsWorkspace) await makeWorkspace(api, job, await settings());
   if (decision.queueStep) await workloads.carryOut(job, decision.queueStep);
-  if (decision.ask) await links.ask(job, decision.ask);
+  if (decision.request) await links.send(job, decision.request);
   if (decision.rescale !== null) {
     // Update the scale subresource, as an HPA does, so that the new count is visible in the spec.
     const scale = `${pathOf(jobKind, job.metadata.namespace, job.metadata.name)}/scale`;
@@ -72,8 +72,8 @@ async function templateOf(
   const roleDeployment = deployments.objects.get(`${job.metadata.namespace}/${roleName(job.metadata, role)}`);
   const resized = role === 'trainer' && needs && roleDeployment ? resizedTemplate(roleDeployment, job, needs) : null;
   const overrides = role === 'coordinator' ? overridesTemplate(job, roleDeployment) : null;
-  const placed = await workloads.template(job, role, roleDeployment);
-  return [placed, resized, overrides].reduce<unknown>(
+  const template = await workloads.template(job, role, roleDeployment);
+  return [template, resized, overrides].reduce<unknown>(
     (all, one) => (all && one ? overlaid(all, one) : (all ?? one)),
     null,
   );

@@ -69,9 +69,9 @@ it('a waiting or disconnected coordinator is unreachable, keeps its last status 
 
 it('a request is sent once for each state of the coordinator, and again after a refusal', async (context) => {
   const { job, coordinator, links, heard } = await aLink(context);
-  const askedTwice = async (what: Parameters<typeof links.ask>[1]): Promise<string[]> => {
-    await links.ask(job, what);
-    await links.ask(job, what);
+  const askedTwice = async (what: Parameters<typeof links.send>[1]): Promise<string[]> => {
+    await links.send(job, what);
+    await links.send(job, what);
     return coordinator.asked.splice(0);
   };
   await heard({ state: 'Training' });

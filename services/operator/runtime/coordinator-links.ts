@@ -11,7 +11,7 @@ export interface CoordinatorLinks {
   /** Returns the coordinator's status. `isWanted` is whether a coordinator pod exists or is about to. */
   facts(job: FineTuneJob, isWanted: boolean): Promise<CoordinatorFacts>;
   /** Sends a request to the coordinator. Repeats are suppressed until its reported state changes. */
-  ask(job: FineTuneJob, request: CoordinatorRequest): Promise<void>;
+  send(job: FineTuneJob, request: CoordinatorRequest): Promise<void>;
   /** Whether the connection is too new for a missing response to mean anything. */
   isConnecting(key: string): boolean;
   /** Closes a job's connection. Every `key` in this file is a job's `namespace/name`. */
@@ -24,7 +24,7 @@ interface OpenLink {
   readonly link: CoordinatorLink;
   readonly openedAt: number;
   /** The last request, and the state in which it was sent. */
-  asked: string;
+  sent: string;
 }
 
 export interface LinksOptions {
@@ -52,7 +52,7 @@ export function coordinatorLinks({ access, log, changed }: LinksOptions): Coordi
       ...(await access(job)),
       changed: () => changed(key),
     });
-    const connection: OpenLink = { uid: job.metadata.uid, link, openedAt: performance.now(), asked: '' };
+    const connection: OpenLink = { uid: job.metadata.uid, link, openedAt: performance.now(), sent: '' };
     links.set(key, connection);
     return connection;
   };
@@ -64,14 +64,14 @@ export function coordinatorLinks({ access, log, changed }: LinksOptions): Coordi
       if (!isWanted) return noCoordinator;
       return (links.get(key) ?? (await open(job))).link.facts();
     },
-    async ask(job, request) {
+    async send(job, request) {
       const connection = links.get(keyOf(job));
       if (!connection) return;
-      const asked = JSON.stringify([request, connection.link.facts().reported?.state]);
-      if (connection.asked === asked) return;
-      connection.asked = asked;
-      await connection.link.ask(request).catch((error: unknown) => {
-        connection.asked = '';
+      const sent = JSON.stringify([request, connection.link.facts().reported?.state]);
+      if (connection.sent === sent) return;
+      connection.sent = sent;
+      await connection.link.send(request).catch((error: unknown) => {
+        connection.sent = '';
         log.warn({ job: keyOf(job), what: request, err: error }, 'the coordinator rejected a request');
       });
     },

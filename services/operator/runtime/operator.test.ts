@@ -20,7 +20,7 @@ import { scriptedCoordinator, servedIn, someKey } from '../testing/scripted-coor
 import { aJob } from '../testing/some-facts.ts';
 import { makeObjects } from './job-objects.ts';
 import { type OperatorOptions, runOperator } from './operator.ts';
-import type { HeldJob } from './sweeps.ts';
+import type { JobObject } from './sweeps.ts';
 
 const settings = settingsOf({ image: 'thaw', trainerImage: 'thaw-trainer' }, 'thaw-system');
 const training = { state: 'Training', trainersReady: 2, trainersWanted: 2 };
@@ -36,7 +36,7 @@ async function aCluster(context: TestContext, spec: Partial<JobSpec> = {}) {
     await settled();
     ending.abort();
   });
-  const job = api.put(servedIn(await temporaryFolder(context), aJob(spec)) as HeldJob);
+  const job = api.put(servedIn(await temporaryFolder(context), aJob(spec)) as JobObject);
   context.mock.timers.enable({ apis: ['setInterval'] });
   const began = Date.now();
   let passed = 0;

@@ -27,7 +27,7 @@ import { ownJobs } from './own-jobs.ts';
 import { refusedJobs } from './refused-jobs.ts';
 import { repeatJob } from './repeats.ts';
 import { type Refusal, statusWriter } from './status-writer.ts';
-import { type HeldJob, type HeldSweep, runSweeps } from './sweeps.ts';
+import { type JobObject, runSweeps, type SweepObject } from './sweeps.ts';
 import { takeovers } from './takeovers.ts';
 import { workQueue } from './work-queue.ts';
 import { kueueWorkloads } from './workloads.ts';
@@ -75,7 +75,7 @@ export function runOperator(options: OperatorOptions): Operator {
     const job = metadata.labels?.[labels.job];
     if (job) queue.add(`${metadata.namespace}/${job}`);
   };
-  const jobs = watched<HeldJob>(
+  const jobs = watched<JobObject>(
     jobKind,
     (job) => {
       queue.add(keyOf(job));
@@ -91,7 +91,7 @@ export function runOperator(options: OperatorOptions): Operator {
   const ready = Promise.all([jobs.filled, deployments.filled, pods.filled, filled]).then(() => undefined);
   const watch = () => watched<Workload>('Workload', enqueueOwningJob);
   const workloads = kueueWorkloads({ api, settings, onlyNamespace, clock, watch });
-  const watchSweeps = (changed: (sweep: HeldSweep) => void) => watched<HeldSweep>(sweepKind, changed, false);
+  const watchSweeps = (changed: (sweep: SweepObject) => void) => watched<SweepObject>(sweepKind, changed, false);
   const sweeps = runSweeps({ api, clock, log, jobs, ready, isOwn, watch: watchSweeps });
   const links = coordinatorLinks({
     access: (job) => operatorAccess(job, options.key, new Date(clock.wall())),
@@ -172,7 +172,7 @@ export function runOperator(options: OperatorOptions): Operator {
     if (isRefused && thrown.status === 409) {
       // On a conflict, read the current version directly instead of waiting for the watch.
       const { namespace, name } = job.metadata;
-      return api.get<HeldJob>(pathOf(jobKind, namespace, name)).then(jobs.put, () => undefined);
+      return api.get<JobObject>(pathOf(jobKind, namespace, name)).then(jobs.put, () => undefined);
     }
     refusals.refused(job);
     log.warn({ job: keyOf(job as KubernetesObject & FineTuneJob), err: thrown }, 'could not reconcile a job');

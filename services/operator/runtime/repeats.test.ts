@@ -7,15 +7,15 @@ import { repeatedRun } from '../objects/repeated-run.ts';
 import { ApiServer } from '../testing/api-server.ts';
 import { aJob, someFacts, startedAt } from '../testing/some-facts.ts';
 import { repeatJob } from './repeats.ts';
-import type { HeldJob } from './sweeps.ts';
+import type { JobObject } from './sweeps.ts';
 
 const job = aJob({ repeat: { schedule: '0 2 * * *', timeZone: 'UTC', serve: 'ifBetter', keep: 2 } });
 
 /** A cluster with these jobs, whose watch reports nothing. */
-function aCluster(...held: readonly HeldJob[]) {
+function aCluster(...held: readonly JobObject[]) {
   const api = new ApiServer();
   const objects = new Map(held.map((one) => [keyOf(one), api.put(one)]));
-  const jobs = { objects, put: (one: HeldJob) => void objects.set(keyOf(one), one) };
+  const jobs = { objects, put: (one: JobObject) => void objects.set(keyOf(one), one) };
   const names = () => api.all('FineTuneJob').map(({ metadata }) => metadata.name);
   return {
     api,
@@ -24,10 +24,10 @@ function aCluster(...held: readonly HeldJob[]) {
   };
 }
 
-function anEndedRun(name: string, owner = job): HeldJob {
+function anEndedRun(name: string, owner = job): JobObject {
   const run = repeatedRun(owner, name);
   const { status } = reconcile(someFacts({ says: { state: 'Succeeded' } }));
-  return { ...job, metadata: { ...job.metadata, ...run.metadata, uid: name }, status } as HeldJob;
+  return { ...job, metadata: { ...job.metadata, ...run.metadata, uid: name }, status } as JobObject;
 }
 
 it('a run is started once and changed once, however late the watch is', async () => {

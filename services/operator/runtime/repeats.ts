@@ -7,11 +7,11 @@ import type { Mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import { reconcileRepeat } from '../core/repeats/reconcile-repeat.ts';
 import { repeatedRun } from '../objects/repeated-run.ts';
-import type { HeldJob } from './sweeps.ts';
+import type { JobObject } from './sweeps.ts';
 
 export interface RepeatOptions {
   readonly api: KubernetesApi;
-  readonly jobs: Pick<Mirror<HeldJob>, 'objects' | 'put'>;
+  readonly jobs: Pick<Mirror<JobObject>, 'objects' | 'put'>;
   /** Unix time in milliseconds. */
   readonly now: number;
 }
@@ -27,9 +27,9 @@ export async function repeatJob(job: FineTuneJob, { api, jobs, now }: RepeatOpti
   if (begin !== null) {
     await api.create(repeatedRun(job, begin));
     // Cache the run without waiting for the watch, or the next reconciliation would start another one.
-    jobs.put(await api.get<HeldJob>(runPath(begin)));
+    jobs.put(await api.get<JobObject>(runPath(begin)));
   }
-  if (change) jobs.put(await api.patch<HeldJob>(runPath(change.run), change.body));
+  if (change) jobs.put(await api.patch<JobObject>(runPath(change.run), change.body));
   for (const { metadata } of remove) await api.remove(runPath(metadata.name), metadata);
   return status;
 }

@@ -18,9 +18,11 @@ import { overlaid } from '../objects/overlay.ts';
 import { ApiServer, settled } from '../testing/api-server.ts';
 import { aJob, startedAt } from '../testing/some-facts.ts';
 import { sweepReader } from './read-sweep.ts';
-import { type HeldJob, type HeldSweep, runSweeps } from './sweeps.ts';
+import { type JobObject, runSweeps, type SweepObject } from './sweeps.ts';
 
-const example = parse(await readFile(path.join(repositoryRoot, 'examples', 'digits-sweep.yaml'), 'utf8')) as HeldSweep;
+const example = parse(
+  await readFile(path.join(repositoryRoot, 'examples', 'digits-sweep.yaml'), 'utf8'),
+) as SweepObject;
 const metadata = { ...example.metadata, namespace: 'team', uid: 'sweep-1', generation: 1, labels: {} };
 
 function aMirror<T extends KubernetesObject>(...held: readonly T[]): Mirror<T> {
@@ -30,15 +32,15 @@ function aMirror<T extends KubernetesObject>(...held: readonly T[]): Mirror<T> {
 
 /** `refuses` is the server's error for a new job, or null to accept it. */
 function aServer(refuses: string | null = null) {
-  const sweeps = aMirror<HeldSweep>({ ...example, metadata });
-  const jobs = aMirror<HeldJob>();
+  const sweeps = aMirror<SweepObject>({ ...example, metadata });
+  const jobs = aMirror<JobObject>();
   const calls: string[] = [];
   let isSettled = (): void => undefined;
   const settled = new Promise<void>((resolve) => {
     isSettled = resolve;
   });
   const api = {
-    async replace(_path: string, sweep: HeldSweep) {
+    async replace(_path: string, sweep: SweepObject) {
       calls.push(`status with ${sweep.status?.trials.length} trials`);
       return JSON.parse(JSON.stringify(sweep));
     },
@@ -47,7 +49,7 @@ function aServer(refuses: string | null = null) {
       calls.push(`create ${object.metadata.name}`);
       isSettled();
       if (refuses !== null) throw new ApiRefusal(403, 'Forbidden', refuses);
-      jobs.put(object as HeldJob);
+      jobs.put(object as JobObject);
       return true;
     },
   } as unknown as KubernetesApi;
@@ -84,20 +86,20 @@ it('a quota on jobs is the reason that the sweep gives', async () => {
 /** The loop for one sweep, on an API server with watches. The test controls the time. */
 function aCluster(context: TestContext, changes: object = {}, isOwn = true) {
   const api = new ApiServer();
-  const sweep = api.put(overlaid({ ...example, metadata }, changes) as HeldSweep);
+  const sweep = api.put(overlaid({ ...example, metadata }, changes) as SweepObject);
   const ending = new AbortController();
   context.after(() => ending.abort());
   const log = createLogger({ name: 'test', level: 'silent' });
   const watch = <T extends KubernetesObject>(kind: string, changed: (object: T) => void) =>
     mirror({ api, path: pathOf(kind, null), changed, log, signal: ending.signal });
   const time = { passed: 0 };
-  const jobs = watch<HeldJob>('FineTuneJob', (job) => loop.jobChanged(job));
+  const jobs = watch<JobObject>('FineTuneJob', (job) => loop.jobChanged(job));
   const loop = runSweeps({
     ...{ api, log, jobs, ready: jobs.filled, isOwn: () => isOwn },
     clock: { monotonic: () => time.passed, wall: () => startedAt + time.passed },
     watch: (changed) => watch('FineTuneSweep', changed),
   });
-  return { api, sweep, time, loop, status: () => api.all<HeldSweep>('FineTuneSweep')[0]?.status };
+  return { api, sweep, time, loop, status: () => api.all<SweepObject>('FineTuneSweep')[0]?.status };
 }
 
 it("a sweep that is being deleted, or is another operator's, is left alone", async (context) => {
@@ -129,7 +131,7 @@ it('an event reports that a sweep runs, and none that its trial waits', async (c
   await settled();
   assert.deepEqual(told(), []);
   const running = { type: 'Running', status: 'True', reason: 'Training', message: '' };
-  api.change(api.all('FineTuneJob')[0] as HeldJob, { status: { state: 'Training', conditions: [running] } });
+  api.change(api.all('FineTuneJob')[0] as JobObject, { status: { state: 'Training', conditions: [running] } });
   await settled();
   assert.deepEqual(told(), ['Training']);
   assert.equal(status()?.startTime, new Date(startedAt).toISOString());
@@ -153,7 +155,7 @@ it('a sweep whose job is a path reports it, and has no trials', async (context) 
 
 it('a job of another namespace takes no name from a trial, and a sweep that is gone is left alone', async (context) => {
   const { api, sweep, status } = aCluster(context);
-  api.put({ ...aJob(), metadata: { ...aJob().metadata, name: 'digits-sweep-1', namespace: 'elsewhere' } } as HeldJob);
+  api.put({ ...aJob(), metadata: { ...aJob().metadata, name: 'digits-sweep-1', namespace: 'elsewhere' } } as JobObject);
   await api.until(status);
   await settled();
   assert.deepEqual(
@@ -186,7 +188,7 @@ for (const [code, reason, told] of [
 it('a sweep is read once for each version of it', async () => {
   const reader = sweepReader();
   const version = (generation: number) =>
-    overlaid(example, { metadata: { ...metadata, generation }, spec: { job: 'a.yaml' } }) as HeldSweep;
+    overlaid(example, { metadata: { ...metadata, generation }, spec: { job: 'a.yaml' } }) as SweepObject;
   const [first, again, next] = await Promise.all([1, 1, 2].map((generation) => reader.read(version(generation))));
   reader.forget(metadata.uid);
   assert.deepEqual([again === first, next === first, (await reader.read(version(2))) === next], [true, false, false]);
@@ -194,7 +196,7 @@ it('a sweep is read once for each version of it', async () => {
 
 it('halving is refused on a cluster where a stage counts steps, and an error has no line of a file', async () => {
   const said = async (spec: object) =>
-    Object(await sweepReader().read(overlaid(example, { metadata, spec }) as HeldSweep)).message;
+    Object(await sweepReader().read(overlaid(example, { metadata, spec }) as SweepObject)).message;
   const stages = [
     { name: 'head', trainable: ['head/**'], epochs: 1 },
     { name: 'blocks', trainable: ['head/**', 'last(1)'], epochs: null, steps: 5 },

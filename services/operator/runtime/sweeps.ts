@@ -25,27 +25,27 @@ import { refusedJobs } from './refused-jobs.ts';
 import { workQueue } from './work-queue.ts';
 
 /** A sweep as the watch cache stores it. */
-export type HeldSweep = FineTuneSweep & KubernetesObject;
+export type SweepObject = FineTuneSweep & KubernetesObject;
 /** A job as the watch cache stores it. */
-export type HeldJob = FineTuneJob & KubernetesObject;
+export type JobObject = FineTuneJob & KubernetesObject;
 
 export interface SweepsOptions {
   readonly api: KubernetesApi;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly jobs: Mirror<HeldJob>;
+  readonly jobs: Mirror<JobObject>;
   /** Resolves once jobs and other operators have been read. */
   readonly ready: Promise<void>;
   /** Whether this operator manages the sweep. */
-  readonly isOwn: (sweep: HeldSweep) => boolean;
+  readonly isOwn: (sweep: SweepObject) => boolean;
   /** Watches the sweeps of the operator's namespaces. */
-  readonly watch: (changed: (sweep: HeldSweep) => void) => Mirror<HeldSweep>;
+  readonly watch: (changed: (sweep: SweepObject) => void) => Mirror<SweepObject>;
 }
 
 export interface Sweeps {
   readonly objects: ReadonlyMap<string, FineTuneSweep>;
   /** Enqueues the job's sweep, if the job is a trial. */
-  jobChanged(job: HeldJob): void;
+  jobChanged(job: JobObject): void;
   resync(): void;
 }
 
@@ -76,7 +76,7 @@ export function runSweeps({ api, clock, log, jobs, ready, isOwn, watch }: Sweeps
     }
   };
 
-  const factsOf = async (sweep: HeldSweep): Promise<SweepFacts> => {
+  const factsOf = async (sweep: SweepObject): Promise<SweepFacts> => {
     const { namespace, uid } = sweep.metadata;
     const inNamespace = [...jobs.objects.values()].filter((job) => job.metadata.namespace === namespace);
     return {
@@ -88,11 +88,11 @@ export function runSweeps({ api, clock, log, jobs, ready, isOwn, watch }: Sweeps
     };
   };
 
-  const write = async (sweep: HeldSweep, status: FineTuneSweepStatus): Promise<void> => {
+  const write = async (sweep: SweepObject, status: FineTuneSweepStatus): Promise<void> => {
     if (isDeepStrictEqual(sweep.status, status)) return;
     const { namespace, name } = sweep.metadata;
     const path = `${pathOf(sweepKind, namespace, name)}/status`;
-    sweeps.put(await api.replace<HeldSweep>(path, { ...sweep, status }));
+    sweeps.put(await api.replace<SweepObject>(path, { ...sweep, status }));
     // A waiting trial is reported by the Events of its own job.
     const reported = status.conditions.filter(({ type, status: is }) => type !== 'Running' || is === 'True');
     for (const event of eventsOf(sweep, { conditions: reported }, new Date(clock.wall()))) {
@@ -104,18 +104,18 @@ export function runSweeps({ api, clock, log, jobs, ready, isOwn, watch }: Sweeps
   const applyChange = async ({ sweep, read }: SweepFacts, change: TrialChange): Promise<void> => {
     const { namespace } = sweep.metadata;
     if (change.kind === 'patch') {
-      jobs.put(await api.patch<HeldJob>(pathOf(jobKind, namespace, change.name), change.body));
+      jobs.put(await api.patch<JobObject>(pathOf(jobKind, namespace, change.name), change.body));
     } else if ('parsed' in read) {
       await api.create(trialJob(sweep, { ...change, parsed: read.parsed }));
     }
   };
 
-  const failed = async (sweep: HeldSweep, thrown: unknown): Promise<void> => {
+  const failed = async (sweep: SweepObject, thrown: unknown): Promise<void> => {
     const { namespace, name } = sweep.metadata;
     if (thrown instanceof ApiRefusal && thrown.status === 404) return;
     if (thrown instanceof ApiRefusal && thrown.status === 409) {
       // On a conflict, read the current version for the next reconciliation.
-      return api.get<HeldSweep>(pathOf(sweepKind, namespace, name)).then(sweeps.put, () => undefined);
+      return api.get<SweepObject>(pathOf(sweepKind, namespace, name)).then(sweeps.put, () => undefined);
     }
     if (thrown instanceof ApiRefusal) {
       const { reason, message } = thrown;

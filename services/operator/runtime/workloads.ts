@@ -12,7 +12,7 @@ import type { QueueStep, WorkloadStep } from '../core/queue.ts';
 import type { QuotaStep } from '../core/queue-quota.ts';
 import { queueFacts } from '../core/workload-facts.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
-import { flavorsOf, placedTemplate, type ResourceFlavor } from '../objects/placement.ts';
+import { assignedTemplate, flavorsOf, type ResourceFlavor } from '../objects/placement.ts';
 import type { Settings } from '../objects/settings.ts';
 import {
   additionTo,
@@ -30,7 +30,7 @@ export interface Workloads {
   facts(job: FineTuneJob): Promise<QueueFacts | null>;
   carryOut(job: FineTuneJob, step: QueueStep): Promise<void>;
   /** The placement patch for the pod template of `held`, the role's Deployment. Null without a Kueue admission. */
-  template(job: FineTuneJob, role: PodRole, held: Deployment | undefined): Promise<object | null>;
+  template(job: FineTuneJob, role: PodRole, current: Deployment | undefined): Promise<object | null>;
 }
 
 export interface WorkloadsOptions {
@@ -78,10 +78,10 @@ export function kueueWorkloads({ api, settings, onlyNamespace, clock, watch }: W
       const context = { api, mirror, job, now: new Date(clock.wall()) };
       return typeof step === 'string' ? changeWorkload(context, step, make) : changeQuota(context, step);
     },
-    async template(job, role, held) {
+    async template(job, role, current) {
       const workload = mirror && workloadFor(mirror, job);
       if (!workload?.status?.admission || queueOf(job) === null) return null;
-      return placedTemplate(workload, { role, flavors: await readFlavors(api, workload, role), held });
+      return assignedTemplate(workload, { role, flavors: await readFlavors(api, workload, role), current });
     },
   };
 }

@@ -219,13 +219,13 @@ test('epochs are counted from one, on the background of their stages', () => {
     ],
     mark: { x: 2, label: 'epoch 2: its weights were tested and exported' },
   });
-  const { figures, legend } = epochCharts(run);
-  const bests = figures
+  const { charts, legend } = epochCharts(run);
+  const bests = charts
     .slice(0, 1)
     .flatMap(titlesOf)
     .filter((title) => title.includes('best'));
   assert.deepEqual(bests, ['epoch 2, validation: 2 (best of its stage)']);
-  assert.deepEqual(figures.map(aboutOf), [
+  assert.deepEqual(charts.map(aboutOf), [
     'Loss: training: from 1 in epoch 1 to 1 in epoch 3. validation: from 2 in epoch 1 to 2 in epoch 3.',
     'Accuracy: training: from 25 % in epoch 1 to 25 % in epoch 3. validation: from 50 % in epoch 1 to 50 % in epoch 3.',
     'Learning rate at each epoch&#39;s end: learning rate: from 0.1 in epoch 1 to 0.1 in epoch 3.',
@@ -238,7 +238,7 @@ test('epochs are counted from one, on the background of their stages', () => {
 test('the second chart shows the main metric of the newest validation, and training where that has it', () => {
   const between = (...given: object[]) =>
     epochCharts({ epochs: given.map((one, epoch) => anEpoch(epoch, 0, one)), stages: [], chosenEpoch: null })
-      .figures.slice(1, -1)
+      .charts.slice(1, -1)
       .map(aboutOf);
   const bare = { validation: { loss: 2 } };
   assert.deepEqual(between(bare), []);

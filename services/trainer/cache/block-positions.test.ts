@@ -68,6 +68,6 @@ test('the blocks of a large pass are nine tenths full', () => {
 
 test('duplicates share a position, and modification times change none', () => {
   assert.equal(new Set(first(50).map(positionsOf({ ids, contents: ids.map(() => 'same') }))).size, 1);
-  const modifiedAt = (time: string) => first(50).map(positionsOf({ ids, looks: ids.map(() => time) }));
+  const modifiedAt = (time: string) => first(50).map(positionsOf({ ids, stamps: ids.map(() => time) }));
   assert.deepEqual(modifiedAt('1'), modifiedAt('2'));
 });

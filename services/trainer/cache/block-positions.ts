@@ -26,7 +26,7 @@ export function hasFixedPositions({ device }: Pick<EngineClass, 'device'>): bool
  * cache key contains a modification time, the id replaces it: copying a dataset must not change the result.
  */
 export function samplePositions(samples: SampleKeyInputs, blockSize: number): (ref: SampleRef) => number {
-  const keyOf = sampleKeys(samples, ({ ids, contents, looks }, row) => (contents && !looks ? contents : ids).at(row));
+  const keyOf = sampleKeys(samples, ({ ids, contents, stamps }, row) => (contents && !stamps ? contents : ids).at(row));
   return (ref) => positionOfKey(keyOf(ref) as string, blockSize);
 }
 

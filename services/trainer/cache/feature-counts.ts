@@ -28,7 +28,7 @@ export interface FeatureCounts {
   /** Disk entries with a checksum mismatch. */
   corrupt: number;
   /** Samples computed only to verify rows on disk, and the resulting decisions. */
-  proved: number;
+  verified: number;
   choices: readonly FeatureChoice[];
   /** Costs of each level since the process started; takeCounts() does not reset them. */
   readonly costs: CostsByLevel;
@@ -43,7 +43,7 @@ const none = {
   decoded: 0,
   inputHits: 0,
   corrupt: 0,
-  proved: 0,
+  verified: 0,
   choices: [],
 };
 

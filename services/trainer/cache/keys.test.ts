@@ -163,20 +163,20 @@ test('a test-time view has its own key, which is the same in every split', () =>
 });
 
 test('a window has the same key as a sample with the same content and time range', () => {
-  const train = set(['a', 'a'], { stretches: [0, 8000, 2000, 4000] });
+  const train = set(['a', 'a'], { timeRanges: [0, 8000, 2000, 4000] });
   const ofStretches = { sets: { train } } as unknown as typeof manifest;
   const keyOf = sampleKeys({ manifest: ofStretches, data: { augment: [] }, seed: 1 });
-  const window = { number: 1, stretch: { start: 2, end: 4 } };
+  const window = { number: 1, timeRange: { start: 2, end: 4 } };
   assert.notEqual(keyOf(ref(0)), keyOf(ref(1)));
   assert.equal(keyOf(ref(0, { window })), keyOf(ref(1)));
 });
 
 test('rows in memory are keyed by split, sample, view, window, and temporal and spatial crop', () => {
-  const stretch = { start: 0 };
+  const timeRange = { start: 0 };
   const others = [0, 1].flatMap((number) => [
     ref(number + 1),
     ref(0, { view: number + 1 }),
-    ref(0, { window: { number, stretch } }),
+    ref(0, { window: { number, timeRange } }),
     ref(0, { framing: { moment: number } }),
     ref(0, { framing: { crop: number } }),
   ]);

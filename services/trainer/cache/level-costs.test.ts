@@ -100,6 +100,6 @@ test('verifying a level on disk measures its compute time and reports the decisi
     /^features at a are (read from disk|computed): reading takes [\d.]+ ms per sample, computing/,
   );
   assert.match(said[2] ?? '', /^features at a .*not bitwise identical/);
-  assert.equal(takeCounts(counts).proved, 4);
-  assert.deepEqual([counts.proved, counts.choices], [0, []]);
+  assert.equal(takeCounts(counts).verified, 4);
+  assert.deepEqual([counts.verified, counts.choices], [0, []]);
 });

@@ -22,7 +22,7 @@ export interface SampleWindow {
   /** Number of the window in its file, from 0. */
   readonly number: number;
   /** The window's time range in its file. */
-  readonly stretch: TimeRange;
+  readonly timeRange: TimeRange;
 }
 
 /** Returns a key that is equal for refs with the same sample, split, view, window and framing. */

@@ -25,7 +25,7 @@ export function sampleKeys({ manifest, data: { augment }, seed }: SampleKeyInput
     const content = identify(columns, ref.index);
     if (content === undefined) return null;
     const isAugmented = ref.set === 'train' && augment.length > 0;
-    const timeRange = ref.window?.stretch ?? timeRangeOf(columns, ref.index);
+    const timeRange = ref.window?.timeRange ?? timeRangeOf(columns, ref.index);
     // `framing` is the temporal offset and crop position of a test-time view. The property name is part of the key.
     const { framing } = ref;
     const name = isAugmented || timeRange || framing ? refKey(ref) : content;

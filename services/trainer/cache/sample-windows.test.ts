@@ -13,7 +13,7 @@ const train: SampleColumns = {
   paths: ['a.mp4', 'a.mp4', 'b.mp4'],
   labels: [0, 0, 0],
   byteLengths: [],
-  stretches: [0, 8000, 4000, 12000, 0, 3100],
+  timeRanges: [0, 8000, 4000, 12000, 0, 3100],
 };
 const windows = windowsIn({ sets: { train, validation: none, test: none } }, { seconds: 2, count: 4, settings: {} });
 const sample = (index: number): SampleRef => ({ set: 'train', index, view: 0 });
@@ -21,7 +21,7 @@ const sample = (index: number): SampleRef => ({ set: 'train', index, view: 0 });
 test('parts of a video share their windows, which have the times of the file', () => {
   const [first, second, short] = [0, 1, 2].map((index) => windows.of(sample(index)));
   assert.deepEqual(first?.slice(2).map(refKey), second?.slice(0, 2).map(refKey));
-  assert.deepEqual(second?.at(-1)?.window, { number: 5, stretch: { start: 10, end: 12 } });
+  assert.deepEqual(second?.at(-1)?.window, { number: 5, timeRange: { start: 10, end: 12 } });
   // The last window counts, because half of it is there.
   assert.equal(short?.length, 2);
 });
@@ -64,7 +64,7 @@ test('the windows of samples are shared and prepared, with those of the samples 
 const numbersOf = (refs: readonly SampleRef[]): string => refs.map(({ window }) => window?.number).join('');
 
 function windowsOfParts(...parts: readonly { start: number; end?: number }[]) {
-  const columns = { ...none, paths: parts.map(() => 'a.mp4'), stretches: parts.flatMap(timeRangeMilliseconds) };
+  const columns = { ...none, paths: parts.map(() => 'a.mp4'), timeRanges: parts.flatMap(timeRangeMilliseconds) };
   const manifest = { sets: { train: columns, validation: none, test: none }, digest: '' };
   return { manifest, found: windowsIn(manifest, { seconds: 2, count: 4, settings: {} }) };
 }

@@ -28,8 +28,8 @@ export function windowsIn(manifest: Pick<DataManifest, 'sets'>, { seconds, count
   const windowsFrom = ({ set, view }: SampleRef, row: number, { first, length }: ReturnType<typeof spanOf>) =>
     Array.from({ length }, (_, i): SampleRef => {
       const number = first + i;
-      const stretch = { start: number * seconds, end: (number + 1) * seconds };
-      return { set, index: row, view, window: { number, stretch } };
+      const timeRange = { start: number * seconds, end: (number + 1) * seconds };
+      return { set, index: row, view, window: { number, timeRange } };
     });
   return {
     count,

@@ -108,9 +108,9 @@ function linkOver(worker: Worker, inbox: Inbox, shared: Shared): CommsLink {
   const post = (message: ToComms, transfer: (ArrayBuffer | MessagePort)[] = []) =>
     worker.postMessage(message, transfer);
   const request = <Name extends keyof CommsRequests>(name: Name): CommsRequests[Name] => {
-    const ask = (...args: unknown[]) =>
+    const call = (...args: unknown[]) =>
       inbox.request((id) => post({ kind: 'request', id, name, given: args }, transferListOf(args)));
-    return ask as CommsRequests[Name];
+    return call as CommsRequests[Name];
   };
   return {
     board: shared.board,
@@ -126,7 +126,7 @@ function linkOver(worker: Worker, inbox: Inbox, shared: Shared): CommsLink {
     interruptible: (work) => inbox.interruptible(work),
     send: (message) => post({ kind: 'send', message }),
     observe: (observation) => post({ kind: 'observe', observation }),
-    askToLeave: request('askToLeave'),
+    requestLeave: request('requestLeave'),
     fetch: request('fetch'),
     fetchFile: request('fetchFile'),
     fetchSamples: request('fetchSamples'),

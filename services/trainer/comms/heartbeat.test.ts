@@ -7,13 +7,13 @@ import { newBoardBuffer, progressBoard } from './progress-board.ts';
 test("a heartbeat contains the board's metrics, with accuracy only if available", () => {
   const activitySeconds = activitySecondsOf(() => 2.5);
   const board = { ...progressBoard(newBoardBuffer()), phaseSeconds: () => 1.5, activitySeconds: () => activitySeconds };
-  const figures = {
+  const metrics = {
     ...{ generation: 2, step: 3, ticks: 4, learningRate: 5, gradientNorm: 6, samplesPerSecond: 7, stepSeconds: 8 },
     ...{ done: 9, total: 10, waitedSeconds: 11, ownSeconds: 12, exchangeSeconds: 13, gradientBytes: 14 },
   };
   board.enter('exchange');
-  board.set({ ...figures, loss: 0.5, accuracy: 0 });
-  const told = { ...figures, phase: 'exchange', phaseSeconds: 1.5, waitingFor: 'trainer-1', activitySeconds };
+  board.set({ ...metrics, loss: 0.5, accuracy: 0 });
+  const told = { ...metrics, phase: 'exchange', phaseSeconds: 1.5, waitingFor: 'trainer-1', activitySeconds };
   assert.deepEqual(heartbeat(board, 'trainer-1'), { ...told, metrics: { loss: 0.5, accuracy: 0 } });
   board.set({ accuracy: Number.NaN });
   assert.deepEqual(heartbeat(board, 'trainer-1'), { ...told, metrics: { loss: 0.5 } });

@@ -54,7 +54,7 @@ export interface CommsRequests {
    * Asks the coordinator to release this trainer; a finish directive follows. Returns false if the coordinator is not
    * connected or this trainer is not ready yet.
    */
-  askToLeave(reason: string): Promise<boolean>;
+  requestLeave(reason: string): Promise<boolean>;
   /** Fetches a blob from the coordinator. */
   fetch(digest: string): Promise<Uint8Array>;
   /** Returns the path of a blob in this machine's cache, downloading it if missing, preferably from other trainers. */

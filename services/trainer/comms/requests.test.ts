@@ -32,7 +32,7 @@ function answered(requests: CommsRequests, name: keyof CommsRequests, ...given: 
 
 test('the request to leave goes to the coordinator', async () => {
   const { requests, events } = requestsWith({});
-  assert.deepEqual(await answered(requests, 'askToLeave', 'SIGTERM'), [{ kind: 'answered', id: 4, value: true }, []]);
+  assert.deepEqual(await answered(requests, 'requestLeave', 'SIGTERM'), [{ kind: 'answered', id: 4, value: true }, []]);
   assert.deepEqual(events, [['send', { leaving: { reason: 'SIGTERM' } }]]);
 });
 

@@ -58,7 +58,7 @@ export function commsRequests(dependencies: RequestDependencies): CommsRequests 
   }
 
   return {
-    async askToLeave(reason) {
+    async requestLeave(reason) {
       session.send({ leaving: { reason } });
       return session.takesPart();
     },

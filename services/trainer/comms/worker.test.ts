@@ -115,17 +115,17 @@ async function metricsCount({ link }: Welcomed): Promise<void> {
 
 async function heartbeatsTell({ link, hear }: Welcomed): Promise<void> {
   const ofSteps = { generation: 2, learningRate: 3, gradientNorm: 4, samplesPerSecond: 5, stepSeconds: 6 };
-  const figures = { ...ofSteps, ownSeconds: 7, exchangeSeconds: 8, gradientBytes: 9 };
+  const metrics = { ...ofSteps, ownSeconds: 7, exchangeSeconds: 8, gradientBytes: 9 };
   link.board.enter('features', 40);
   link.board.tick(30);
   link.board.waited(0.25);
-  link.board.set({ ...figures, loss: 0.5, accuracy: 0.75, step: 10 });
+  link.board.set({ ...metrics, loss: 0.5, accuracy: 0.75, step: 10 });
   // A heartbeat may have read its first metrics before they were written.
   const { phaseSeconds, activitySeconds, ...told } = await hear(({ heartbeat: beat }) =>
     beat?.metrics.accuracy === 0.75 && beat.generation === 2 && beat.step === 10 ? beat : null,
   );
   assert.deepEqual(told, {
-    ...{ ...figures, step: 10, metrics: { loss: 0.5, accuracy: 0.75 }, waitingFor: '' },
+    ...{ ...metrics, step: 10, metrics: { loss: 0.5, accuracy: 0.75 }, waitingFor: '' },
     ...{ phase: 'features', ticks: 1, done: 30, total: 40, waitedSeconds: 0.25 },
   });
   assert.ok(phaseSeconds > 0);
@@ -133,9 +133,9 @@ async function heartbeatsTell({ link, hear }: Welcomed): Promise<void> {
 }
 
 async function leavingIsHeard({ link, hear }: Welcomed): Promise<void> {
-  assert.equal(await link.askToLeave('SIGTERM'), false);
+  assert.equal(await link.requestLeave('SIGTERM'), false);
   link.send({ ready: { probeDigest: 'probe' } });
-  assert.equal(await link.askToLeave('SIGINT'), true);
+  assert.equal(await link.requestLeave('SIGINT'), true);
   assert.equal((await hear(({ leaving }) => leaving)).reason, 'SIGTERM');
 }
 

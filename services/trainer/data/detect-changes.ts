@@ -18,8 +18,8 @@ export function detectChanges(samples: SampleReader, { manifest, root }: SampleR
   const digestsBySplit = new Map<string, Buffer>();
   /** Throws if a sample has changed. `fingerprint` returns bytes that identify its content, derived the same way each time. */
   const requireSame = (location: SamplePosition, fingerprint: () => Uint8Array): void => {
-    const { looks, ids } = columnsOf(manifest, location.set);
-    if (!looks) return;
+    const { stamps, ids } = columnsOf(manifest, location.set);
+    if (!stamps) return;
     const splitDigests = digestsBySplit.get(location.set) ?? Buffer.alloc(ids.length * contentBytes);
     digestsBySplit.set(location.set, splitDigests);
     const start = location.index * contentBytes;
@@ -37,7 +37,7 @@ export function detectChanges(samples: SampleReader, { manifest, root }: SampleR
     },
     async fileOf(location) {
       const file = await samples.fileOf(location);
-      if (file === null || !columnsOf(manifest, location.set).looks) return file;
+      if (file === null || !columnsOf(manifest, location.set).stamps) return file;
       const stamp = await sampleStamp(sampleFile(manifest, root, location));
       requireSame(location, () => Buffer.from(stamp));
       return file;

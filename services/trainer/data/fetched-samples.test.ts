@@ -11,15 +11,15 @@ const count = 40;
 const textOf = (set: SetName, row: number): string => `${set[0]}${row}`.padEnd(sampleBytes);
 
 /** A coordinator that holds its responses until the test releases them. */
-function aCoordinator(changes: Partial<FetchLimits> = {}, answer = textOf, stretches = 1) {
+function aCoordinator(changes: Partial<FetchLimits> = {}, answer = textOf, timeRanges = 1) {
   const limits = { windowBytes: 100, aheadBytes: 100, callsMax: 2, callBytes: 40, callRows: 3, ...changes };
   const rows = Array.from({ length: count }, (_, row) => row);
   const columns = (set: SetName) => ({
     ids: rows.map(String),
-    paths: rows.map((row) => `${set}/${Math.floor(row / stretches)}.png`),
+    paths: rows.map((row) => `${set}/${Math.floor(row / timeRanges)}.png`),
     labels: rows.map(() => 0),
     byteLengths: rows.map(() => sampleBytes),
-    ...(stretches === 1 && { contents: rows.map((row) => contentOf(Buffer.from(textOf(set, row)))) }),
+    ...(timeRanges === 1 && { contents: rows.map((row) => contentOf(Buffer.from(textOf(set, row)))) }),
   });
   const sets = { train: columns('train'), validation: columns('validation'), test: columns('test') };
   const asked: string[] = [];

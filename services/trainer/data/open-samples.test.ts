@@ -21,7 +21,7 @@ function columnsOf(set: string, isRead: boolean): SampleColumns {
     paths: names.map((name) => `${set}/${name}`),
     labels: names.map(() => 0),
     byteLengths: texts.map(({ length }) => length),
-    ...(isRead ? { contents: texts.map(contentOf) } : { looks: texts.map(() => '5'.repeat(contentDigits)) }),
+    ...(isRead ? { contents: texts.map(contentOf) } : { stamps: texts.map(() => '5'.repeat(contentDigits)) }),
   };
 }
 

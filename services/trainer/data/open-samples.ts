@@ -106,8 +106,8 @@ async function remoteSplits({ manifest, dataRoot }: Pick<JobContext, 'manifest' 
   return remote;
 }
 
-function hasContentIds({ contents, looks }: SampleColumns): boolean {
-  return contents !== undefined || looks !== undefined;
+function hasContentIds({ contents, stamps }: SampleColumns): boolean {
+  return contents !== undefined || stamps !== undefined;
 }
 
 /** The size in bytes of each sample file, by content ID. */

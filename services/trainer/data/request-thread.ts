@@ -4,12 +4,12 @@
 import type { Worker } from 'node:worker_threads';
 
 /** Rejects if the thread fails, and so does every later call. */
-export type AskThread<Request, Reply> = (request: Request, transfer?: ArrayBuffer[]) => Promise<Reply>;
+export type ThreadRequest<Request, Reply> = (request: Request, transfer?: ArrayBuffer[]) => Promise<Reply>;
 
 /** A request or a reply as it is posted. Messages without an `id` are left to other listeners. */
 export type Numbered<Message> = Message & { readonly id: number };
 
-export function requestThread<Request, Reply>(start: () => Worker): AskThread<Request, Reply> {
+export function requestThread<Request, Reply>(start: () => Worker): ThreadRequest<Request, Reply> {
   const waiting = new Map<number, { resolve(reply: Reply): void; reject(reason: Error): void }>();
   let thread: Worker | undefined;
   let lastId = 0;

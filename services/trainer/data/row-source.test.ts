@@ -174,7 +174,7 @@ function aSourceOfStarts(columns: Partial<SampleColumns>) {
       read: async () => new Uint8Array(),
       fileOf: async () => null,
     },
-    reader: { key: '', rowBytes: 1, read: async ({ stretch }) => Uint8Array.of(stretch?.start ?? 0) },
+    reader: { key: '', rowBytes: 1, read: async ({ timeRange }) => Uint8Array.of(timeRange?.start ?? 0) },
     ...{ root: 'data', seed: 1, blockSize: 2, onBad() {} },
   });
   return { loadBlock, expected };
@@ -187,9 +187,9 @@ test('a file of 2 GiB is a bad sample, and is not fetched ahead as the others ar
 });
 
 test('windows and whole samples are each read at their own time range', async () => {
-  const { loadBlock } = aSourceOfStarts({ stretches: [0, 1000, 3000, 9000, 0, 1000] });
+  const { loadBlock } = aSourceOfStarts({ timeRanges: [0, 1000, 3000, 9000, 0, 1000] });
   const whole = { set: 'train', index: 1, view: 0 } as const;
-  const { input } = await loadBlock([whole, { ...whole, window: { number: 2, stretch: { start: 4, end: 6 } } }]);
+  const { input } = await loadBlock([whole, { ...whole, window: { number: 2, timeRange: { start: 4, end: 6 } } }]);
   assert.deepEqual([...input], [3, 4]);
 });
 
@@ -213,6 +213,6 @@ test('a reader that opens files gets one of any size, its seconds, the framing, 
   });
   const framing = { crop: 2 };
   await loadBlock([{ set: 'train', index: 0, view: 3, framing }]);
-  const sample = { bytes: '/data/a.mp4', stretch: undefined, fileSeconds: 90, framing };
+  const sample = { bytes: '/data/a.mp4', timeRange: undefined, fileSeconds: 90, framing };
   assert.deepEqual(given, [sample, viewStream(5, 3, 'id').uniform()]);
 });

@@ -104,14 +104,11 @@ async function loadSample(
   } as const;
   const columns = columnsOf(manifest, set);
   const id = columns.ids.at(index) as string;
-  const timeRange = ref.window?.stretch ?? timeRangeOf(columns, index);
+  const timeRange = ref.window?.timeRange ?? timeRangeOf(columns, index);
   const { secondsOf } = reader;
   const fileSeconds = secondsOf && (await lengths?.of(fileIdentityOf(columns, index), () => secondsOf(bytes)));
   return withRetries(retryOptions, () =>
-    reader.read(
-      { bytes, stretch: timeRange, fileSeconds, framing },
-      set === 'train' ? viewStream(seed, view, id) : null,
-    ),
+    reader.read({ bytes, timeRange, fileSeconds, framing }, set === 'train' ? viewStream(seed, view, id) : null),
   );
 }
 

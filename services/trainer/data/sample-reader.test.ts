@@ -10,7 +10,7 @@ const place = { set: 'train', index: 0 } as const;
 const none = { ids: [], paths: [], labels: [], byteLengths: [] };
 
 /** `identity` identifies the file by its content, or by its file stamp if it was not hashed. */
-function aSet(identity: { contents: string[] } | { looks: string[] }) {
+function aSet(identity: { contents: string[] } | { stamps: string[] }) {
   const train = { ids: ['a'], paths: ['a.mp4'], labels: [0], byteLengths: [5], ...identity };
   return { sets: { train, validation: none, test: none } };
 }
@@ -46,7 +46,7 @@ test("returns a sample's byte range in a larger file, and verifies only that ran
 test('notices that a file which nobody has read before the run changes during it', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a.mp4': 'hello' });
-  const set = { manifest: aSet({ looks: ['0'] }), root };
+  const set = { manifest: aSet({ stamps: ['0'] }), root };
   const samples = detectChanges(localSamples(set), set);
   assert.equal(await samples.fileOf(place), path.join(root, 'a.mp4'));
   await writeFiles(root, { 'a.mp4': 'other' });

@@ -55,13 +55,13 @@ export function threadedRowSource({ manifest, onBad, ...options }: ThreadedRowSo
 
 /** The thread starts with the first request, so a job whose features are all cached never starts it. */
 export function loaderThread(options: () => LoaderOptions, onBad: RowSourceOptions['onBad']): Loader {
-  const ask = requestThread<LoadRequest, LoadReply>(() =>
+  const load = requestThread<LoadRequest, LoadReply>(() =>
     startThread(programFile('loading'), { workerData: options() }).on('message', (message: FromLoader) => {
       if ('bad' in message) onBad(message.bad);
     }),
   );
   return async (request) => {
-    const reply = await ask(request, request.content && [request.content.buffer]);
+    const reply = await load(request, request.content && [request.content.buffer]);
     if ('code' in reply) throw new ThawError(errorCodeOf(reply.code), reply.message);
     return reply;
   };

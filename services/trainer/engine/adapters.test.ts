@@ -33,10 +33,10 @@ function answersOf(graph: Graph, weights: Weights, toInput = imageInput(smallPre
     ...{ trainable: ['head/output/bias'], seed: 1, blockSize, microBatch: blockSize },
     ...{ task: 'imageClassification', loss: plainCrossEntropy },
   });
-  const answers = program.answers(program.features(Buffer.concat(samplesOf(graph).map(randomPixels)))).slice();
+  const outputs = program.outputs(program.features(Buffer.concat(samplesOf(graph).map(randomPixels)))).slice();
   program.dispose();
   model.dispose();
-  return answers;
+  return outputs;
 }
 
 /** A clip has one image per frame. */

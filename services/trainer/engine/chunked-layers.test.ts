@@ -16,14 +16,14 @@ import { tensorflowBackend } from './tensorflow/load-tensorflow.ts';
 
 const skip = await skipWithoutTensorflow();
 after(() => skip || tensorflowOn('host'));
-const [samples, positions, askedMax, vocabulary] = [5, 12, 7, 50];
+const [samples, positions, lossPositionsMax, vocabulary] = [5, 12, 7, 50];
 const facts: DecoderFacts = {
-  ...{ family: llama, blocks: 2, heads: 2, width: 8, inner: 16, tokens: vocabulary, places: positions, epsilon: 1e-5 },
+  ...{ family: llama, blocks: 2, heads: 2, width: 8, inner: 16, tokens: vocabulary, positions, epsilon: 1e-5 },
   ...{ keyHeads: 1, headWidth: 4, hasBiasedMlp: false, hasHeadNorms: false, isTied: true },
   ...{ labels: [], dropout: {}, biases: 'none', rotary: { base: 100 } },
 };
 const labels = Array.from({ length: samples }, (_, text): Mask => {
-  const classes = new Uint8Array(positions).fill(1, positions - askedMax + text);
+  const classes = new Uint8Array(positions).fill(1, positions - lossPositionsMax + text);
   return { kind: 'mask', width: positions, height: 1, classes };
 });
 
@@ -53,7 +53,7 @@ for (const task of ['languageModeling', 'chat'] as const) {
     const computed = (trainable: readonly string[], chunks: number) => {
       const chunked = new Set<number>();
       const program = createStageProgram({
-        ...{ graph, trainable, seed: 1, blockSize: samples, microBatch: samples, askedMax, task },
+        ...{ graph, trainable, seed: 1, blockSize: samples, microBatch: samples, lossPositionsMax, task },
         ...{ loss: { kind: 'nextToken' }, toInput: textModality.toInput({ tokens: positions }) },
         value: (name) => weights.get(name) as tf.Tensor,
         compile: compileGraphs(backend, {}, ({ rows, columns }) => {
@@ -64,10 +64,10 @@ for (const task of ['languageModeling', 'chat'] as const) {
       const features = program.features(Buffer.from(tokens.buffer));
       const batch = { features, labels, weights: new Float32Array(samples).fill(1), epoch: 0, sampleIds: [] };
       const { gradient } = program.gradients(batch, new Float32Array(2 ** 16));
-      const { answers, losses } = program.evaluate(features, labels);
+      const { outputs, losses } = program.evaluate(features, labels);
       program.dispose();
       assert.deepEqual(chunked, new Set([vocabulary, facts.heads * positions ** 2]));
-      return [features, answers, losses, gradient];
+      return [features, outputs, losses, gradient];
     };
     for (const trainable of [['backbone/norm/scale'], [...weights.keys()]]) {
       const whole = computed(trainable, 1);

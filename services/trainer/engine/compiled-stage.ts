@@ -122,13 +122,13 @@ export function targetsFrom(
 
 /** Feeds the token positions at which the objective needs logits; undefined if it needs all of them. */
 export function feedLossPositions<Argument extends { readonly labels: LabelColumn }>(
-  { learning: { lossPositions }, options: { graph, askedMax } }: Program,
+  { learning: { lossPositions }, options: { graph, lossPositionsMax } }: Program,
   samples: number,
   feed: Feed<Argument>,
 ): LossPositions | undefined {
   if (!lossPositions) return undefined;
   const [sequenceLength = 1] = inputShapeOf(graph);
-  const positionsMax = askedMax ?? sequenceLength;
+  const positionsMax = lossPositionsMax ?? sequenceLength;
   const at = feed(({ labels }) => {
     const numbers = new Int32Array(samples * positionsMax);
     for (const [row, label] of [...labels].entries())
@@ -153,14 +153,14 @@ export function feedLossPositions<Argument extends { readonly labels: LabelColum
  */
 export function headAtPositions(
   { output }: Program,
-  asked: LossPositions | undefined,
+  lossPositions: LossPositions | undefined,
   runHead = runUnchanged,
 ): RunOptions['around'] {
   return (layer, inputs, run) => {
     if (layer.path !== output.inputs[0]) return run(inputs);
-    if (!asked) return runHead(inputs, run);
+    if (!lossPositions) return runHead(inputs, run);
     const gatherLossPositions = (x: tf.Tensor): tf.Tensor =>
-      tf.reshape(tf.gather(asRows(x), asked.at), [...asked.count.shape, x.shape.at(-1) as number]);
+      tf.reshape(tf.gather(asRows(x), lossPositions.at), [...lossPositions.count.shape, x.shape.at(-1) as number]);
     return runHead(inputs.map(gatherLossPositions), run);
   };
 }

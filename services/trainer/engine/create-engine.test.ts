@@ -81,7 +81,7 @@ function computed(model: EngineModel): number[] {
   const stage = model.stageProgram({ trainable, ...sizes, task: 'imageClassification', loss: plainCrossEntropy });
   const pass = model.prefixProgram({ from: null, targets: [partitionFor(model.graph, trainable)], blockSize: 1 });
   const features = stage.features(Uint8Array.of(3));
-  const found = [features, ...pass.run(Uint8Array.of(3)), stage.answers(features)].flatMap((values) => [...values]);
+  const found = [features, ...pass.run(Uint8Array.of(3)), stage.outputs(features)].flatMap((values) => [...values]);
   for (const program of [stage, pass]) program.dispose();
   return found;
 }

@@ -20,11 +20,11 @@ import { randomWeights } from '../testing/small-model.ts';
 import { createEngine } from './create-engine.ts';
 import type { Engine } from './engine.ts';
 
-const [places, width, heads, tokens] = [6, 8, 2, 20];
-const sizes = { blocks: 2, heads, width, inner: 12, tokens, places, epsilon: 1e-5, labels: [] };
+const [positions, width, heads, tokens] = [6, 8, 2, 20];
+const sizes = { blocks: 2, heads, width, inner: 12, tokens, positions, epsilon: 1e-5, labels: [] };
 const rates = { embedded: 0.1, attention: 0.2, attended: 0.3, mixed: 0.4 };
 const graphOf = (family: TextFamily): Graph =>
-  textGraph({ family, ...sizes, dropout: rates }, { sequenceLength: places, isPooled: false });
+  textGraph({ family, ...sizes, dropout: rates }, { sequenceLength: positions, isPooled: false });
 
 let engine: Engine;
 // The engine that is opened last computes for the whole process, which other test files may share.
@@ -42,7 +42,7 @@ function run(graph: Graph, factor: (path: string) => number) {
       graph.layers.map(({ path }) => path),
       [],
     ),
-    new Map([[graph.input, tf.tensor2d([1, 2, 3, 4, 5, 6], [1, places])]]),
+    new Map([[graph.input, tf.tensor2d([1, 2, 3, 4, 5, 6], [1, positions])]]),
     {
       value: (name) => tf.tensor(weights.get(name)?.data ?? [], [...(weights.get(name)?.shape ?? [])]),
       mask: ({ path, dropout }, shape) => {
@@ -55,8 +55,8 @@ function run(graph: Graph, factor: (path: string) => number) {
 }
 
 test('each family drops where transformers does', () => {
-  const vectors = `[1,${places},${width}]`;
-  const shares = `[1,${heads},${places},${places}]`;
+  const vectors = `[1,${positions},${width}]`;
+  const shares = `[1,${heads},${positions},${positions}]`;
   const blocks = (...of: string[]): string[] => [0, 1].flatMap((block) => of.map((one) => `block_${block}_${one}`));
   const { attended: _none, ...distilled } = rates;
   for (const [family, own, expected] of [
@@ -89,9 +89,9 @@ test("a text's dropout depends only on that text, and the frozen prefix has none
   const microBatch = 2;
   const plain = withTargets(graphOf(gpt2), 'languageModeling');
   const rows = (...firsts: number[]): Uint8Array =>
-    new Uint8Array(Int32Array.from({ length: microBatch * places }, (_, i) => (firsts[Math.floor(i / places)] as number) + (i % places)).buffer); // biome-ignore format: one row after the other
+    new Uint8Array(Int32Array.from({ length: microBatch * positions }, (_, i) => (firsts[Math.floor(i / positions)] as number) + (i % positions)).buffer); // biome-ignore format: one row after the other
   const gradientOf = (graph: Graph, { own, epoch = 0, seed = 1 }: { own: 0 | 1; epoch?: number; seed?: number }) => {
-    const model = engine.loadModel(graph, randomWeights(graph), textModality.toInput({ tokens: places }));
+    const model = engine.loadModel(graph, randomWeights(graph), textModality.toInput({ tokens: positions }));
     const program = model.stageProgram({
       trainable: ['backbone/block_1_mlp1/kernel', 'backbone/block_1_mlp2/kernel'],
       ...{ seed, blockSize: microBatch, microBatch, task: 'languageModeling', loss: plainCrossEntropy },

@@ -14,7 +14,7 @@ import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { randomWeights } from '../testing/small-model.ts';
 import { createEngine } from './create-engine.ts';
 
-const [places, tokens] = [8, 40];
+const [positions, tokens] = [8, 40];
 const facts: DecoderFacts = {
   ...{
     family: llama,
@@ -23,7 +23,7 @@ const facts: DecoderFacts = {
     width: 8,
     inner: 16,
     tokens,
-    places,
+    positions,
     epsilon: 1e-5,
     labels: [],
     dropout: {},
@@ -32,27 +32,27 @@ const facts: DecoderFacts = {
   ...{ biases: 'none', rotary: { base: 100 } },
 };
 const labels: Mask[] = [[3, 4], [6]].map((learned) => {
-  const classes = Uint8Array.from({ length: places }, (_, place) => Number(learned.includes(place)));
-  return { kind: 'mask', width: places, height: 1, classes };
+  const classes = Uint8Array.from({ length: positions }, (_, place) => Number(learned.includes(place)));
+  return { kind: 'mask', width: positions, height: 1, classes };
 });
 
 test('an adapter on the LM head learns, and each text gets one metric value', async () => {
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
-  const plain = withTargets(textGraph(facts, { sequenceLength: places, isPooled: false }), 'chat');
+  const plain = withTargets(textGraph(facts, { sequenceLength: positions, isPooled: false }), 'chat');
   const layers = ['backbone/vocabulary'];
   const graph = withAdapters(plain, adaptersFor(plain, { rank: 2, alpha: 2, layers }));
   const trainable = selectTrainable(graph, [allAdapters]).tensors.map(({ name }) => name);
-  const model = engine.loadModel(graph, randomWeights(graph), textModality.toInput({ tokens: places }));
+  const model = engine.loadModel(graph, randomWeights(graph), textModality.toInput({ tokens: positions }));
   const program = model.stageProgram({
-    ...{ trainable, seed: 1, blockSize: 2, microBatch: 2, askedMax: 2 },
+    ...{ trainable, seed: 1, blockSize: 2, microBatch: 2, lossPositionsMax: 2 },
     ...{ task: 'chat', loss: { kind: 'nextToken' } },
   });
-  const rows = Int32Array.from({ length: 2 * places }, (_, i) => (7 * i) % tokens);
+  const rows = Int32Array.from({ length: 2 * positions }, (_, i) => (7 * i) % tokens);
   const features = program.features(Buffer.from(rows.buffer));
   const weights = Float32Array.of(1, 1);
   const { gradient } = program.gradients({ features, labels, weights, sampleIds: ['a', 'b'], epoch: 0 });
   assert.ok(Math.max(...gradient.map(Math.abs)) > 1e-3);
-  assert.equal(program.evaluate(features, labels).answers.length, 2);
+  assert.equal(program.evaluate(features, labels).outputs.length, 2);
   program.dispose();
   model.dispose();
 });

@@ -22,13 +22,13 @@ import { weightDigests } from '../cache/prefix-key.ts';
 import { sourceWeightsIn } from '../train/stage/source-weights.ts';
 import { createEngine } from './create-engine.ts';
 
-const places = 16;
+const sequenceLength = 16;
 const config = {
   ...{ model_type: 'llama', num_hidden_layers: 2, num_attention_heads: 2, hidden_size: 64, intermediate_size: 4112 },
-  ...{ vocab_size: 4112, max_position_embeddings: places, tie_word_embeddings: true },
+  ...{ vocab_size: 4112, max_position_embeddings: sequenceLength, tie_word_embeddings: true },
 };
 const facts = transformerFacts(config, 'config.json') as TextFacts;
-const graph = withTargets(textGraph(facts, { sequenceLength: places, isPooled: false }), 'languageModeling');
+const graph = withTargets(textGraph(facts, { sequenceLength, isPooled: false }), 'languageModeling');
 // The backward pass goes through the frozen second block and the LM head.
 const select = ['backbone/block_0_mlp2'];
 const job = { stages: [{ select }] } as unknown as ResolvedJob;
@@ -36,13 +36,15 @@ const skip = await skipWithoutTensorflow();
 
 async function computedWith(weights: Weights): Promise<readonly Float32Array[]> {
   const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
-  const model = engine.loadModel(graph, weights, textModality.toInput({ tokens: places }));
+  const model = engine.loadModel(graph, weights, textModality.toInput({ tokens: sequenceLength }));
   const trainable = selectTrainable(graph, select).tensors.map(({ name }) => name);
   const sizes = { seed: 1, blockSize: 2, microBatch: 2 };
   const program = model.stageProgram({ trainable, ...sizes, task: 'languageModeling', loss: { kind: 'nextToken' } });
-  const features = program.features(Buffer.from(Int32Array.from({ length: 2 * places }, (_, i) => 97 * i).buffer));
+  const features = program.features(
+    Buffer.from(Int32Array.from({ length: 2 * sequenceLength }, (_, i) => 97 * i).buffer),
+  );
   const batch = { features, labels: [0, 0], weights: Float32Array.of(1, 1), sampleIds: ['a', 'b'], epoch: 0 };
-  const generator = model.generator({ places });
+  const generator = model.generator({ sequenceLength });
   const found = [features, program.gradients(batch).gradient, generator.read([5, 300])];
   for (const one of [generator, program, model]) one.dispose();
   return found;

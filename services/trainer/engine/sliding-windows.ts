@@ -22,7 +22,7 @@ export function predictWindows(program: StageProgram, { features, blockSize, cou
       const windows = features.slice((first + part) * stride, (first + part) * stride + count);
       for (const [i, window] of windows.entries()) rows.set(window, (part * count + i) * floats);
     }
-    const outputs = program.answers(rows);
+    const outputs = program.outputs(rows);
     const outputsPerWindow = outputs.length / blockSize / count;
     if (joined.length === 0) joined = new Float32Array(features.length * outputsPerWindow);
     for (let part = 0; part < partsInBlock; part++) {

@@ -121,13 +121,13 @@ function compileGradients(
     const targets = targetsFrom(program, inputs, () =>
       feed((batch) => (matcher ? matchedTargets(matcher, batch) : targetsOf(program, batch))),
     );
-    const asked = feedLossPositions(program, microBatch, feed);
+    const lossPositions = feedLossPositions(program, microBatch, feed);
     const weights = feed((batch) => tf.tensor1d(batch.weights));
     const layers = suffix.map(({ layer }) => layer);
     const mask = trace ? deviceDropout(trace, { ...options, layers }) : dropoutMasksFrom(options, feed);
     const value = valuesFrom(program, feed);
     const names = layout.entries.map(({ name }) => name);
-    const truth = { targets, asked };
+    const truth = { targets, lossPositions };
     // A CPU computes all logits at once, because chunks would change the order of the gradient's sums.
     const perToken = trace ? program.learning.perToken : undefined;
     const extraOutputs: tf.Tensor[] = [];
@@ -137,7 +137,7 @@ function compileGradients(
       const scored =
         perToken &&
         scoredHead(program, rowByRow, perToken.tokens(tf, truth), (...chunk) => perToken.loss(tf, ...chunk));
-      const head = headAtPositions(program, asked, scored);
+      const head = headAtPositions(program, lossPositions, scored);
       const run = {
         value: values,
         mask,
@@ -237,5 +237,5 @@ function lossSums(
     const logits = outputs.subarray(row * size, (row + 1) * size);
     if (learning.isCorrect?.(logits, labels[row] as Label)) correct += 1;
   }
-  return { loss, figures: { correct } };
+  return { loss, metrics: { correct } };
 }

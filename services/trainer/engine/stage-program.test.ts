@@ -130,10 +130,10 @@ test('cross-entropy with a mixed target is the mixture of both', () => {
     assert.ok(Math.abs(value - mixture(own.gradient[i] as number, other.gradient[i] as number)) < 1e-5, `${i}`);
   }
   // The larger part is the partner's, so its class is the right one.
-  assert.equal(found.sums.figures.correct, other.sums.figures.correct);
-  assert.notEqual(own.sums.figures.correct, other.sums.figures.correct);
+  assert.equal(found.sums.metrics.correct, other.sums.metrics.correct);
+  assert.notEqual(own.sums.metrics.correct, other.sums.metrics.correct);
   const half = gradientOf(graph, { mixed: { labels: others, share: 0.5 } });
-  assert.equal(half.sums.figures.correct, own.sums.figures.correct);
+  assert.equal(half.sums.metrics.correct, own.sums.metrics.correct);
 });
 
 test('a model that ends in sigmoids trains with binary cross-entropy', () => {
@@ -185,7 +185,7 @@ test('a model that joins two windows takes two rows per sample, and learns a cla
   const batch = { features, labels: [mask], weights: Float32Array.of(2), sampleIds: ['a'], epoch: 0 };
   const { loss, gradient } = program.gradients(batch);
   assertNear([loss, ...gradient], [2 * Math.log(4 / 3), 0.5, -0.5]);
-  assertNear(program.answers(features), [0.25, 0.75, 0.25, 0.75]);
+  assertNear(program.outputs(features), [0.25, 0.75, 0.25, 0.75]);
   program.dispose();
   model.dispose();
 });
@@ -210,11 +210,11 @@ function passingOn(context: TestContext, graph: Graph, task: TaskName, samples: 
 test('losses are weighted in training and per sample in evaluation, and padding never counts as correct', (context) => {
   const graph = layerChain([2], ['output', 'Dense', { units: 2, activation: 'softmax' }]);
   const program = passingOn(context, graph, 'imageClassification', 4);
-  const answers = Float32Array.of(0.25, 0.75, 0.8, 0.2, 0.6, 0.4, 0.9, 0.1);
-  const [features, labels] = [answers.map(Math.log), [1, 1, 0, 0]];
+  const outputs = Float32Array.of(0.25, 0.75, 0.8, 0.2, 0.6, 0.4, 0.9, 0.1);
+  const [features, labels] = [outputs.map(Math.log), [1, 1, 0, 0]];
   const losses = [0.75, 0.2, 0.6, 0.9].map((right) => -Math.log(right));
   const weights = Float32Array.of(2, 1, 0.5, 0);
-  const { loss, figures, gradient } = program.gradients({
+  const { loss, metrics, gradient } = program.gradients({
     features,
     labels,
     weights,
@@ -223,11 +223,11 @@ test('losses are weighted in training and per sample in evaluation, and padding 
   });
   const ofFirstClass = 2 * 0.25 + 0.8 + 0.5 * (0.6 - 1);
   assertNear([loss, ...gradient], [-Math.log(0.75 ** 2 * 0.2 * 0.6 ** 0.5), ofFirstClass, -ofFirstClass]);
-  assert.deepEqual(figures, { correct: 2 });
+  assert.deepEqual(metrics, { correct: 2 });
   const evaluated = program.evaluate(features, labels);
   assertNear(
-    [...evaluated.answers, ...evaluated.losses, ...program.lossesOf(answers, labels)],
-    [...answers, ...losses, ...losses],
+    [...evaluated.outputs, ...evaluated.losses, ...program.lossesOf(outputs, labels)],
+    [...outputs, ...losses, ...losses],
   );
 });
 

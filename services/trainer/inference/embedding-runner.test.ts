@@ -34,7 +34,7 @@ const ofImages: EmbeddingModel = {
     preprocessing: smallPreprocessing,
   },
   ...{ task: 'imageClassification', loss: plainCrossEntropy, engine: 'cpu', cacheDirectory: null },
-  place: { layer, pooling: 'mean', isNormalised: false },
+  embedding: { layer, pooling: 'mean', isNormalised: false },
 };
 let folder = '';
 let ofTexts: EmbeddingModel;
@@ -42,8 +42,8 @@ let ofTexts: EmbeddingModel;
 before(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'thaw-vectors-'));
   const model = await tinyTextModel(folder);
-  const place: EmbeddingSpec = { layer: lastTokenStates(model.graph), pooling: 'mean', isNormalised: false };
-  ofTexts = { ...model, graph: upToEmbedding(model.graph, place.layer), place, cacheDirectory: null };
+  const embedding: EmbeddingSpec = { layer: lastTokenStates(model.graph), pooling: 'mean', isNormalised: false };
+  ofTexts = { ...model, graph: upToEmbedding(model.graph, embedding.layer), embedding, cacheDirectory: null };
 });
 after(() => rm(folder, { recursive: true, force: true }));
 
@@ -51,9 +51,9 @@ const image = (id: string): Promise<Uint8Array> =>
   sharp(randomPixels(id), { raw: { width: smallSide, height: smallSide, channels: 3 } })
     .png()
     .toBuffer();
-const placed = (model: EmbeddingModel, place: Partial<EmbeddingSpec>) => ({
+const placed = (model: EmbeddingModel, embedding: Partial<EmbeddingSpec>) => ({
   ...model,
-  place: { ...model.place, ...place },
+  embedding: { ...model.embedding, ...embedding },
 });
 const vectorOf = (found: Embedded | undefined): number[] => (found?.kind === 'embedded' ? [...found.vector] : []);
 const areKept = (found: readonly Embedded[]) => found.map((one) => one.kind === 'embedded' && one.isKept);
@@ -84,12 +84,12 @@ test('an image embedding is pooled over the grid, and L2-normalized on request',
   const channels = await channelsOf(ofImages, randomPixels('b'), smallSide ** 2);
   const means = channels.map(mean);
   const samples = [await image('a'), Buffer.from('no picture'), await image('b')];
-  for (const [place, expected] of [
+  for (const [embedding, expected] of [
     [{}, means],
     [{ pooling: 'max' }, channels.map((values) => Math.max(...values))],
     [{ isNormalised: true }, means.map((value) => value / Math.hypot(...means))],
   ] as const) {
-    const [, bad, last] = await (await openEmbedder(placed(ofImages, place))).embed(samples);
+    const [, bad, last] = await (await openEmbedder(placed(ofImages, embedding))).embed(samples);
     assertNear(vectorOf(last), expected);
     assert.match(bad?.kind === 'unreadable' ? bad.reason : '', /^cannot be decoded: /);
   }

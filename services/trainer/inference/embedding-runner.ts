@@ -39,7 +39,7 @@ export interface EmbeddingRunner {
 interface Runner {
   readonly models: SizedModels;
   /** The layer that produces the embedding, with its pooling and normalization. */
-  readonly place: EmbeddingSpec;
+  readonly embedding: EmbeddingSpec;
   /** The embedding dimension. */
   readonly width: number;
   readonly areTexts: boolean;
@@ -61,7 +61,7 @@ interface Found {
 
 /** Opens a model that ends at the embedding layer, once per process. Throws SetupMissing or EngineUnavailable. */
 export async function openEmbedder(model: EmbeddingModel, openEngine = createEngine): Promise<EmbeddingRunner> {
-  const { graph, weights, place, cacheDirectory } = model;
+  const { graph, weights, embedding, cacheDirectory } = model;
   const modality = modalityOf(model.task);
   const engine = await openEngine({ kind: model.engine, threads: 1, gpus: model.gpus ?? 0 });
   const { engineClass } = engine;
@@ -69,8 +69,8 @@ export async function openEmbedder(model: EmbeddingModel, openEngine = createEng
   const { blockSize } = models.usual;
   const runner: Runner = {
     models,
-    place,
-    width: embeddingDimension(graph, place),
+    embedding,
+    width: embeddingDimension(graph, embedding),
     areTexts: modality.canBeInline === true,
     cache: cacheDirectory === null ? null : embeddingCache(cacheDirectory, levelOf(model, engineClass, blockSize)),
     hasFixedPositions: hasFixedPositions(engineClass),
@@ -91,25 +91,25 @@ export async function openEmbedder(model: EmbeddingModel, openEngine = createEng
 
 /** The cache level of the pooled embeddings, before normalization. */
 export function levelOf(model: EmbeddingModel, engineClass: EngineClass, blockSize: number): Level {
-  const { graph, weights, place, cacheDirectory } = model;
+  const { graph, weights, embedding, cacheDirectory } = model;
   const { rules, canBeInline } = modalityOf(model.task);
   const partition = wholePrefix(graph);
-  const width = embeddingDimension(graph, place);
+  const width = embeddingDimension(graph, embedding);
   const isPooled = partition.boundaryFloats > width;
   // Texts are keyed by their tokens, so the tokenizer is not part of the level key.
   const settings = canBeInline ? { known: 'by tokens' } : model.preprocessing;
-  const preprocessing = isPooled ? { ...settings, pooling: place.pooling } : settings;
+  const preprocessing = isPooled ? { ...settings, pooling: embedding.pooling } : settings;
   const digestCache = weightDigestCache(cacheDirectory === null ? {} : { cacheDirectory });
   const key = prefixKey({ graph, preprocessing, engineClass, blockSize, rules }, partition, (name) => {
     const tensor = weights.get(name);
     return tensor ? tensorDigest(tensor, digestCache) : '';
   });
-  const name = isPooled ? `${place.layer} (${place.pooling})` : place.layer;
+  const name = isPooled ? `${embedding.layer} (${embedding.pooling})` : embedding.layer;
   return { key, name, rowBytes: width * Float32Array.BYTES_PER_ELEMENT };
 }
 
 async function embed(runner: Runner, samples: readonly SampleInput[]): Promise<Embedded[]> {
-  const { models, place, cache } = runner;
+  const { models, embedding, cache } = runner;
   const found = await Promise.all(
     samples.map((one) => runner.withFile(1, () => withContent(models, one, (content) => find(runner, content)))),
   );
@@ -126,7 +126,7 @@ async function embed(runner: Runner, samples: readonly SampleInput[]): Promise<E
     const isCached = one.vector !== undefined;
     return {
       kind: 'embedded',
-      vector: place.isNormalised ? l2Normalize(vector) : vector,
+      vector: embedding.isNormalised ? l2Normalize(vector) : vector,
       isKept: isCached,
       ...(cut && { cut }),
     };
@@ -134,8 +134,8 @@ async function embed(runner: Runner, samples: readonly SampleInput[]): Promise<E
 }
 
 /** Looks a sample up in the cache, and reads it if it is not there. Throws BadSample. */
-async function find({ models, place, areTexts, cache }: Runner, content: Content): Promise<Found> {
-  const tokens = areTexts ? await models.read({ bytes: normalizedText(content as Uint8Array, place) }) : undefined;
+async function find({ models, embedding, areTexts, cache }: Runner, content: Content): Promise<Found> {
+  const tokens = areTexts ? await models.read({ bytes: normalizedText(content as Uint8Array, embedding) }) : undefined;
   const key = cache && (await keyOf(tokens?.bytes ?? content));
   const vector = cache?.has(key) ? await cache.read(key) : undefined;
   return { key, vector, row: tokens ?? (vector ? undefined : await models.read({ bytes: content })) };
@@ -176,12 +176,12 @@ async function compute(runner: Runner, missing: readonly Found[]): Promise<Map<s
       : undefined;
     const sameSize = distinct.filter((one) => bytesOf(one).length === rowBytes);
     for (const block of packBlocks(sameSize, { blockSize, positionOf })) {
-      const placed = block.map((one, i) => [positionOf?.(one) ?? i, one] as const);
+      const positioned = block.map((one, i) => [positionOf?.(one) ?? i, one] as const);
       const input = new Uint8Array(blockSize * rowBytes);
-      for (const [i, one] of placed) input.set(bytesOf(one), i * rowBytes);
+      for (const [i, one] of positioned) input.set(bytesOf(one), i * rowBytes);
       const outputs = program.run(input)[0] as Float32Array;
       const floats = outputs.length / blockSize;
-      for (const [i, one] of placed) {
+      for (const [i, one] of positioned) {
         vectors.set(identityOf(one), embeddingOf(runner, bytesOf(one), outputs.subarray(i * floats, (i + 1) * floats)));
       }
       // Lets the next request's samples advance to the decoder.
@@ -192,7 +192,7 @@ async function compute(runner: Runner, missing: readonly Found[]): Promise<Map<s
 }
 
 /** Pools one sample's output. For a text, padding positions are excluded. */
-function embeddingOf({ place, width, areTexts }: Runner, bytes: Uint8Array, output: Float32Array): Float32Array {
+function embeddingOf({ embedding, width, areTexts }: Runner, bytes: Uint8Array, output: Float32Array): Float32Array {
   const padding = areTexts ? new Int32Array(bytes.buffer, bytes.byteOffset, bytes.length / 4).indexOf(-1) : -1;
-  return pooled(padding > 0 ? output.subarray(0, padding * width) : output, width, place.pooling);
+  return pooled(padding > 0 ? output.subarray(0, padding * width) : output, width, embedding.pooling);
 }

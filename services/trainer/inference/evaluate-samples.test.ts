@@ -14,8 +14,8 @@ test('each sample is read from its byte and time range, and scored against its o
   const [read, judged, notices] = [[] as unknown[], [] as unknown[], [] as Notice[]];
   const reader = {
     rowBytes: 1,
-    async read({ bytes, stretch }: Sample) {
-      read.push([`${Buffer.from(bytes as Uint8Array)}`, stretch]);
+    async read({ bytes, timeRange }: Sample) {
+      read.push([`${Buffer.from(bytes as Uint8Array)}`, timeRange]);
       return Uint8Array.of(0);
     },
   };
@@ -37,7 +37,7 @@ test('each sample is read from its byte and time range, and scored against its o
   const samples = {
     ...{ ids: ['a', 'b'], files: Array(2).fill(path.join(folder, 'both')), labels: [0, 0] },
     pieces: [{ offset: 1, bytes: 2 }, { offset: 3, bytes: 3 }], // biome-ignore format: a table
-    stretches: [0, 1500, 2000, 4000],
+    timeRanges: [0, 1500, 2000, 4000],
     regions: answers.map(packAnnotations),
   };
   const job = {

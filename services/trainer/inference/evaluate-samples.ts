@@ -139,12 +139,12 @@ function columnOfPieces(pieces: readonly Uint8Array[]): PieceColumn {
   return list.packed();
 }
 
-function manifestOf({ ids, files, labels, stretches, pieces, regions, videos }: LabeledSamples): DataManifest {
+function manifestOf({ ids, files, labels, timeRanges, pieces, regions, videos }: LabeledSamples): DataManifest {
   const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [] };
   const test = {
     ...{ ids, paths: files, labels, byteLengths: pieces?.map(({ bytes }) => bytes) ?? [] },
     ...(videos && { videos }),
-    ...(stretches && { stretches }),
+    ...(timeRanges && { timeRanges }),
     ...(pieces && { offsets: pieces.map(({ offset }) => offset) }),
     ...(regions && { regions: columnOfPieces(regions) }),
   };

@@ -9,7 +9,7 @@ import type { EngineModel } from '../engine/engine.ts';
 import { streamableText, textGenerator } from './generate-text.ts';
 import type { Notice, TextRequest } from './messages.ts';
 
-const [end, places] = [256, 24];
+const [end, contextLength] = [256, 24];
 const template = '{% for one in messages %}{{ one.role[0] }}:{{ one.content }};{% endfor %}a:';
 
 /** A byte-level model that generates this text and then ends, for any prompt. */
@@ -26,7 +26,7 @@ async function saying(context: TestContext, words: string, chat?: ChatSettings, 
     const next = Buffer.from(words)[reads.push(tokens) - 1] ?? end;
     return Float32Array.from({ length: end + 1 }, (_, token) => Number(token === next));
   };
-  const graph = { layers: [{ kind: 'Positions', config: { input_dim: places } }] };
+  const graph = { layers: [{ kind: 'Positions', config: { input_dim: contextLength } }] };
   const model = { graph, generator: () => ({ read, restart() {}, dispose() {} }) } as unknown as EngineModel;
   const writeOn = textGenerator(model, { tokenizer, chat });
   return async (text: TextRequest['text'], changes: Partial<TextRequest> = {}, isStopped = () => false) => {
@@ -88,7 +88,7 @@ test('an answer ends at the context length, unless early turns may be dropped', 
   const turns = ['Hello', 'Yes', 'So'].map((content, i) => ({ role: i === 1 ? 'assistant' : 'user', content }));
   const forgetting = await write(turns, { mayForget: true });
   assert.deepEqual([forgetting.given, forgetting.text, forgetting.isEnded], ['u:So;a:', 'abcdef', true]);
-  assert.deepEqual(forgetting.others, [{ kind: 'turnsForgotten', turns: 2, places }]);
+  assert.deepEqual(forgetting.others, [{ kind: 'turnsForgotten', turns: 2, contextLength }]);
   const whole = await write(turns);
   assert.deepEqual([whole.givenTokens, whole.text, whole.isEnded], [21, 'abc', false]);
 });

@@ -85,11 +85,11 @@ async function openCodec({ tokenizer: files, chat }: Partial<TextSettings>, cont
         const { ids, forgotten } = chatPromptTokens(turns, {
           template,
           encodePart,
-          places: contextLength,
+          contextLength,
           tokens,
           mayForget,
         });
-        if (forgotten > 0) notify({ kind: 'turnsForgotten', turns: forgotten, places: contextLength });
+        if (forgotten > 0) notify({ kind: 'turnsForgotten', turns: forgotten, contextLength });
         // A reply stops at the context length, because dropping the start of the chat template would produce nonsense.
         return { given: ids, tokens: Math.min(tokens, contextLength - ids.length) };
       },

@@ -79,18 +79,18 @@ export function withInference<T>(
   work: (inference: Inference) => Promise<T>,
   abortSignal?: AbortSignal,
 ): Promise<T> {
-  const use = async ({ ask, stop, ended }: ProcessClient): Promise<T> => {
-    const { engineClass } = await ask({ kind: 'open', model }, 'opened');
+  const use = async ({ call, stop, ended }: ProcessClient): Promise<T> => {
+    const { engineClass } = await call({ kind: 'open', model }, 'opened');
     return work({
       ...{ engineClass, ended },
       predict: async (samples, isLowLatency = false, notify = () => undefined) =>
-        (await ask({ kind: 'predict', samples, isSoon: isLowLatency }, 'predicted', notify)).predictions,
-      prepare: async () => (await ask({ kind: 'prepare' }, 'prepared')).samplesAtOnce,
-      likeliest: async (written) => (await ask({ kind: 'likeliest', written }, 'listed')).likeliest,
-      evaluate: async (samples, notify) => (await ask({ kind: 'evaluate', samples }, 'evaluated', notify)).evaluated,
+        (await call({ kind: 'predict', samples, isSoon: isLowLatency }, 'predicted', notify)).predictions,
+      prepare: async () => (await call({ kind: 'prepare' }, 'prepared')).samplesAtOnce,
+      likeliest: async (written) => (await call({ kind: 'likeliest', written }, 'listed')).likeliest,
+      evaluate: async (samples, notify) => (await call({ kind: 'evaluate', samples }, 'evaluated', notify)).evaluated,
       async generate(request, notify, signal) {
         signal?.addEventListener('abort', stop);
-        const { written } = await ask({ kind: 'generate', request }, 'generated', notify).finally(() =>
+        const { written } = await call({ kind: 'generate', request }, 'generated', notify).finally(() =>
           signal?.removeEventListener('abort', stop),
         );
         return written;
@@ -110,16 +110,16 @@ export function withEmbedder<T>(
   work: (embed: Embed) => Promise<T>,
   abortSignal?: AbortSignal,
 ): Promise<T> {
-  return withProcess({ env, weights, abortSignal }, async ({ ask }) => {
-    await ask({ kind: 'openVectors', model }, 'opened');
-    return work(async (samples) => (await ask({ kind: 'embed', samples }, 'embedded')).embedded);
+  return withProcess({ env, weights, abortSignal }, async ({ call }) => {
+    await call({ kind: 'openVectors', model }, 'opened');
+    return work(async (samples) => (await call({ kind: 'embed', samples }, 'embedded')).embedded);
   });
 }
 
 /** Describes an engine. Throws SetupMissing or EngineUnavailable. */
 export function describeEngine(engine: EngineKind, env: NodeJS.ProcessEnv): Promise<EngineDescription> {
-  return withProcess({ env, weights: new Map() }, async ({ ask, stderr }) => {
-    const { description } = await ask({ kind: 'describe', engine }, 'described');
+  return withProcess({ env, weights: new Map() }, async ({ call, stderr }) => {
+    const { description } = await call({ kind: 'describe', engine }, 'described');
     return { ...description, oneDnn: /oneDNN custom operations are on/.test(stderr()) };
   });
 }
@@ -130,8 +130,8 @@ export function testRange(
   env: NodeJS.ProcessEnv,
   notify: (notice: Notice) => void,
 ): Promise<RangeResult> {
-  return withProcess({ env, weights }, async ({ ask }) => {
-    const { result } = await ask({ kind: 'testRange', subject }, 'rangeTested', notify);
+  return withProcess({ env, weights }, async ({ call }) => {
+    const { result } = await call({ kind: 'testRange', subject }, 'rangeTested', notify);
     return result;
   });
 }
@@ -143,22 +143,22 @@ export function computeFeatures(
   notify: (notice: Notice) => void,
   abortSignal: AbortSignal,
 ): Promise<FrozenFeatures> {
-  const use = async ({ ask }: ProcessClient): Promise<FrozenFeatures> => {
-    return (await ask({ kind: 'computeFeatures', subject }, 'featuresComputed', notify)).features;
+  const use = async ({ call }: ProcessClient): Promise<FrozenFeatures> => {
+    return (await call({ kind: 'computeFeatures', subject }, 'featuresComputed', notify)).features;
   };
   return withProcess({ env, weights, abortSignal }, use);
 }
 
 /** Measures how long a trainer on this machine takes for a job's samples and steps. */
 export function measureJob({ weights, ...job }: TimedJob, env: NodeJS.ProcessEnv): Promise<MeasuredTimes> {
-  return withProcess({ env, weights }, async ({ ask }) => {
-    return (await ask({ kind: 'measure', job }, 'measured')).times;
+  return withProcess({ env, weights }, async ({ call }) => {
+    return (await call({ kind: 'measure', job }, 'measured')).times;
   });
 }
 
 interface ProcessClient {
   /** Sends a request and resolves with its reply, which must be of the `expected` kind. */
-  ask<Kind extends Reply['kind']>(
+  call<Kind extends Reply['kind']>(
     request: Request,
     expected: Kind,
     notify?: (notice: Notice) => void,
@@ -237,7 +237,7 @@ function processClient(child: ChildProcess): ProcessClient {
     ended,
     stderr: () => stderr,
     stop: () => void child.send({ kind: 'stop' } satisfies ToInference, () => undefined),
-    async ask(request, expected, notify) {
+    async call(request, expected, notify) {
       const reply = await Promise.race([replyTo(request, notify), ended]);
       invariant(reply.kind === expected, `unexpected reply ${reply.kind} to request ${request.kind}`);
       return reply as Extract<Reply, { readonly kind: typeof expected }>;

@@ -18,17 +18,17 @@ function networkOf(seconds: number | 'unreadable', isBad: (window: number) => bo
   const reader: Pick<RowReader, 'rowBytes' | 'secondsOf' | 'read'> = {
     rowBytes: 2,
     secondsOf: async () => seconds,
-    async read({ stretch }) {
-      const window = (stretch?.start ?? 0) / windowing.seconds;
+    async read({ timeRange }) {
+      const window = (timeRange?.start ?? 0) / windowing.seconds;
       read.push(window);
       if (isBad(window)) throw new BadSample('damaged');
       return Uint8Array.of(window, 1);
     },
   };
-  const program: Pick<StageProgram, 'features' | 'answers'> = {
+  const program: Pick<StageProgram, 'features' | 'outputs'> = {
     features: (rows) =>
       Float32Array.from({ length: blockSize }, (_, row) => Number(rows[2 * row]) + Number(rows[2 * row + 1])),
-    answers: (features: Float32Array) =>
+    outputs: (features: Float32Array) =>
       features.map((own, i) => {
         const place = i % windowing.count;
         return own + (place > 0 ? (features[i - 1] as number) : 0) + (place < 7 ? (features[i + 1] as number) : 0);
@@ -37,7 +37,7 @@ function networkOf(seconds: number | 'unreadable', isBad: (window: number) => bo
   return { read, network: { reader, blockSize, program: () => program } as unknown as SizedModel };
 }
 
-const ask = { content: 'match.mp4', tell: () => undefined };
+const ask = { content: 'match.mp4', onProgress: () => undefined };
 
 test('a long video gives the same outputs as a single pass, and each window is read once', async () => {
   for (const windows of [1, 7, 8, 9, 30]) {
@@ -75,8 +75,8 @@ test('a bug while reading a window is not treated as corruption', async () => {
 test('parts overlap by half, and supply the outputs for their middle windows', () => {
   // A window has two features, the second being its index. The outputs are that index and its position in the part.
   const features = Array.from({ length: 9 }, (_, window) => Float32Array.of(-1, window));
-  const answers = (rows: Float32Array) => rows.map((value, i) => (i % 2 === 1 ? value : (i / 2) % 5));
-  const found = predictWindows({ answers } as StageProgram, { features, blockSize: 2, count: 5 });
+  const outputs = (rows: Float32Array) => rows.map((value, i) => (i % 2 === 1 ? value : (i / 2) % 5));
+  const found = predictWindows({ outputs } as StageProgram, { features, blockSize: 2, count: 5 });
   const places = [0, 1, 2, 3, 1, 2, 3, 1, 2];
   assert.deepEqual(
     [...found],
@@ -104,6 +104,6 @@ test('each window is read at its own time range, and the reader gets the file du
   await predictLongSample(network, windowing, ask);
   assert.deepEqual(
     reads.calls.map((call) => call.arguments),
-    [0, 2].map((start) => [{ bytes: 'match.mp4', stretch: { start, end: start + 2 }, fileSeconds: 3.5 }, null]),
+    [0, 2].map((start) => [{ bytes: 'match.mp4', timeRange: { start, end: start + 2 }, fileSeconds: 3.5 }, null]),
   );
 });

@@ -10,7 +10,7 @@ import type { SizedModel } from './sized-models.ts';
 export interface LongSample {
   readonly content: Content;
   /** Called with the number of windows processed so far, and the total. */
-  readonly tell: (decodedWindows: number, windows: number) => void;
+  readonly onProgress: (decodedWindows: number, windows: number) => void;
 }
 
 /** Returns the model's concatenated outputs for all time steps of the sample. Throws BadSample. */
@@ -28,7 +28,7 @@ export async function predictLongSample(
 async function featuresOf(
   { reader, blockSize, program }: SizedModel,
   { seconds }: Windowing,
-  { content, tell }: LongSample,
+  { content, onProgress }: LongSample,
 ): Promise<Float32Array[]> {
   const fileSeconds = await reader.secondsOf?.(content);
   if (typeof fileSeconds !== 'number') throw new BadSample('its header has no duration; copy the file again');
@@ -37,7 +37,7 @@ async function featuresOf(
   let firstError: BadSample | null = null;
   const read = async (number: number): Promise<Uint8Array | null> => {
     const timeRange = { start: number * seconds, end: (number + 1) * seconds };
-    return reader.read({ bytes: content, stretch: timeRange, fileSeconds }, null).catch((thrown) => {
+    return reader.read({ bytes: content, timeRange, fileSeconds }, null).catch((thrown) => {
       if (!(thrown instanceof BadSample)) throw thrown;
       firstError ??= thrown;
       return null;
@@ -63,7 +63,7 @@ async function featuresOf(
       decodedWindows += bytes ? 1 : 0;
       features.push(bytes ? computed.slice(row * floats, (row + 1) * floats) : new Float32Array(floats));
     }
-    tell(features.length, count);
+    onProgress(features.length, count);
   }
   if (decodedWindows === 0 && firstError) throw firstError;
   return features;

@@ -19,13 +19,13 @@ import { createEngine } from '../engine/create-engine.ts';
 import { mappedWeights } from './mapped-weights.ts';
 
 const skip = await skipWithoutTensorflow();
-const places = 16;
+const sequenceLength = 16;
 const config = {
   ...{ model_type: 'llama', num_hidden_layers: 1, num_attention_heads: 2, hidden_size: 64, intermediate_size: 4112 },
-  ...{ vocab_size: 4112, max_position_embeddings: places, tie_word_embeddings: true },
+  ...{ vocab_size: 4112, max_position_embeddings: sequenceLength, tie_word_embeddings: true },
 };
 const facts = transformerFacts(config, 'config.json') as TextFacts;
-const graph = withTargets(textGraph(facts, { sequenceLength: places, isPooled: false }), 'languageModeling');
+const graph = withTargets(textGraph(facts, { sequenceLength, isPooled: false }), 'languageModeling');
 const made = syntheticWeights(graph, 'F32');
 
 /** Transposes kernels to or from PyTorch's layout. */
@@ -45,13 +45,13 @@ function mappedIn(weights: Weights): string[] {
 
 async function computedWith(weights: Weights) {
   const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
-  const model = engine.loadModel(graph, weights, textModality.toInput({ tokens: places }));
+  const model = engine.loadModel(graph, weights, textModality.toInput({ tokens: sequenceLength }));
   const trainable = ['backbone/block_0_mlp2/kernel'];
   const sizes = { seed: 1, blockSize: 8, microBatch: 1 };
   const program = model.stageProgram({ trainable, ...sizes, task: 'languageModeling', loss: { kind: 'nextToken' } });
-  const tokens = Int32Array.from({ length: 8 * places }, (_, i) => 31 * i);
-  const generator = model.generator({ places });
-  const found = { answers: program.answers(program.features(Buffer.from(tokens.buffer))), logits: generator.read([5]) };
+  const tokens = Int32Array.from({ length: 8 * sequenceLength }, (_, i) => 31 * i);
+  const generator = model.generator({ sequenceLength });
+  const found = { outputs: program.outputs(program.features(Buffer.from(tokens.buffer))), logits: generator.read([5]) };
   for (const one of [generator, program, model]) one.dispose();
   return found;
 }
@@ -60,14 +60,14 @@ test('a trained model predicts the same from mapped transposed matrices as from 
   const { weights, files } = mappedWeights({ graph, weights: await ofResult(context) });
   assert.deepEqual([mappedIn(weights).length, files.length], [4, 1], 'the table and three wide matrices');
   const [found, expected] = [await computedWith(weights), await computedWith(made)];
-  assert.ok(found.answers.every((answer, i) => Math.abs(answer / (expected.answers[i] as number) - 1) < 1e-5));
+  assert.ok(found.outputs.every((answer, i) => Math.abs(answer / (expected.outputs[i] as number) - 1) < 1e-5));
   assert.ok(expected.logits.some((logit) => Math.abs(logit) > 0.01));
   assert.ok(found.logits.every((logit, i) => Math.abs(logit - (expected.logits[i] as number)) < 1e-5));
 });
 
 test("an exact model's outputs are bitwise identical to those from copies, on any CPU", { skip }, async (context) => {
   const { weights } = mappedWeights({ graph, weights: await ofResult(context), isExact: true });
-  assert.deepEqual((await computedWith(weights)).answers, (await computedWith(made)).answers);
+  assert.deepEqual((await computedWith(weights)).outputs, (await computedWith(made)).outputs);
 });
 
 test('transposed matrices are copied only on a GPU, and for an exact model on a CPU without AVX-512', async (context) => {
@@ -106,8 +106,8 @@ for (const [type, layouts, isTransposed] of [
   const how = isTransposed === undefined ? 'copied' : 'mapped, each file once';
   test(`matrices of ${type} that are ${layouts.join() || 'in their order'} are ${how}`, ({ mock }) => {
     const file = { descriptor: 9, size: 128, mtimeMs: 0, what: 'the model' };
-    const place = { file, range: [64, 66], shape: [1], layouts } as const;
-    const lying = largeTensor([1], { type, place, origin: 'there' }, () => assert.fail('it is read'));
+    const location = { file, range: [64, 66], shape: [1], layouts } as const;
+    const lying = largeTensor([1], { type, location, origin: 'there' }, () => assert.fail('it is read'));
     const map = mock.fn(() => Uint8Array.from({ length: file.size }, (_, i) => i));
     const given = new Map([...made.keys()].map((name) => [name, lying]));
     const { weights } = mappedWeights({ graph, weights: given }, { map });

@@ -45,7 +45,7 @@ export function mappedWeights(
   const unmappable = new Set<number>();
   for (const name of fedWeights(graph)) {
     const tensor = given.get(name) as Tensor;
-    const { type, place: location, origin } = storedFormOf(tensor) ?? {};
+    const { type, location, origin } = storedFormOf(tensor) ?? {};
     if (!type || !location || !isUsable(location, type) || unmappable.has(location.file.descriptor)) continue;
     const { file, range, layouts } = location;
     const isTransposed = layouts.length > 0;

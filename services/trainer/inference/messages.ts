@@ -68,7 +68,7 @@ export type Prediction =
 export interface EmbeddingModel
   extends Pick<InferenceModel, 'graph' | 'weights' | 'task' | 'preprocessing' | 'loss' | 'engine' | 'gpus'> {
   /** The layer that produces the embedding, with its pooling and normalization. */
-  readonly place: EmbeddingSpec;
+  readonly embedding: EmbeddingSpec;
   /**
    * The cache folder for embeddings. With null, each sample is computed individually, which is faster for a few samples
    * but changes the last digits.
@@ -96,7 +96,7 @@ export interface LabeledSamples {
   /** Each sample's label: an index into the model's classes, or a regression target. */
   readonly labels: readonly number[];
   /** Each sample's time range in its file: interleaved start and end times in milliseconds (or openEnd). */
-  readonly stretches?: readonly number[];
+  readonly timeRanges?: readonly number[];
   /** Each sample's byte range in its file; absent if samples are whole files. */
   readonly pieces?: readonly Piece[];
   /** Each sample's packed annotations; absent if labels are plain classes or numbers. */
@@ -151,7 +151,7 @@ export type Request =
   | { readonly kind: 'measure'; readonly job: Omit<TimedJob, 'weights'> };
 
 /** A tensor's values, or their location in a file that the inference process inherited. */
-export type SentTensor = Tensor | { readonly type: FloatType; readonly place: TensorLocation };
+export type SentTensor = Tensor | { readonly type: FloatType; readonly location: TensorLocation };
 
 export type ToInference =
   | { readonly kind: 'request'; readonly number: number; readonly request: Request }
@@ -186,7 +186,7 @@ export type Notice =
   /** The prompt exceeded the context length, so only its last `kept` tokens were used. */
   | { readonly kind: 'textCut'; readonly tokens: number; readonly kept: number }
   /** A conversation exceeded the context length (`places`), so its earliest non-system turns were dropped. */
-  | { readonly kind: 'turnsForgotten'; readonly turns: number; readonly places: number }
+  | { readonly kind: 'turnsForgotten'; readonly turns: number; readonly contextLength: number }
   /** Evaluation truncated `texts` samples, out of a total of `of`, to their first `read` tokens. */
   | { readonly kind: 'textsCut'; readonly texts: number; readonly of: number; readonly read: number };
 

@@ -71,7 +71,7 @@ it('predictions are bitwise identical to those of a training stage with any boun
       task: 'imageClassification',
       loss: plainCrossEntropy,
     });
-    const expected = program.answers(program.features(pixels));
+    const expected = program.outputs(program.features(pixels));
     for (const [row, prediction] of found.entries()) {
       const ofRow = expected.slice((row + 7) * 3, (row + 8) * 3);
       assert.deepEqual(prediction, { kind: 'predicted', outputs: ofRow });

@@ -64,10 +64,10 @@ test('a model whose file was modified is reported lost before any reply', (conte
 });
 
 test('an embedding model is opened with the weights sent before the request', async () => {
-  const place = { layer: 'backbone/block1_relu', pooling: 'mean', isNormalised: false } as const;
-  const graph = upToEmbedding(smallGraph(), place.layer);
+  const embedding = { layer: 'backbone/block1_relu', pooling: 'mean', isNormalised: false } as const;
+  const graph = upToEmbedding(smallGraph(), embedding.layer);
   const settings = { task: 'imageClassification', preprocessing: smallPreprocessing, loss: plainCrossEntropy } as const;
-  const model = { ...settings, graph, place, engine: 'cpu', cacheDirectory: null } as const;
+  const model = { ...settings, graph, embedding, engine: 'cpu', cacheDirectory: null } as const;
   const { kind, engineClass } = await ask(1, { kind: 'openVectors', model }, randomWeights(graph));
   assert.deepEqual([kind, engineClass.engine], ['opened', 'cpu']);
   const embedded = [{ kind: 'unreadable', reason: 'does not exist' }];

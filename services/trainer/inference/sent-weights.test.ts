@@ -19,26 +19,26 @@ test('a large tensor is sent as a location in an open file, even a deleted one, 
   await rm(file);
   const descriptors = descriptorsOf(weights);
   const sent = structuredClone(asSent(transposed(weights.get('large') as Tensor), descriptors));
-  assert.ok('place' in sent);
-  assert.deepEqual([descriptors.length, sent.place.file.descriptor], [1, 4]);
+  assert.ok('location' in sent);
+  assert.deepEqual([descriptors.length, sent.location.file.descriptor], [1, 4]);
   // This process has the file under its first number.
-  const here = { ...sent.place.file, descriptor: descriptors[0] as number };
-  const { shape, data } = asReceived({ ...sent, place: { ...sent.place, file: here } });
+  const here = { ...sent.location.file, descriptor: descriptors[0] as number };
+  const { shape, data } = asReceived({ ...sent, location: { ...sent.location, file: here } });
   assert.deepEqual({ shape, data }, transposed(large));
   assert.deepEqual(asReceived(asSent(weights.get('small') as Tensor, descriptors)), small);
 });
 
 test('each file is inherited once, and a large tensor without a file is sent by value', () => {
   const lyingIn = (descriptor?: number): Tensor => {
-    const place = descriptor && ({ file: { descriptor } } as TensorLocation);
-    return largeTensor([1], { type: 'F16', ...(place && { place }) }, () => Float32Array.of(7));
+    const location = descriptor && ({ file: { descriptor } } as TensorLocation);
+    return largeTensor([1], { type: 'F16', ...(location && { location }) }, () => Float32Array.of(7));
   };
   const weights = new Map([30, 20, 30, undefined].map((descriptor, i) => [`${i}`, lyingIn(descriptor)]));
   const descriptors = descriptorsOf(weights);
   const sent = Array.from(weights.values(), (tensor) => asSent(tensor, descriptors));
   assert.deepEqual(descriptors, [30, 20]);
   assert.deepEqual(
-    sent.map((one) => ('place' in one ? one.place.file.descriptor : [...one.data])),
+    sent.map((one) => ('location' in one ? one.location.file.descriptor : [...one.data])),
     [4, 5, 4, [7]],
   );
 });

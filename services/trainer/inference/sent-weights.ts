@@ -11,17 +11,17 @@ const firstDescriptor = 4;
 
 /** Descriptors of the open files that contain the weights. */
 export function descriptorsOf(weights: Weights): number[] {
-  return [...new Set([...weights.values()].flatMap((tensor) => storedFormOf(tensor)?.place?.file.descriptor ?? []))];
+  return [...new Set([...weights.values()].flatMap((tensor) => storedFormOf(tensor)?.location?.file.descriptor ?? []))];
 }
 
 /** A tensor as it is sent to a process that has inherited these files. */
 export function asSent(tensor: Tensor, descriptors: readonly number[]): SentTensor {
-  const { type, place } = storedFormOf(tensor) ?? {};
-  if (!type || !place) return { shape: tensor.shape, data: tensor.data };
-  const descriptor = firstDescriptor + descriptors.indexOf(place.file.descriptor);
-  return { type, place: { ...place, file: { ...place.file, descriptor } } };
+  const { type, location } = storedFormOf(tensor) ?? {};
+  if (!type || !location) return { shape: tensor.shape, data: tensor.data };
+  const descriptor = firstDescriptor + descriptors.indexOf(location.file.descriptor);
+  return { type, location: { ...location, file: { ...location.file, descriptor } } };
 }
 
 export function asReceived(sent: SentTensor): Tensor {
-  return 'place' in sent ? tensorAt(sent.place, sent.type) : sent;
+  return 'location' in sent ? tensorAt(sent.location, sent.type) : sent;
 }

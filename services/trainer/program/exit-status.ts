@@ -1,3 +1,3 @@
 // A trainer's exit statuses. `asked` means that it left without being released by the coordinator.
 
-export const exitStatus = { finished: 0, failed: 1, asked: 143 } as const;
+export const exitStatus = { finished: 0, failed: 1, terminated: 143 } as const;

@@ -11,7 +11,14 @@ function ended(context: TestContext, outcome: string | Error, given: Partial<Shu
   const played = fakeTrainerProcess(context);
   const { own, link, note } = played;
   const training = typeof outcome === 'string' ? Promise.resolve(outcome) : Promise.reject(outcome);
-  const ending = { link, log, isReplaced: false, wasAsked: () => false, yieldProcessor: () => note('yield'), ...given };
+  const ending = {
+    link,
+    log,
+    isReplaced: false,
+    isLeaving: () => false,
+    yieldProcessor: () => note('yield'),
+    ...given,
+  };
   void shutDownAfter(own, training, ending).then(own.exit);
   return played;
 }
@@ -39,7 +46,7 @@ test('a signal ends that wait, also one that has come before', async (context) =
     own.emit(signal);
     assert.deepEqual(await happened(), [['exit', 0]]);
   }
-  const { happened } = ended(context, 'Succeeded', { isReplaced: true, wasAsked: () => true });
+  const { happened } = ended(context, 'Succeeded', { isReplaced: true, isLeaving: () => true });
   assert.deepEqual(await happened(), [['closed'], ['exit', 0]]);
 });
 

@@ -12,7 +12,7 @@ export interface ShutdownOptions {
   /** Whether another process is started when this one ends. */
   readonly isReplaced: boolean;
   /** Returns whether a termination signal was received. */
-  readonly wasAsked: () => boolean;
+  readonly isLeaving: () => boolean;
   /** Lowers this process's CPU priority. */
   readonly yieldProcessor: () => void;
 }
@@ -23,14 +23,14 @@ export async function shutDownAfter(
   training: Promise<string>,
   options: ShutdownOptions,
 ): Promise<number> {
-  const { link, log, isReplaced, wasAsked, yieldProcessor } = options;
+  const { link, log, isReplaced, isLeaving, yieldProcessor } = options;
   try {
     const outcome = await training;
     log.info({ outcome }, 'finished');
     if (outcome === 'Released') yieldProcessor();
     await link.close();
     // A pod that already received SIGTERM is terminating, and gets no further signal before SIGKILL.
-    if (isReplaced && !wasAsked()) await awaitPodDeletion(trainerProcess, outcome === 'Released');
+    if (isReplaced && !isLeaving()) await awaitPodDeletion(trainerProcess, outcome === 'Released');
     return exitStatus.finished;
   } catch (thrown) {
     const error = toThawError(thrown);

@@ -29,10 +29,10 @@ test('the first signal asks the coordinator, and any second one ends the process
     ['SIGINT', 'SIGTERM'],
   ] as const) {
     const { own, link, happened } = fakeTrainerProcess(context);
-    const wasAsked = leaveOnSignal(own, link, alone);
-    assert.equal(wasAsked(), false);
+    const isLeaving = leaveOnSignal(own, link, alone);
+    assert.equal(isLeaving(), false);
     own.emit(first);
-    assert.deepEqual([await happened(), wasAsked()], [[['ask', first]], true]);
+    assert.deepEqual([await happened(), isLeaving()], [[['ask', first]], true]);
     own.emit(second);
     assert.deepEqual(await happened(), [['exit', 143]]);
   }

@@ -25,7 +25,7 @@ export function exitOnEarlySigterm(
   trainerProcess: SignalTarget,
   { isReplaced }: Pick<Environment, 'isReplaced'>,
 ): () => void {
-  const leave = (): never => trainerProcess.exit(exitStatus.asked);
+  const leave = (): never => trainerProcess.exit(exitStatus.terminated);
   if (isReplaced) trainerProcess.once('SIGTERM', leave);
   return () => void trainerProcess.off('SIGTERM', leave);
 }
@@ -47,10 +47,10 @@ export function leaveOnSignal(
     isLeaving = true;
     link.send({ goodbye: { appliedStep: link.board.get('step'), reason } });
     await link.close();
-    trainerProcess.exit(exitStatus.asked);
+    trainerProcess.exit(exitStatus.terminated);
   };
   const requestRelease = async (reason: string): Promise<void> => {
-    const isRequestSent = await link.askToLeave(reason).catch(() => false);
+    const isRequestSent = await link.requestLeave(reason).catch(() => false);
     if (!isRequestSent) return leave(reason);
     const milliseconds = (graceSeconds - Math.min(goodbyeSeconds, graceSeconds / 2)) * 1000;
     setTimeout(() => void leave(`${reason}, not released within ${milliseconds / 1000} s`), milliseconds).unref();
@@ -58,7 +58,7 @@ export function leaveOnSignal(
   let signals = 0;
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     trainerProcess.on(signal, () => {
-      if (signals > 0) trainerProcess.exit(exitStatus.asked);
+      if (signals > 0) trainerProcess.exit(exitStatus.terminated);
       signals += 1;
       void requestRelease(signal);
     });

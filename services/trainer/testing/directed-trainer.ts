@@ -143,7 +143,7 @@ function linkTo({ welcome, blobs }: ServedJob, inbox: Inbox, ports: readonly Mes
     metrics: { metricsPort: 9400, metricsAddress: '' },
     welcome: async () => welcome,
     startCollectives: () => ports,
-    ...{ askToLeave: unasked, fetchSamples: unasked, close: unasked },
+    ...{ requestLeave: unasked, fetchSamples: unasked, close: unasked },
     features: { list: unasked, read: unasked, write: unasked },
   };
 }

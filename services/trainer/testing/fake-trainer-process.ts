@@ -15,7 +15,7 @@ export function fakeTrainerProcess(context: TestContext, isHeard = async (): Pro
   const link: Partial<CommsLink> = {
     board,
     send: (message) => fake.note('send', message),
-    askToLeave(reason) {
+    requestLeave(reason) {
       fake.note('ask', reason);
       return isHeard();
     },

@@ -6,11 +6,11 @@ import { generateTokens } from './generate-tokens.ts';
 import { withKvCache } from './kv-cache.ts';
 
 /** A model with the given context length that always predicts the last token plus one. */
-function counting(places: number) {
+function counting(sequenceLength: number) {
   const did: string[] = [];
-  const graph = { layers: [{ kind: 'Positions', config: { input_dim: places } }] };
-  const generator = (options: { readonly places: number }) => {
-    did.push(`open ${options.places}`);
+  const graph = { layers: [{ kind: 'Positions', config: { input_dim: sequenceLength } }] };
+  const generator = (options: { readonly sequenceLength: number }) => {
+    did.push(`open ${options.sequenceLength}`);
     return {
       read(tokens: readonly number[]) {
         did.push(tokens.join(' '));
@@ -40,7 +40,7 @@ test('a full context continues with its last half', () => {
 test('a cached generator is reused for a text of similar length, from an empty KV cache', () => {
   const { did, model } = counting(300);
   const keeping = withKvCache(model, { isChat: false });
-  for (const places of [5, 128, 129, 299]) keeping.generator({ places }).read([1, 2]);
+  for (const sequenceLength of [5, 128, 129, 299]) keeping.generator({ sequenceLength }).read([1, 2]);
   const read = ['restart', '1 2'];
   assert.deepEqual(did, ['open 128', ...read, ...read, 'close', 'open 256', ...read, 'close', 'open 300', ...read]);
 });
@@ -72,7 +72,8 @@ test('a much larger generator is replaced in chat, and any larger one otherwise'
   for (const [isChat, lengths, opened] of cases) {
     const { did, model } = counting(8192);
     const keeping = withKvCache(model, { isChat });
-    for (const places of lengths) keeping.generator({ places }).read(Array<number>(places).fill(1));
+    for (const sequenceLength of lengths)
+      keeping.generator({ sequenceLength }).read(Array<number>(sequenceLength).fill(1));
     assert.deepEqual(
       did.filter((one) => one.startsWith('open')),
       opened,
@@ -82,7 +83,7 @@ test('a much larger generator is replaced in chat, and any larger one otherwise'
 
 test('restarting a cached generator keeps only the common tokens', () => {
   const { did, model } = counting(100);
-  const reader = withKvCache(model, { isChat: false }).generator({ places: 4 });
+  const reader = withKvCache(model, { isChat: false }).generator({ sequenceLength: 4 });
   reader.read([1, 2, 3]);
   reader.restart(1);
   reader.read([7]);
@@ -98,7 +99,7 @@ test('after a failed call, only the common prefix counts as cached', () => {
     return { ...reader, read: (tokens) => (tokens.includes(9) ? assert.fail('no memory') : reader.read(tokens)) };
   };
   const keeping = withKvCache({ ...model, generator }, { isChat: true });
-  const read = (...tokens: number[]) => keeping.generator({ places: 10 }).read(tokens);
+  const read = (...tokens: number[]) => keeping.generator({ sequenceLength: 10 }).read(tokens);
   read(1, 2, 3);
   assert.throws(() => read(1, 2, 4, 9), /no memory/);
   read(1, 2, 3, 5);

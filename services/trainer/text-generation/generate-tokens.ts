@@ -22,7 +22,7 @@ export function* generateTokens(
   options: GenerateOptions,
 ): Generator<number> {
   const sequenceLength = Math.min(contextLengthOf(model.graph), prompt.length + options.tokens);
-  const generator = model.generator({ places: sequenceLength });
+  const generator = model.generator({ sequenceLength });
   try {
     const read = withContextShift(generator, sequenceLength);
     let logits = read(prompt);

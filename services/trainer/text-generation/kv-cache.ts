@@ -44,13 +44,13 @@ export function withKvCache(model: EngineModel, { isChat }: { readonly isChat: b
     )
       return cached;
     cached?.generator.dispose();
-    cached = { sequenceLength, generator: model.generator({ places: sequenceLength }), known: [] };
+    cached = { sequenceLength, generator: model.generator({ sequenceLength }), known: [] };
     return cached;
   };
   return {
     ...model,
     cachedTokens: () => cachedTokens,
-    generator({ places: sequenceLength }) {
+    generator({ sequenceLength }) {
       let previousTokens: readonly number[] = [];
       return {
         read(tokens) {

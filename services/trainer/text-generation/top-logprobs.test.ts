@@ -7,8 +7,8 @@ import { topLogprobs } from './top-logprobs.ts';
 function listsOf(rows: readonly (readonly number[])[], listed: number, constant = 800) {
   const did: string[] = [];
   const left = [...rows];
-  const generator = ({ places }: { readonly places: number }) => {
-    did.push(`open ${places}`);
+  const generator = ({ sequenceLength }: { readonly sequenceLength: number }) => {
+    did.push(`open ${sequenceLength}`);
     return {
       read(tokens: readonly number[]) {
         did.push(tokens.join(' '));

@@ -17,7 +17,7 @@ export interface GeneratedAnswer {
 /** Returns one list per answer token, conditioned on all preceding tokens. */
 export function topLogprobs(model: EngineModel, { question, answer, listed }: GeneratedAnswer): TopLogprobs[] {
   const generator = model.generator({
-    places: Math.min(contextLengthOf(model.graph), question.length + answer.length),
+    sequenceLength: Math.min(contextLengthOf(model.graph), question.length + answer.length),
   });
   try {
     return answer.map((_, i) => topLogprobsOf(generator.read(i === 0 ? question : answer.slice(i - 1, i)), listed)); // biome-ignore format: one line of thought

@@ -146,7 +146,7 @@ function featureWork({ link, engine, store, counts }: JobParts, written: { bytes
     memoryBytes: bytes.memory,
     writtenBytes,
     savedSeconds: saved.seconds,
-    proved: newCounts.proved,
+    verified: newCounts.verified,
     choices: [...newCounts.choices],
     memoryHits,
     diskHits,

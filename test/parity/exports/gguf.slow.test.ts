@@ -67,7 +67,7 @@ async function checked(name: Name, questions = 2): Promise<ExportCheck> {
   const [check] = await checkExports(world, resultOf(name).out, {
     formats: ['gguf'],
     questions,
-    tell: () => undefined,
+    report: () => undefined,
   });
   return check ?? assert.fail('nothing was checked');
 }

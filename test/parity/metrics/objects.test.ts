@@ -42,8 +42,8 @@ function objectOf({
   ...more
 }: DrawnObject): PredictedBox {
   const points = cocoPerson.names.map((_, point) => keypoints.slice(3 * point, 3 * point + 3) as unknown as Keypoint);
-  const [edges, outline] = [[x, y, x + width, y + height] as const, outlineOf(more.polygon)];
-  return { label, edges, isIgnored: more.iscrowd === 1, score: more.score, pose: { points, area }, outline };
+  const [edges, instanceMask] = [[x, y, x + width, y + height] as const, outlineOf(more.polygon)];
+  return { label, edges, isIgnored: more.iscrowd === 1, score: more.score, pose: { points, area }, instanceMask };
 }
 
 function figuresOf(images: readonly DrawnImage[], measure: MatchMeasure): BoxMetrics {

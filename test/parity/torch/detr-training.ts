@@ -56,7 +56,7 @@ export async function trainDetr(folder: string, given: DetrCase): Promise<DetrRe
     sampleIds: [],
     epoch: 0,
   };
-  const outputs = [...program.answers(features)];
+  const outputs = [...program.outputs(features)];
   const trained = model.readWeights(trainable);
   const losses = Array.from({ length: steps }, () => {
     const { gradient, loss: sum } = program.gradients(batch);

@@ -26,7 +26,7 @@ async function checkout(terminal: Terminal): Promise<void> {
 }
 
 async function candidates(terminal: Terminal): Promise<void> {
-  await fetchFor(terminal, defaultComparisons.pictures.sources);
+  await fetchFor(terminal, defaultComparisons.images.sources);
   await photoJobs(terminal);
 }
 

@@ -11,7 +11,7 @@ export interface FeatureWork {
   'memoryBytes'?: (number | string | Long);
   'writtenBytes'?: (number | string | Long);
   'savedSeconds'?: (number | string);
-  'proved'?: (number | string | Long);
+  'verified'?: (number | string | Long);
   'choices'?: (_thaw_v1_FeatureChoice)[];
   'memoryHits'?: (number | string | Long);
   'diskHits'?: (number | string | Long);
@@ -25,7 +25,7 @@ export interface FeatureWork__Output {
   'memoryBytes': (number);
   'writtenBytes': (number);
   'savedSeconds': (number);
-  'proved': (number);
+  'verified': (number);
   'choices': (_thaw_v1_FeatureChoice__Output)[];
   'memoryHits': (number);
   'diskHits': (number);

@@ -10,7 +10,7 @@ import { scriptedPrograms } from '../../testing/scripted-processes.ts';
 export interface FakeKubectlCall {
   readonly args: readonly string[];
   /** The key for looking up responses: the arguments joined by spaces, without --namespace and --context. */
-  readonly asked: string;
+  readonly isRequested: string;
   /** The stdin of a short-lived call. */
   readonly input: string;
 }
@@ -28,7 +28,7 @@ export function fakeCluster(
   const calls: FakeKubectlCall[] = [];
   scriptedPrograms(context, async ({ args, child }) => {
     const words = args.filter((one) => !/^--(namespace|context)=/.test(one));
-    const call = { args, asked: words.join(' '), input: '' };
+    const call = { args, isRequested: words.join(' '), input: '' };
     calls.push(call);
     if (!words.some((word) => longRunningArgs.includes(word))) {
       const { code, ...printed } = await kubectl.run(words).then(

@@ -56,7 +56,7 @@ async function filesOf(name: string, location: string, cacheDirectory: string): 
   const folder = path.posix.join(workspaceCache, ...path.relative(cacheDirectory, exampleFolder).split(path.sep));
   const files = paths.map((file, i) => {
     const { bytes, sha256 } = digests[i] as (typeof digests)[number];
-    return { path: `${folder}/${names[i]}`, place: file, bytes, sha256 };
+    return { path: `${folder}/${names[i]}`, localPath: file, bytes, sha256 };
   });
   return { source: `example:${name}`, folder, files };
 }

@@ -43,10 +43,15 @@ async function served(context: TestContext, given?: string): Promise<Served> {
 async function filesIn(folder: string, contents: Readonly<Record<string, Buffer>>): Promise<FileToSend[]> {
   const files: FileToSend[] = [];
   for (const [name, bytes] of Object.entries(contents)) {
-    const place = path.join(folder, name);
-    await mkdir(path.dirname(place), { recursive: true });
-    await writeFile(place, bytes);
-    files.push({ path: name, place, bytes: bytes.length, sha256: createHash('sha256').update(bytes).digest('hex') });
+    const localPath = path.join(folder, name);
+    await mkdir(path.dirname(localPath), { recursive: true });
+    await writeFile(localPath, bytes);
+    files.push({
+      path: name,
+      localPath,
+      bytes: bytes.length,
+      sha256: createHash('sha256').update(bytes).digest('hex'),
+    });
   }
   return files;
 }
@@ -138,7 +143,7 @@ it('does not take a file for unchanged because it looks like it', async (context
   const pod = await served(context);
   const files = await filesIn(await temporaryFolder(context), { 'data/1.png': Buffer.from('one') });
   await filesIn(pod.root, { 'data/1.png': Buffer.from('two') });
-  const { mtime } = await import('node:fs').then(({ statSync }) => statSync(files[0]?.place as string));
+  const { mtime } = await import('node:fs').then(({ statSync }) => statSync(files[0]?.localPath as string));
   await utimes(path.join(pod.root, 'data/1.png'), mtime, mtime);
   assert.equal((await upload(pod, files)).files, 1);
 });

@@ -13,7 +13,7 @@ test('only files that are here with the offered length are read', async (context
     bytes: i === 4 ? 4 : 3,
     sha256: '',
   }));
-  const place = { root, source: path.join(root, 'a'), cacheDirectory: path.join(root, 'cache') };
+  const localPath = { root, source: path.join(root, 'a'), cacheDirectory: path.join(root, 'cache') };
   const digest = (text: string): string => createHash('sha256').update(text).digest('hex');
-  assert.deepEqual(await digestsOfExisting(offered, place), [digest('one'), null, null, null, digest('four')]);
+  assert.deepEqual(await digestsOfExisting(offered, localPath), [digest('one'), null, null, null, digest('four')]);
 });

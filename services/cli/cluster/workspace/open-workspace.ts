@@ -44,7 +44,7 @@ export async function openWorkspace(kubectl: Kubectl, namespace: string, exec: r
       const error = await Promise.race([running.ended, delay(exitWaitMilliseconds, null, { ref: false })]);
       throw error ? explainOldImage(error) : thrown;
     });
-  const ask = (request: WorkspaceRequest): Promise<void> => channel.send(request);
+  const sendRequest = (request: WorkspaceRequest): Promise<void> => channel.send(request);
   const { version } = await withKubectlError(channel.receive<{ readonly version: number }>());
   if (version !== workspaceVersion) {
     const expected = `this command uses ${workspaceVersion}; install this version of the operator, or pass a matching --image`;
@@ -55,7 +55,7 @@ export async function openWorkspace(kubectl: Kubectl, namespace: string, exec: r
     read: (file) =>
       withKubectlError(
         (async () => {
-          await ask({ do: 'read', path: file });
+          await sendRequest({ do: 'read', path: file });
           const { bytes } = await channel.receive<{ readonly bytes: number }>();
           const chunks: Buffer[] = [];
           for await (const chunk of channel.bytes(bytes)) chunks.push(chunk);
@@ -63,19 +63,21 @@ export async function openWorkspace(kubectl: Kubectl, namespace: string, exec: r
         })(),
       ),
     upload: (source, files, progress) =>
-      withKubectlError(ask({ do: 'receive', ...source }).then(() => sendFiles<Received>(channel, files, progress))),
+      withKubectlError(
+        sendRequest({ do: 'receive', ...source }).then(() => sendFiles<Received>(channel, files, progress)),
+      ),
     download: (folder, withBlobs, receiver) =>
       withKubectlError(
         (async () => {
-          await ask({ do: 'send', folder, withBlobs });
+          await sendRequest({ do: 'send', folder, withBlobs });
           const exchanged = await receiveFiles(channel, receiver);
           await channel.send(exchanged);
           return exchanged;
         })(),
       ),
     results: (folder) =>
-      withKubectlError(ask({ do: 'results', folder }).then(() => channel.receiveAll<StoredResult>())),
-    deleteResult: (folder) => withKubectlError(ask({ do: 'delete', folder }).then(() => channel.receive())),
+      withKubectlError(sendRequest({ do: 'results', folder }).then(() => channel.receiveAll<StoredResult>())),
+    deleteResult: (folder) => withKubectlError(sendRequest({ do: 'delete', folder }).then(() => channel.receive())),
     close: () => running.stop(),
   };
 }

@@ -32,7 +32,7 @@ export type Progress = (done: number, total: number) => void;
 
 export interface FileToSend extends OfferedFile {
   /** Local path of the file. */
-  readonly place: string;
+  readonly localPath: string;
 }
 
 export async function sendFiles<Reply extends TransferTotals>(
@@ -62,12 +62,12 @@ export async function sendFiles<Reply extends TransferTotals>(
 }
 
 /** Streams a file from offset `from`. Throws if the file has shrunk, which would misalign the rest of the stream. */
-async function* restOf({ place, bytes }: FileToSend, from: number): AsyncGenerator<Buffer> {
+async function* restOf({ localPath, bytes }: FileToSend, from: number): AsyncGenerator<Buffer> {
   if (bytes === from) return;
   let left = bytes - from;
-  for await (const chunk of createReadStream(place, { start: from, end: bytes - 1 }) as AsyncIterable<Buffer>) {
+  for await (const chunk of createReadStream(localPath, { start: from, end: bytes - 1 }) as AsyncIterable<Buffer>) {
     left -= chunk.length;
     yield chunk;
   }
-  if (left > 0) throw new ThawError('SourceNotFound', `${place} was truncated while being read; try again`);
+  if (left > 0) throw new ThawError('SourceNotFound', `${localPath} was truncated while being read; try again`);
 }

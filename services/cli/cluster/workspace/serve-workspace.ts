@@ -168,7 +168,7 @@ async function send(
     channel,
     ordered.map((name, i) => ({
       path: name,
-      place: paths[i] as string,
+      localPath: paths[i] as string,
       ...(fileDigests[i] as (typeof fileDigests)[number]),
     })),
   );

@@ -49,7 +49,7 @@ export async function sourceFiles(
   const digests = await localDigests(paths, main, cacheDirectory);
   const files = paths.map((resolved, i) => {
     const { bytes, sha256 } = digests[i] as (typeof digests)[number];
-    return { path: remotePath(resolved, { baseDirectory, main }), place: resolved, bytes, sha256 };
+    return { path: remotePath(resolved, { baseDirectory, main }), localPath: resolved, bytes, sha256 };
   });
   return { isFolder, files };
 }

@@ -30,9 +30,15 @@ it('the pod mounts the claim where its program looks for it, and lives for a day
 });
 
 it('the pod is as restricted as those of jobs, and pulls its image with their secrets', () => {
-  const place = { namespace: 'team', claim: 'results', image: 'thaw', architecture: null, imagePullSecrets: ['key'] };
+  const localPath = {
+    namespace: 'team',
+    claim: 'results',
+    image: 'thaw',
+    architecture: null,
+    imagePullSecrets: ['key'],
+  };
   for (const users of ['thaw', 'cluster'] as const) {
-    const { spec }: V1Pod = podOf('pod', { ...place, users });
+    const { spec }: V1Pod = podOf('pod', { ...localPath, users });
     assert.deepEqual(spec, { ...spec, ...restrictedPod(users), imagePullSecrets: [{ name: 'key' }] });
     assert.deepEqual(spec?.containers[0]?.securityContext, restrictedContainer.securityContext);
   }

@@ -166,8 +166,11 @@ it('waits for the new pods of an upgrade, and reports only their problems', asyn
   });
   await run('install', '--overlay', 'ours');
   assert.equal(world.stderrText(), 'thaw-operator: ImagePullBackOff: no such image\n');
-  const asked = calls.find(({ args }) => args.includes('pods'));
-  assert.ok(asked?.args.includes('--selector=app=thaw-operator,pod-template-hash=hash2'), asked?.args.join(' '));
+  const isRequested = calls.find(({ args }) => args.includes('pods'));
+  assert.ok(
+    isRequested?.args.includes('--selector=app=thaw-operator,pod-template-hash=hash2'),
+    isRequested?.args.join(' '),
+  );
 });
 
 it('refuses images that nobody has pushed, with the commands that push them, before anything is changed', async (context) => {

@@ -88,7 +88,7 @@ async function runChecks({ env, cacheDirectory }: World, options: SelfTestOption
     }
     return checks;
   } catch (thrown) {
-    if (stopping.asked) return null;
+    if (stopping.isRequested) return null;
     throw thrown;
   } finally {
     await rm(scratch, { recursive: true, force: true, maxRetries: 5 });

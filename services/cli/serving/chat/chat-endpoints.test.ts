@@ -118,8 +118,8 @@ test('lists its model', async () => {
 
 test('ends a stream that breaks off with the error, and not as a whole one', async (context) => {
   const breaking: GenerationQueue = {
-    async write(_request, { tell }) {
-      tell('A');
+    async write(_request, { onText }) {
+      onText('A');
       throw new ThawError('OutOfMemory', 'no room');
     },
     ...{ waiting: () => 0, unhealthy: () => null, close: async () => undefined },

@@ -28,7 +28,7 @@ export function chatEndpoints(queue: GenerationQueue, name: string): Endpoint[] 
     const disconnect = new AbortController();
     response.once('close', () => disconnect.abort());
     const generate: Generate = (onText) =>
-      queue.write({ text, tokens, temperature, topP, stops, seed }, { tell: onText, signal: disconnect.signal });
+      queue.write({ text, tokens, temperature, topP, stops, seed }, { onText, signal: disconnect.signal });
     const head = { id: `chatcmpl-${randomUUID()}`, created: secondsNow(), model: name };
     if (chatRequest.isStreamed) return sendChunks(response, generate, { head, streamsUsage: chatRequest.streamsUsage });
     const generated = await generate(() => undefined);

@@ -42,9 +42,9 @@ async function readHeaderBatch(
 /** Reads the header of the shell's video. `said` is ffmpeg's stderr. Throws BadSample if there is no video stream. */
 export async function probeVideo(
   shell: DecodingShell,
-): Promise<{ readonly said: string; readonly seconds: number | null }> {
+): Promise<{ readonly stderr: string; readonly seconds: number | null }> {
   const { stderr } = await shell.run([...logOptions, ...inputPlaceholder()]);
-  return { said: stderr, seconds: videoSeconds(stderr) };
+  return { stderr, seconds: videoSeconds(stderr) };
 }
 
 /** Returns a file's duration in seconds, according to its header. */

@@ -34,10 +34,10 @@ function decodedGrey(context: TestContext): readonly (readonly number[])[] {
 // A clip lasts three seconds.
 for (const [what, sample, place, frames] of [
   ['the middle of its file', { fileSeconds: 10 }, [3.5, 6], '123456'],
-  ['the middle of its time range', { stretch: { start: 2, end: 9 }, fileSeconds: 20 }, [4, 6], '123456'],
-  ['the offset of a test view', { stretch: { start: 2, end: 9 }, framing: { moment: 0.25 } }, [3, 6], '123456'],
-  ['a short time range in a loop', { stretch: { start: 2, end: 3.6 } }, [2, 4], '123412'],
-  ['a half-length time range twice', { stretch: { start: 2, end: 3.5 } }, [2, 3], '123123'],
+  ['the middle of its time range', { timeRange: { start: 2, end: 9 }, fileSeconds: 20 }, [4, 6], '123456'],
+  ['the offset of a test view', { timeRange: { start: 2, end: 9 }, framing: { moment: 0.25 } }, [3, 6], '123456'],
+  ['a short time range in a loop', { timeRange: { start: 2, end: 3.6 } }, [2, 4], '123412'],
+  ['a half-length time range twice', { timeRange: { start: 2, end: 3.5 } }, [2, 3], '123123'],
 ] as const) {
   test(`a clip shows ${what}`, async (context) => {
     const asked = decodedGrey(context);
@@ -50,22 +50,22 @@ for (const [what, sample, place, frames] of [
 test('a clip with fewer than half of its frames is retried individually, on other streams', async (context) => {
   decodedGrey(context);
   const reader = await clipModality.open({ settings, augment: [] });
-  await assert.rejects(reader.read({ bytes, stretch: { start: 2, end: 3 } }, null), { message: 'decoded alone' });
+  await assert.rejects(reader.read({ bytes, timeRange: { start: 2, end: 3 } }, null), { message: 'decoded alone' });
 });
 
 test("the data check requests the job's frames, or the defaults", async (context) => {
   const asked = decodedGrey(context);
   const check = await clipModality.openCheck({ frames: 6, framesPerSecond: 2 });
-  await check.read({ bytes, stretch: { start: 2, end: 9 } }, null);
+  await check.read({ bytes, timeRange: { start: 2, end: 9 } }, null);
   await (await clipModality.openCheck({})).read({ bytes, fileSeconds: 11.28 }, null);
   assertNear(asked.flat(), [4, 6, 5, 16]);
 });
 
 test('a thumbnail has four frames of its time range in reading order, and a fingerprint uses the middle frame', async (context) => {
   const asked = decodedGrey(context);
-  const stretch = { start: 2, end: 8 };
-  const { jpeg, width } = await clipModality.thumbnail(bytes, stretch);
-  await (await clipModality.openFingerprints()).of(bytes, stretch);
+  const timeRange = { start: 2, end: 8 };
+  const { jpeg, width } = await clipModality.thumbnail(bytes, timeRange);
+  await (await clipModality.openFingerprints()).of(bytes, timeRange);
   // Frames are a third of a second apart.
   assertNear(asked.flat(), [5 - 2 / 3, 4, 5 - 1 / 6, 1]);
   const pixels = await sharp(jpeg).greyscale().raw().toBuffer();

@@ -22,7 +22,7 @@ function framesOf(clip: Uint8Array): Uint8Array[] {
 test('a clip becomes model input of shape [frames, height, width, 3]', async (context) => {
   const bytes = await smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
   const reader = await clipModality.open({ settings, augment: [] });
-  const row = await reader.read({ bytes, stretch: { start: 0, end: 0.8 } }, null);
+  const row = await reader.read({ bytes, timeRange: { start: 0, end: 0.8 } }, null);
   assert.equal(row.length, reader.rowBytes);
   assert.deepEqual(framesOf(row).map(frameNumber), [2, 7, 12, 17]);
   const tf = await import('@tensorflow/tfjs-core');
@@ -37,7 +37,7 @@ test('a clip becomes model input of shape [frames, height, width, 3]', async (co
 test('a time range without an end extends to the duration in the header', async (context) => {
   const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4' });
   const reader = await clipModality.open({ settings, augment: [] });
-  const rowOf = (stretch: TimeRange) => reader.read({ bytes: file, stretch }, null);
+  const rowOf = (timeRange: TimeRange) => reader.read({ bytes: file, timeRange }, null);
   assert.deepEqual(await rowOf({ start: 1 }), await rowOf({ start: 1, end: 2 }));
   await assert.rejects(rowOf({ start: 3 }), /no frame at 3 s/);
   assert.deepEqual([await clipModality.secondsOf?.(file), await clipModality.secondsOf?.(`${file}x`)], [2, null]);
@@ -58,9 +58,9 @@ test('augmentation is the same for all frames of a clip, and differs between vie
 
 test('augmentation crops the video in time and space', async (context) => {
   const bytes = await smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
-  const stretch = { start: 0.2, end: 1.8 };
+  const timeRange = { start: 0.2, end: 1.8 };
   const read = async (augment: Parameters<typeof clipModality.open>[0]['augment'], view: number): Promise<Uint8Array> =>
-    (await clipModality.open({ settings, augment })).read({ bytes, stretch }, keyedStream(1, 'augment', view, 'a'));
+    (await clipModality.open({ settings, augment })).read({ bytes, timeRange }, keyedStream(1, 'augment', view, 'a'));
   const views = Array.from({ length: 12 }, (_, view) => view);
   const rows = await Promise.all(views.map((view) => read([{ kind: 'moment' }], view)));
   const firsts = rows.map((row) => framesOf(row).map(frameNumber));
@@ -75,7 +75,7 @@ test('augmentation crops the video in time and space', async (context) => {
   // The time range extends past the last frame.
   const reader = await clipModality.open({ settings, augment: [{ kind: 'moment' }] });
   for (const view of views)
-    await reader.read({ bytes, stretch: { start: 0, end: 3.2 } }, keyedStream(1, 'augment', view, 'a'));
+    await reader.read({ bytes, timeRange: { start: 0, end: 3.2 } }, keyedStream(1, 'augment', view, 'a'));
 });
 
 test('a crop is taken from the full frame, and is the same in each frame', async (context) => {

@@ -59,7 +59,7 @@ export const clipModality = {
   open: async (samples) => (await import('./open-reader.ts')).openClipReader(samples),
   openCheck: async (input) => (await import('./open-reader.ts')).clipCheck(input),
   warnings: async (...args) => (await import('./previews.ts')).clipWarnings(...args),
-  thumbnail: async (bytes, stretch?) => (await import('./previews.ts')).clipThumbnail(bytes, stretch),
+  thumbnail: async (bytes, timeRange?) => (await import('./previews.ts')).clipThumbnail(bytes, timeRange),
   preview: async (row, settings) => (await import('./previews.ts')).clipPreview(row, settings),
   openFingerprints: async () => (await import('./previews.ts')).clipFingerprints,
 } satisfies Modality<ClipTypes>;

@@ -21,8 +21,8 @@ const wanted: ClipFrames = { height: 16, width: 24, resize: 'squash', frames: 8,
 const frameBytes = 16 * 24 * 3;
 
 /** Which frames of the video are in the clip. */
-async function framesOf(video: Uint8Array, stretch: Partial<TimeRange> = {}, more: Partial<ClipFrames> = {}) {
-  const clip = await decodeClip(video, stretch, { ...wanted, ...more });
+async function framesOf(video: Uint8Array, timeRange: Partial<TimeRange> = {}, more: Partial<ClipFrames> = {}) {
+  const clip = await decodeClip(video, timeRange, { ...wanted, ...more });
   return Array.from({ length: clip.length / frameBytes }, (_, i) =>
     frameNumber(clip.subarray(i * frameBytes, (i + 1) * frameBytes)),
   );
@@ -56,8 +56,8 @@ test('reads a file by its path as it reads its bytes, and leaves it as it is', a
   ];
   const [before, other] = await Promise.all(files.map((file) => readFile(file)));
   const shells = new ClipDecoding(new DecodingShells(decodingLimits, 1));
-  const stretch = { start: 0.4, end: 1.6 };
-  const decoded = async (video: Uint8Array | string) => decodeClip(video, stretch, wanted, shells);
+  const timeRange = { start: 0.4, end: 1.6 };
+  const decoded = async (video: Uint8Array | string) => decodeClip(video, timeRange, wanted, shells);
   // Alternate inputs: the shell must neither reread nor overwrite an earlier one.
   const clips = [await decoded(files[0] as string), await decoded(other as Buffer), await decoded(files[0] as string)];
   assert.deepEqual(clips, [await decoded(before as Buffer), await decoded(files[1] as string), clips[0]]);
@@ -78,8 +78,8 @@ test('reads a video that is a piece of a larger file as it reads it alone', asyn
   for (const video of videos) {
     const piece = { file, offset, bytes: video.length };
     offset += video.length;
-    const stretch = { start: 0.2 };
-    assert.deepEqual(await decodeClip(piece, stretch, wanted), await decodeClip(video, stretch, wanted));
+    const timeRange = { start: 0.2 };
+    assert.deepEqual(await decodeClip(piece, timeRange, wanted), await decodeClip(video, timeRange, wanted));
   }
   const nothing = { file, offset: 0, bytes: 777 };
   await assert.rejects(decodeClip(nothing, {}, wanted), BadSample);
@@ -132,11 +132,11 @@ const videos: readonly (readonly [what: string, video: SmallVideo, times: readon
 for (const [what, video, times] of videos) {
   test(`takes frames by their time: ${what}`, async (context) => {
     const bytes = await smallVideo(await temporaryFolder(context), video);
-    for (const stretch of [
+    for (const timeRange of [
       { start: 0.7, end: 1.9 },
       { start: 0, end: 0.8 },
     ]) {
-      assert.deepEqual(await framesOf(bytes, stretch), expectedFrames(times, stretch));
+      assert.deepEqual(await framesOf(bytes, timeRange), expectedFrames(times, timeRange));
     }
   });
 }
@@ -225,10 +225,10 @@ test('a corrupt video in a batch is reported without affecting the others', asyn
   const damaged = Buffer.from(whole);
   damaged.fill(0xff, Math.floor(whole.length * 0.4), Math.floor(whole.length * 0.7));
   const videos = [whole, other, damaged, Buffer.from('no video'), other, whole];
-  const stretch = { start: 0.4, end: 1.6 };
+  const timeRange = { start: 0.4, end: 1.6 };
   const alone: unknown[] = [];
-  for (const video of videos) alone.push(await decodeClip(video, stretch, wanted).catch((thrown) => thrown));
-  const together = await Promise.allSettled(videos.map((video) => decodeClip(video, stretch, wanted)));
+  for (const video of videos) alone.push(await decodeClip(video, timeRange, wanted).catch((thrown) => thrown));
+  const together = await Promise.allSettled(videos.map((video) => decodeClip(video, timeRange, wanted)));
   assert.deepEqual(
     together.map((one) => (one.status === 'fulfilled' ? one.value : one.reason)),
     alone,

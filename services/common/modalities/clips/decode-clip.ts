@@ -90,7 +90,7 @@ async function decodeSingle(
   const found = await catchTooFewFrames(() => clipOf(shell, video, timeRange, { ...wanted, stream: 0 }));
   if (!(found instanceof TooFewFrames)) return found;
   // The first video stream may be a still image, followed by the actual video.
-  const { said: stderr } = await probeVideo(shell);
+  const { stderr } = await probeVideo(shell);
   for (let stream = 1; stream < Math.min(videoStreamsOf(stderr).length, videoStreamsMax); stream++) {
     const other = await catchTooFewFrames(() => clipOf(shell, video, timeRange, { ...wanted, stream }));
     if (!(other instanceof TooFewFrames)) return other;
@@ -135,7 +135,7 @@ async function clipOf(
   const last = await lastFrame(shell, wanted.stream);
   if (seconds !== 'unsaid' && !last.succeeded)
     throw new BadSample(`the file is truncated: copy it again (${firstErrorOf(last.stderr)})`);
-  if (last.pictures < 2) throw new TooFewFrames('the video has a single frame');
+  if (last.frames < 2) throw new TooFewFrames('the video has a single frame');
   return clipUntil(last.seconds);
 }
 

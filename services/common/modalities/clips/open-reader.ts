@@ -27,8 +27,8 @@ export function openClipReader({ settings, augment }: ResolvedClips): RowReader 
     key: JSON.stringify([clipRules, clipDecoder, height, width, resize, cropFraction, frames, framesPerSecond]),
     rowBytes: frames * height * width * 3,
     ...readerOptions,
-    async read({ bytes, stretch, fileSeconds, framing }, randomStream) {
-      const timeRange = { ...stretch, fileSeconds };
+    async read({ bytes, timeRange: sampleRange, fileSeconds, framing }, randomStream) {
+      const timeRange = { ...sampleRange, fileSeconds };
       if (randomStream === null || augment.length === 0) return clipAt(bytes, timeRange, { ...settings, ...framing });
       const clip = await clipAt(bytes, timeRange, {
         ...settings,
@@ -63,6 +63,7 @@ export function clipCheck({ frames, framesPerSecond }: ClipInput): SampleCheck {
   };
   return {
     ...readerOptions,
-    read: ({ bytes, stretch, fileSeconds }) => decodeClip(bytes, { ...stretch, fileSeconds }, wanted),
+    read: ({ bytes, timeRange: sampleRange, fileSeconds }) =>
+      decodeClip(bytes, { ...sampleRange, fileSeconds }, wanted),
   };
 }

@@ -18,8 +18,8 @@ const side = 96;
 const thumbnailFrames = { height: side, width: side, frames: framesPerSide ** 2, framesPerSecond: 3 } as const;
 
 /** Returns a thumbnail of four frames in reading order. Throws if the clip cannot be decoded. */
-export async function clipThumbnail(bytes: Content, stretch?: TimeRange): Promise<Thumbnail> {
-  const clip = await decodeClip(bytes, stretch ?? {}, { ...thumbnailFrames, resize: 'pad' });
+export async function clipThumbnail(bytes: Content, timeRange?: TimeRange): Promise<Thumbnail> {
+  const clip = await decodeClip(bytes, timeRange ?? {}, { ...thumbnailFrames, resize: 'pad' });
   const frameBytes = side * side * 3;
   const frames = Array.from({ length: thumbnailFrames.frames }, (_, i) => ({
     input: Buffer.from(clip.subarray(i * frameBytes, (i + 1) * frameBytes)),
@@ -49,8 +49,8 @@ export function clipPreview(row: Uint8Array, { height, width, frames }: ClipSett
 
 /** Compares clips by their middle frames. */
 export const clipFingerprints: Fingerprints<Fingerprint> = {
-  async of(bytes, stretch) {
-    const frame = await decodeClip(bytes, stretch ?? {}, { ...thumbnailFrames, frames: 1, resize: 'squash' });
+  async of(bytes, timeRange) {
+    const frame = await decodeClip(bytes, timeRange ?? {}, { ...thumbnailFrames, frames: 1, resize: 'squash' });
     const raw = { width: side, height: side, channels: 3 as const };
     return imageFingerprints.of(await sharp(frame, { raw }).png().toBuffer());
   },
@@ -63,7 +63,7 @@ export function clipWarnings(
   samples: readonly UnreadSample[],
   { frames, framesPerSecond }: Pick<ClipSettings, 'frames' | 'framesPerSecond'> = thumbnailFrames,
 ): Promise<string[]> {
-  return spotCheckWarnings({ set, noun: 'clip' }, samples, (bytes, { stretch }) =>
-    decodeClip(bytes, stretch ?? {}, { ...thumbnailFrames, resize: 'squash', frames, framesPerSecond }),
+  return spotCheckWarnings({ set, noun: 'clip' }, samples, (bytes, { timeRange }) =>
+    decodeClip(bytes, timeRange ?? {}, { ...thumbnailFrames, resize: 'squash', frames, framesPerSecond }),
   );
 }

@@ -118,10 +118,10 @@ export const pixelsOut = ['-f', 'rawvideo', '-pix_fmt', 'rgb24', 'pipe:1'];
 export async function lastFrame(
   shell: DecodingShell,
   stream: number,
-): Promise<Decoded & { readonly seconds: number; readonly pictures: number }> {
+): Promise<Decoded & { readonly seconds: number; readonly frames: number }> {
   const copied = ['-map', `0:V:${stream}`, '-c', 'copy', '-f', 'null', '-progress', 'pipe:1', '-'];
   const decoded = await shell.run([...logOptions, '-xerror', ...inputPlaceholder(), ...copied]);
   const progressValue = (name: string): number =>
     Number([...decoded.output.toString().matchAll(new RegExp(`^${name}=(\\d+)$`, 'gm'))].at(-1)?.[1] ?? 0);
-  return { ...decoded, seconds: progressValue('out_time_us') / 1e6, pictures: progressValue('frame') };
+  return { ...decoded, seconds: progressValue('out_time_us') / 1e6, frames: progressValue('frame') };
 }

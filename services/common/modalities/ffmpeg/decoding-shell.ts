@@ -54,7 +54,7 @@ cd / && rm -rf "$2"`;
 /** Exit statuses of ffmpeg, and those that the shell reports for a program killed by a signal. */
 const statuses = { interrupted: 255, notRun: 126, notFound: 127, abort: 134, killed: 137, segmentation: 139 } as const;
 /** Errors caused by the machine rather than the file: ffmpeg's message and the errno name. */
-const systemErrors: readonly (readonly [said: RegExp, code: string])[] = [
+const systemErrors: readonly (readonly [pattern: RegExp, code: string])[] = [
   [/No space left on device/, 'ENOSPC'],
   [/Disk quota exceeded/, 'EDQUOT'],
   [/Read-only file system/, 'EROFS'],

@@ -59,7 +59,7 @@ export function firstErrorOf(stderr: string): string {
 const notCorruption = /alloc|memory|buffer|support|codec|implemented|encrypt/i;
 
 /** User-facing explanations of ffmpeg errors. Nearly all other errors indicate corruption. */
-const explanations: readonly (readonly [said: RegExp, means: string])[] = [
+const explanations: readonly (readonly [pattern: RegExp, means: string])[] = [
   [/^moov atom not found/, 'the file is truncated: copy it again'],
   [/^Invalid data found when processing input/, 'the file is not a video, or its header is corrupt'],
 ];

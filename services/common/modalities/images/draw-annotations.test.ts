@@ -93,7 +93,11 @@ test('confident keypoints are colored by side and connected by lines', async () 
 });
 
 test('instance masks of one class have different colors', async () => {
-  const outlined = (edges: LabeledBox['edges']) => ({ ...box, edges, outline: maskWithinBox(edges, 60, () => true) });
+  const outlined = (edges: LabeledBox['edges']) => ({
+    ...box,
+    edges,
+    instanceMask: maskWithinBox(edges, 60, () => true),
+  });
   const at = await drawn({ regions: ofBoxes(outlined([20, 10, 100, 50]), outlined([200, 10, 300, 50])) });
   assertTinted(at(60, 30), 1);
   assertTinted(at(250, 30), 2);

@@ -64,12 +64,12 @@ function boxLayer(overlay: Overlay, { width, height }: Size, names: readonly str
   const { regions, captions, isTruth } = overlay;
   const lineWidth = Math.max(1, Math.round(Math.max(width, height) / 250));
   const boxes = regions.kind === 'boxes' ? regions.boxes : [];
-  const shapes = boxes.map(({ label, edges, outline, score }, i) => {
+  const shapes = boxes.map(({ label, edges, instanceMask, score }, i) => {
     const [left, top, right, bottom] = edges;
     const position = `x="${left}" y="${top}" width="${right - left}" height="${bottom - top}"`;
     if (isTruth)
       return `<rect ${position} fill="none" stroke="#fff" stroke-width="${lineWidth}" stroke-dasharray="${3 * lineWidth}"/>`;
-    const color = colorOf(outline ? instanceId(i) : label);
+    const color = colorOf(instanceMask ? instanceId(i) : label);
     const size = 6 * lineWidth + 6;
     const name = escaped((captions?.[i] ?? names[label] ?? '').slice(0, captionCharactersMax));
     const caption = score === undefined ? name : `${name} ${score.toFixed(2)}`;

@@ -63,7 +63,7 @@ export const imageModality: Modality<ImageTypes> = {
   warnings: async (set, samples) => (await import('./image-warnings.ts')).imageWarnings(set, samples),
   preview: async (row, settings) => (await import('./input-preview.ts')).inputPreview([row], settings),
   drawOverlays: async (...args) => (await import('./draw-annotations.ts')).drawAnnotations(...args),
-  thumbnail: async (bytes: Uint8Array, _stretch?, scale?) =>
+  thumbnail: async (bytes: Uint8Array, _timeRange?, scale?) =>
     (await import('./thumbnail.ts')).imageThumbnail(bytes, scale),
   openFingerprints: async () => (await import('./fingerprint.ts')).imageFingerprints,
 };

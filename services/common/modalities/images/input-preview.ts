@@ -7,6 +7,6 @@ import type { SampleSize } from '../../labels/affine.ts';
 export async function inputPreview(frames: readonly Uint8Array[], { width, height }: SampleSize): Promise<Uint8Array> {
   const size = { width, height, channels: 3 as const };
   const sheet = { ...size, width: width * frames.length, background: '#000000' };
-  const placed = frames.map((frame, i) => ({ input: Buffer.from(frame), raw: size, left: i * width, top: 0 }));
-  return sharp({ create: sheet }).composite(placed).png().toBuffer();
+  const tiles = frames.map((frame, i) => ({ input: Buffer.from(frame), raw: size, left: i * width, top: 0 }));
+  return sharp({ create: sheet }).composite(tiles).png().toBuffer();
 }

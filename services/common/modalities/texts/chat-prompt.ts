@@ -7,7 +7,7 @@ import type { ChatTokenizer } from './encode-conversation.ts';
 
 export interface ChatPromptOptions extends Omit<ChatTokenizer, 'end'> {
   /** The context length in tokens. */
-  readonly places: number;
+  readonly contextLength: number;
   /** Maximum number of new tokens. */
   readonly tokens: number;
   /** Whether the oldest turns may be dropped to make room for the answer. */
@@ -25,7 +25,7 @@ const tooLong = 'the prompt is too long: found a conversation that leaves no roo
 
 /** Renders and tokenizes a prompt. Throws DataInvalid if the chat template rejects the turns or they are too long. */
 export function chatPromptTokens(turns: readonly Turn[], options: ChatPromptOptions): ChatPrompt {
-  const { places: contextLength, tokens, mayForget } = options;
+  const { contextLength, tokens, mayForget } = options;
   const first = turns[0]?.role === 'system' ? 1 : 0;
   let prompt = { ids: tokensOf(turns, options), forgotten: 0 };
   const isFull = prompt.ids.length + Math.min(tokens, contextLength / 4) > contextLength;

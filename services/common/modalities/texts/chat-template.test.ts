@@ -32,7 +32,7 @@ test('an exported template that uses the date has it pinned', () => {
 });
 
 test('a prompt that the template rejects is reported with its roles and the reason', () => {
-  const asking = { ...speakerOf("{{ raise_exception('Roles must alternate') }}"), places: 9, tokens: 1 };
+  const asking = { ...speakerOf("{{ raise_exception('Roles must alternate') }}"), contextLength: 9, tokens: 1 };
   assert.throws(() => chatPromptTokens(turns, asking), {
     code: 'DataInvalid',
     message: / user, assistant, .*template.*: Roles must alternate$/,

@@ -83,7 +83,7 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
   // Token types change the model but not the sequences. They are in the key so that a resumed run can detect the data
   // rules that it started with.
   const hasTypes = requested.graph.layers.some(({ kind }) => kind === 'TokenTypes') || undefined;
-  const asked = { ...tokenizer, keepsTokens, tokens, encoding, mayLack, counted: questions };
+  const options = { ...tokenizer, keepsTokens, tokens, encoding, mayLack, counted: questions };
   return {
     settings: {
       ...{ ...requested.settings, tokens },
@@ -102,7 +102,7 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
     ...(hasEntities && { classesOf: tagsOf }),
     ...(hasQuestions && { classesOf: () => [] }),
     begin(set) {
-      if (hasQuestions) return questionChunker({ ...asked, areJudged: set !== 'train' });
+      if (hasQuestions) return questionChunker({ ...options, areJudged: set !== 'train' });
       if (isConcatenated) return concatenatingChunker({ ...tokenizer, ...joined, tokens, areParts, read });
       const chunk = hasEntities ? tagged : arePairs ? paired : single;
       return hasBuckets ? inBuckets(chunk) : chunk;
@@ -168,9 +168,9 @@ async function openConversationChunker(requested: Options): Promise<Chunker<Text
     promptOf(bytes) {
       const stored = turnsOfSample(bytes);
       const turns = fit?.(stored) ?? stored;
-      const asked = tokenizer.encodePart(template(turns.slice(0, turns.findIndex(isLearned)), true));
+      const prompt = tokenizer.encodePart(template(turns.slice(0, turns.findIndex(isLearned)), true));
       // The model was never trained on an answer after a prompt that fills the sequence.
-      return asked.length < tokens ? asked : [];
+      return prompt.length < tokens ? prompt : [];
     },
     questionOf(bytes) {
       const all = turnsOfSample(bytes);

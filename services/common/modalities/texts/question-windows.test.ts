@@ -51,14 +51,14 @@ test('a long context becomes overlapping windows, each with its offset', () => {
   const rows = cut(context, 'eight nine', 32);
   assert.ok(rows.length > 2, `${rows.length} rows`);
   const windows = rows.flatMap(({ label }) => label.window ?? []);
-  for (const [place, { start, text, words }] of windows.entries()) {
+  for (const [index, { start, text, words }] of windows.entries()) {
     assert.equal(context.slice(start, start + text.length), text);
-    const [{ ids } = { ids: [] }] = rows.slice(place);
+    const [{ ids } = { ids: [] }] = rows.slice(index);
     for (const word of words) {
       assert.equal(lettersOf(ids.slice(word.token, word.token + word.tokens)), text.slice(word.start, word.end));
     }
-    const next = windows[place + 1];
-    if (next) assert.ok(next.start > start && next.start < start + text.length, `window ${place + 1} overlaps`);
+    const next = windows[index + 1];
+    if (next) assert.ok(next.start > start && next.start < start + text.length, `window ${index + 1} overlaps`);
   }
   assert.equal(windows.at(-1)?.text.endsWith('twelve'), true);
   const withAnswer = rows.filter(({ label }) => label.first > 0);
@@ -98,7 +98,7 @@ const letters = [...'abcdefghijklmnopqrst'].join(' ');
 test('windows overlap by a third of the space after the question, and at most 128 tokens', () => {
   // Seven of twenty tokens are not context, so four of the other thirteen overlap.
   assert.deepEqual(
-    cut(letters, '', 20).map(({ id, label: { width, window } }) => [id, width, window?.place, window?.text]),
+    cut(letters, '', 20).map(({ id, label: { width, window } }) => [id, width, window?.index, window?.text]),
     [
       ['a#0', 20, 0, 'a b c d e f g h i j k l m'],
       ['a#1', 20, 1, 'j k l m n o p q r s t'],

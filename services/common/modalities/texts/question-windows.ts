@@ -77,7 +77,7 @@ export function questionChunker({
     const answers = regions ? spansIn(regions, offset) : [];
     const references = answers.map((one) => text.slice(one.start, one.end));
     return rows.map(({ ids, words }, index) => {
-      const window = { question, place: index, count: rows.length, mayLack, ...windowContext(text, words) };
+      const window = { question, index, count: rows.length, mayLack, ...windowContext(text, words) };
       const label = {
         width: tokens,
         height: 1,

@@ -49,13 +49,13 @@ function targetTokenCount({ classes }: Mask): number {
 }
 
 /** Returns the target token for each selected position. */
-function targetTokens(ops: Ops, { targets, asked }: GroundTruth): tf.Tensor1D {
-  const nextPositions = ops.add((asked as LossPositions).at, ops.scalar(1, 'int32')) as tf.Tensor1D;
+function targetTokens(ops: Ops, { targets, lossPositions }: GroundTruth): tf.Tensor1D {
+  const nextPositions = ops.add((lossPositions as LossPositions).at, ops.scalar(1, 'int32')) as tf.Tensor1D;
   return ops.cast(ops.gather(ops.reshape(targets, [-1]), nextPositions), 'int32') as tf.Tensor1D;
 }
 
 /** Returns the mean over target tokens: [samples]. */
-function maskedMean(ops: Ops, values: tf.Tensor, { asked }: GroundTruth): tf.Tensor {
-  const { count } = asked as LossPositions;
+function maskedMean(ops: Ops, values: tf.Tensor, { lossPositions }: GroundTruth): tf.Tensor {
+  const { count } = lossPositions as LossPositions;
   return ops.div(ops.sum(ops.mul(ops.reshape(values, count.shape), count), 1), ops.maximum(ops.sum(count, 1), 1));
 }

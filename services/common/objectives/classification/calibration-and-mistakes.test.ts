@@ -26,7 +26,7 @@ it('reports accuracy per confidence bin', () => {
   assert.deepEqual(calibration[7], { count: 3, correct: 2, confidence: 0.75 });
   assert.deepEqual(calibration[9], { count: 1, correct: 1, confidence: 1 });
   assert.deepEqual(calibration[0], { count: 0, correct: 0, confidence: 0 });
-  assert.deepEqual(calibrationMetrics(calibration), { sure: 0.8125, right: 0.75, error: 0.0625 });
+  assert.deepEqual(calibrationMetrics(calibration), { meanConfidence: 0.8125, accuracy: 0.75, error: 0.0625 });
 });
 
 it('reports calibrated bins only if there is a temperature', () => {

@@ -46,13 +46,17 @@ export function worstMistakes({ kept }: EvaluationSums): Mistake[] {
  * Returns mean confidence (`sure`), accuracy (`right`) and expected calibration error (ECE; Guo et al. 2017). All are
  * NaN without samples.
  */
-export function calibrationMetrics(cells: readonly CalibrationBin[]): { sure: number; right: number; error: number } {
+export function calibrationMetrics(cells: readonly CalibrationBin[]): {
+  meanConfidence: number;
+  accuracy: number;
+  error: number;
+} {
   const count = cells.reduce((sum, cell) => sum + cell.count, 0);
   const perSampleMean = (of: (cell: CalibrationBin) => number): number =>
     cells.reduce((sum, cell) => sum + of(cell), 0) / count;
   return {
-    sure: perSampleMean((cell) => cell.confidence * cell.count),
-    right: perSampleMean(({ correct }) => correct),
+    meanConfidence: perSampleMean((cell) => cell.confidence * cell.count),
+    accuracy: perSampleMean(({ correct }) => correct),
     error: perSampleMean((cell) => Math.abs(cell.confidence * cell.count - cell.correct)),
   };
 }

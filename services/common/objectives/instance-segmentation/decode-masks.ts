@@ -33,8 +33,11 @@ export function decodeInstanceMasks(
     .filter(({ score }) => score >= scoreMin)
     .map((object) => {
       const others = neighbors.filter((other) => other !== object);
-      const [found, outline] = [toOriginalImage(object, context), traceMask(fieldOf(object, others, cells), context)];
-      return { ...found, edges: maskBounds(outline) ?? found.edges, outline };
+      const [found, instanceMask] = [
+        toOriginalImage(object, context),
+        traceMask(fieldOf(object, others, cells), context),
+      ];
+      return { ...found, edges: maskBounds(instanceMask) ?? found.edges, instanceMask };
     });
 }
 

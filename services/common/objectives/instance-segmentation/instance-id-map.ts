@@ -12,9 +12,9 @@ export function instanceId(index: number): number {
 /** Returns the instance ID of each pixel. Where objects overlap, the earlier one wins. */
 export function instanceIdMap({ width, height, boxes }: SampleSize & { readonly boxes: readonly LabeledBox[] }): Mask {
   const classes = new Uint8Array(width * height);
-  for (const [index, { outline }] of [...boxes.entries()].reverse()) {
-    if (!outline) continue;
-    forEachColumnRun(outline, (x, top, bottom) => {
+  for (const [index, { instanceMask }] of [...boxes.entries()].reverse()) {
+    if (!instanceMask) continue;
+    forEachColumnRun(instanceMask, (x, top, bottom) => {
       for (let y = top; y < bottom; y++) classes[y * width + x] = instanceId(index);
     });
   }

@@ -17,7 +17,7 @@ import { addMaskTargets, cellAt, maskChannels } from './mask-targets.ts';
 
 /** An object that fills its box, in an image of 8 x 8. */
 function block(edges: LabeledBox['edges'], isIgnored = false): LabeledBox {
-  return { label: 0, isIgnored, edges, outline: maskWithinBox(edges, 8, () => true) };
+  return { label: 0, isIgnored, edges, instanceMask: maskWithinBox(edges, 8, () => true) };
 }
 
 test('IoU with a crowd is the fraction of the detection inside it', () => {
@@ -158,7 +158,7 @@ test("masks of random outputs match the model card's rule pixel by pixel", () =>
     return drawn((x, y) => has((x + 0.5) / size.width, (y + 0.5) / size.height));
   });
   assert.deepEqual(
-    found.map(({ outline }) => drawn((x, y) => isInMask(outline as InstanceMask, x, y))),
+    found.map(({ instanceMask }) => drawn((x, y) => isInMask(instanceMask as InstanceMask, x, y))),
     expected,
   );
   assert.equal(expected.filter((lines) => lines.join().includes('####')).length, 3);

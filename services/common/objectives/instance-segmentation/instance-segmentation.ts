@@ -28,7 +28,7 @@ export const maskIouMeasure: MatchMeasure = {
   detectionsMax,
   truthOf: ({ isIgnored }) => ({ isIgnored }),
   similarityOf(found, truth) {
-    const [one, other] = [found.outline as InstanceMask, truth.outline as InstanceMask];
+    const [one, other] = [found.instanceMask as InstanceMask, truth.instanceMask as InstanceMask];
     const intersection = maskIntersection(one, other);
     return intersection === 0
       ? 0
@@ -78,9 +78,9 @@ export const instanceSegmentation: Objective<Boxes> = {
       "of its subcells a foreground logit and the distances to the edges of that subcell's object",
     code: maskPythonCode,
     ...objectPredictions(decodeInstanceMasks, (object, { size: { width, height } }) => {
-      const outline = object.outline as InstanceMask;
-      const counts = encodeCocoRle(rleCountsOf(outline, width));
-      return { area: maskArea(outline), segmentation: { size: [height, width], counts } };
+      const instanceMask = object.instanceMask as InstanceMask;
+      const counts = encodeCocoRle(rleCountsOf(instanceMask, width));
+      return { area: maskArea(instanceMask), segmentation: { size: [height, width], counts } };
     }),
   },
 };

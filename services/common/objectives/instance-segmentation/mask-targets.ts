@@ -39,7 +39,7 @@ export function addMaskTargets(row: Float32Array, label: Boxes, grid: GridSize):
     for (const { cell } of coveredBy(crowd, label, grid)) row[cell * cellTargets + 1] = 0;
   // Assign the smallest object last, so that it wins ties for shared cells.
   for (const object of objects.sort(
-    (a, b) => maskArea(b.outline as InstanceMask) - maskArea(a.outline as InstanceMask),
+    (a, b) => maskArea(b.instanceMask as InstanceMask) - maskArea(a.instanceMask as InstanceMask),
   )) {
     const covered = coveredBy(object, label, grid);
     const whole = covered.reduce((sum, { share }) => sum + share, 0);
@@ -70,11 +70,11 @@ interface Covered {
   readonly share: number;
 }
 
-function coveredBy({ outline }: LabeledBox, { width, height }: Boxes, grid: GridSize): Covered[] {
+function coveredBy({ instanceMask }: LabeledBox, { width, height }: Boxes, grid: GridSize): Covered[] {
   const [columns, rows] = [maskUpscale * grid.width, maskUpscale * grid.height];
   const [scaleX, scaleY] = [columns / width, rows / height];
   const shares = new Map<number, number>();
-  forEachColumnRun(outline as InstanceMask, (x, top, bottom) => {
+  forEachColumnRun(instanceMask as InstanceMask, (x, top, bottom) => {
     for (let column = Math.floor(x * scaleX); column < Math.min(columns, (x + 1) * scaleX); column++) {
       const overlapWidth = Math.min(column + 1, (x + 1) * scaleX) - Math.max(column, x * scaleX);
       for (let row = Math.floor(top * scaleY); row < Math.min(rows, bottom * scaleY); row++) {

@@ -164,7 +164,7 @@ test('instance masks are evaluated by mask IoU', () => {
     }).flat();
   const outputs = [outputOfScore(0.9), ...ownPlace, ...cells(8), outputOfScore(0), ...ownPlace, ...cells(-8)];
   const edges = [0, 0, 32, 16] as const;
-  const truth = { label: 0, isIgnored: false, edges, outline: maskWithinBox(edges, 16, (_x, y) => y < 10) };
+  const truth = { label: 0, isIgnored: false, edges, instanceMask: maskWithinBox(edges, 16, (_x, y) => y < 10) };
   const { metrics, problem } = evaluated(instanceSegmentation, { ...twoPlaces, outputs: 85 }, [
     { label: squashed(truth), outputs },
   ]);

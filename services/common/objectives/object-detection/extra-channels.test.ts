@@ -116,12 +116,12 @@ function ellipse(label: number, edges: LabeledBox['edges'], behind?: LabeledBox)
   const covers = (x: number, y: number): boolean =>
     Math.hypot((x + 0.5 - left - across) / across, (y + 0.5 - top - down) / down) < 1 &&
     x < (behind?.edges[0] ?? right);
-  return { label, isIgnored: false, edges, outline: maskWithinBox(edges, size.height, covers) };
+  return { label, isIgnored: false, edges, instanceMask: maskWithinBox(edges, size.height, covers) };
 }
 
 test('objects that touch get their own pixels, as run lengths and in one mask', () => {
   const front = { label: 1, isIgnored: false, edges: [160, 8, 300, 120] } as const;
-  const block = { ...front, outline: maskWithinBox(front.edges, size.height, () => true) };
+  const block = { ...front, instanceMask: maskWithinBox(front.edges, size.height, () => true) };
   const boxes = [ellipse(0, [20, 12, 200, 110], block), block];
   const { objects, found } = told(instanceSegmentation, maskChannels, boxes, (rest) =>
     inGroups(rest, 7).flatMap(([share = 0, , ...distances]) => [8 * (share - 0.5), ...logs(distances.slice(0, 4))]),
@@ -131,10 +131,10 @@ test('objects that touch get their own pixels, as run lengths and in one mask', 
     ['cat', 'dog'],
   );
   for (const [i, { segmentation, area }] of objects.entries()) {
-    const outline: InstanceMask = maskFromRleCounts(decodeCocoRle(segmentation.counts), size.height);
-    const overlap = maskIouMeasure.similarityOf({ ...front, outline }, boxes[i] as LabeledBox);
+    const instanceMask: InstanceMask = maskFromRleCounts(decodeCocoRle(segmentation.counts), size.height);
+    const overlap = maskIouMeasure.similarityOf({ ...front, instanceMask }, boxes[i] as LabeledBox);
     assert.ok(overlap > 0.95, `object ${i}: overlap ${overlap}`);
-    assert.deepEqual([segmentation.size, area], [[size.height, size.width], maskArea(outline)]);
+    assert.deepEqual([segmentation.size, area], [[size.height, size.width], maskArea(instanceMask)]);
   }
   const { classes } = instanceIdMap(found as Boxes);
   assert.deepEqual([5, 100, 250].map((x) => classes[60 * size.width + x]).sort(), [0, 1, 2]);

@@ -34,7 +34,7 @@ test('an object decodes to a normalized box around its cell, without duplicates'
   );
   // The same box from the cell below: the top edge is two cells away, and the bottom edge zero.
   const twice = (label: number) => answerWith([5, 1, 4], [9, label, 3, near, Math.log(2 / 4), near, -30]);
-  const count = (...asked: Parameters<typeof decodeObjects>) => decodeObjects(...asked).length;
+  const count = (...lossPositions: Parameters<typeof decodeObjects>) => decodeObjects(...lossPositions).length;
   assert.deepEqual([count(twice(1), grid), count(twice(0), grid), count(twice(0), grid, true)], [1, 2, 1]);
   const [cut] = decodeObjects(answerWith([0, 0, 9, 0, 0, near, near]), grid);
   assert.deepEqual(cut?.box.map(rounded), [0, 0, 0.375, 0.375]);

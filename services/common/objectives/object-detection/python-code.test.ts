@@ -95,11 +95,11 @@ describe('the Python of the model card', { skip: !hasNumpy && 'python3 has no nu
   it('finds the same masks', () => {
     const argument = `, (${size.height}, ${size.width})`;
     const both = askBoth(maskPythonCode, { find: decodeInstanceMasks, more: maskChannels.outputs, argument });
-    assert.ok(both.some(({ object }) => maskArea(object.outline as InstanceMask) > 100));
+    assert.ok(both.some(({ object }) => maskArea(object.instanceMask as InstanceMask) > 100));
     for (const { object, rest } of both)
       assert.deepEqual(
         rest,
-        rest.map((row, y) => row.map((_, x) => isInMask(object.outline as InstanceMask, x, y))),
+        rest.map((row, y) => row.map((_, x) => isInMask(object.instanceMask as InstanceMask, x, y))),
       );
   });
 });

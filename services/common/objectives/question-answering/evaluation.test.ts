@@ -19,10 +19,10 @@ function drawnQuestion(seed: number): DrawnRow[] {
   const stream = keyedStream(seed, 'initialise', 'windows');
   const count = 1 + stream.below(4);
   const right = stream.below(4) === 0 ? [] : [`w${stream.below(4)}`, `w${stream.below(4)} w1`];
-  return Array.from({ length: count }, (_, place) => {
+  return Array.from({ length: count }, (_, index) => {
     const names = Array.from({ length: wordsOfWindow }, () => `w${stream.below(4)}`);
     const words = names.map((_name, i) => ({ start: 3 * i, end: 3 * i + 2, token: 2 + i, tokens: 1 }));
-    const window = { question: 'Which?', text: names.join(' '), start: 10 * place, words, place, count, mayLack: true };
+    const window = { question: 'Which?', text: names.join(' '), start: 10 * index, words, index, count, mayLack: true };
     const outputs = Float32Array.from({ length: 2 * width }, () => 8 * stream.uniform() - 4);
     return { label: { kind: 'answer', width, height: 1, first: 0, last: 0, right, window }, outputs };
   });

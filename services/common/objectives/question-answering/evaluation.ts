@@ -43,7 +43,7 @@ export function answerAccumulator({ isTest }: Pick<EvaluationRequest, 'isTest'>)
       if (window.count > 1) {
         const wordMetrics = scoreAnswer(textOf(span), label.right);
         const counts: WindowCounts = {
-          index: window.place + 1,
+          index: window.index + 1,
           score: quantizeScore(span.score),
           noneScore: window.mayLack ? quantizeScore(span.noneScore) : 1,
           exact: wordMetrics.exact + 1,
@@ -121,7 +121,7 @@ export function noAnswerBaseline({ count, badSamples }: EvaluationSums, { region
   for (let sample = 0; sample < count + badSamples; sample++) {
     const packed = regions?.at(sample);
     const label = packed && (unpackAnnotations(packed) as AnswerSpan);
-    if (label?.window?.place !== 0) continue;
+    if (label?.window?.index !== 0) continue;
     questions += 1;
     if (label.right.length === 0) unanswerable += 1;
   }

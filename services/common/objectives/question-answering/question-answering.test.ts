@@ -13,7 +13,7 @@ function aWindow(text: string, more: Partial<ContextWindow> = {}): ContextWindow
   const words = Array.from(text.matchAll(/\S+/g), ({ 0: word, index }, i) => {
     return { start: index, end: index + word.length, token: 1 + i, tokens: 1 };
   });
-  return { question: 'Who?', text, start: 0, words, place: 0, count: 1, mayLack: true, ...more };
+  return { question: 'Who?', text, start: 0, words, index: 0, count: 1, mayLack: true, ...more };
 }
 
 /** Logits by which an answer begins and ends at these tokens, each with a probability of 0.7. */
@@ -41,14 +41,14 @@ test('predicts no answer if the first token scores highest', () => {
 });
 
 test('wrong answers are reported with the references, worst first', () => {
-  const asked = (...right: string[]): AnswerSpan => {
+  const lossPositions = (...right: string[]): AnswerSpan => {
     return { kind: 'answer', width: 4, height: 1, first: 0, last: 0, right, window: aWindow('was Ada Byron') };
   };
   const answers = [
-    { label: asked('Ada Byron'), outputs: pointingAt(2, 3), loss: 1 },
-    { label: asked('Ada Byron'), outputs: pointingAt(2, 2), loss: 2 },
-    { label: asked(), outputs: pointingAt(1, 1), loss: 3 },
-    { label: asked('Byron'), outputs: pointingAt(0, 0), loss: 4 },
+    { label: lossPositions('Ada Byron'), outputs: pointingAt(2, 3), loss: 1 },
+    { label: lossPositions('Ada Byron'), outputs: pointingAt(2, 2), loss: 2 },
+    { label: lossPositions(), outputs: pointingAt(1, 1), loss: 3 },
+    { label: lossPositions('Byron'), outputs: pointingAt(0, 0), loss: 4 },
   ];
   const { metrics, details } = evaluated(questionAnswering, { outputs: 2, scale }, answers);
   assertNear([metrics.exactMatch, metrics.answerF1, metrics.loss, metrics.count], [1 / 4, (1 + 2 / 3) / 4, 2.5, 4]);
@@ -73,11 +73,11 @@ const doubled = (logits: number[]): number[] => logits.map((logit) => 2 * logit)
 
 /** The sequences of a question with two windows. The second contains the answer. */
 function twoWindows(outputs: readonly number[][], right: string, mayLack = true) {
-  return [ofAda, ofHim].map((text, place) => {
-    const window = aWindow(text, { place, count: 2, mayLack });
-    const asked = { first: 3 * place, last: 3 * place, right: right === '' ? [] : [right], window };
-    const label: AnswerSpan = { kind: 'answer', width: 4, height: 1, ...asked };
-    return { label, outputs: outputs[place] as number[] };
+  return [ofAda, ofHim].map((text, index) => {
+    const window = aWindow(text, { index, count: 2, mayLack });
+    const lossPositions = { first: 3 * index, last: 3 * index, right: right === '' ? [] : [right], window };
+    const label: AnswerSpan = { kind: 'answer', width: 4, height: 1, ...lossPositions };
+    return { label, outputs: outputs[index] as number[] };
   });
 }
 

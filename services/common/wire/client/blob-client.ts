@@ -77,10 +77,14 @@ export async function storeBlob(
  * Whether the store still has a blob; if so, the blob stays as if it had been stored again. Throws as storeBlob does.
  */
 export function keepBlob(client: BlobsClient, digest: string, { patienceSeconds }: RetryWindow = {}): Promise<boolean> {
-  return retried(`keeping ${digest}`, { attempt: () => askToKeep(client, digest), received: () => 0, patienceSeconds });
+  return retried(`keeping ${digest}`, {
+    attempt: () => requestKeep(client, digest),
+    received: () => 0,
+    patienceSeconds,
+  });
 }
 
-function askToKeep(client: BlobsClient, digest: string): Promise<boolean> {
+function requestKeep(client: BlobsClient, digest: string): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const deadline = new Date(Date.now() + keepMilliseconds);
     client.keep({ digest }, { deadline }, (error, reply) => (error ? reject(error) : resolve(reply?.isThere ?? false)));

@@ -33,7 +33,7 @@ export function addFeatureWork(gain: FeatureCacheReport, works: readonly Feature
     memoryBytes: Math.max(gain.memoryBytes, sum('memoryBytes')),
     writtenBytes: gain.writtenBytes + sum('writtenBytes'),
     savedSeconds: gain.savedSeconds + sum('savedSeconds'),
-    proved: gain.proved + sum('proved'),
+    proved: gain.proved + sum('verified'),
     choices: works.flatMap(({ choices }) => choices).reduce(withChoice, gain.choices),
   };
 }

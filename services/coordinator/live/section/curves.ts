@@ -29,11 +29,11 @@ export function drawEpochs(
     bestEpoch: best?.epoch ?? null,
   }));
   const run: ChartedRun = { epochs, stages: shown, chosenEpoch: test?.epoch ?? null };
-  const { figures, legend } = epochCharts(run);
+  const { charts, legend } = epochCharts(run);
   const times = [seriesOf('time', 3, epochs, [])(({ seconds }) => seconds)];
   const time = { id: 'chart-seconds', series: times, yText: secondsText, ...chartsFrame(run) };
   const retentionCharts = previousTask ? [previousTaskChart(run, previousTask)] : [];
-  return { figures: [...figures, ...retentionCharts, figure('Time per epoch', time)], legend };
+  return { charts: [...charts, ...retentionCharts, figure('Time per epoch', time)], legend };
 }
 
 export function curvesSection({ epochCharts: charts, losses }: LiveData): Section {

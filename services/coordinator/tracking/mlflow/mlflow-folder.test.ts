@@ -55,7 +55,7 @@ test('an experiment and a run have all fields that MLflow asks for, and a run ha
   const id = await store.createRun({ experimentId, name: 'digits', user: 'ann', startTime: 2 });
   await store.logBatch(id, { tags: [{ key: 'thaw.ended', value: 'succeeded' }] });
   const [experiment, run] = [path.join(root, experimentId), path.join(root, experimentId, id)];
-  const metaOf = async (place: string) => parse(await readFile(path.join(place, 'meta.yaml'), 'utf8'));
+  const metaOf = async (location: string) => parse(await readFile(path.join(location, 'meta.yaml'), 'utf8'));
   const common = { experiment_id: experimentId, lifecycle_stage: 'active' };
   assert.deepEqual(await metaOf(experiment), {
     ...common,

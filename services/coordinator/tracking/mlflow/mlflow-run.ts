@@ -11,7 +11,7 @@ export interface MlflowRunOptions {
   /** Opens the tracking store without sending a request. */
   readonly open: () => Promise<MlflowStore>;
   /** The tracking URI without credentials. */
-  readonly place: string;
+  readonly location: string;
   /** Id of an existing run, or undefined to create one. */
   readonly runId: string | undefined;
   /** The experiment of a new run, by name or id. */
@@ -52,11 +52,18 @@ const valuesInRequest = 100;
 const valueCharactersMax = 500;
 
 export async function openMlflowRun(options: MlflowRunOptions): Promise<MlflowRun> {
-  const { record, job, place } = options;
+  const { record, job, location } = options;
   let known = await readRecord(options);
   const store = await options.open();
   const saveRecord = async (changes: Partial<RunRecord>): Promise<RunRecord> => {
-    const begun = { version: recordVersion, uid: job.uid, place, runId: '', isDescribed: false, sequence: 0 } as const;
+    const begun = {
+      version: recordVersion,
+      uid: job.uid,
+      place: location,
+      runId: '',
+      isDescribed: false,
+      sequence: 0,
+    } as const;
     known = { ...begun, ...known, ...changes };
     await writeJsonAtomic(record, known, 'recording the MLflow run id');
     return known;
@@ -79,10 +86,10 @@ export async function openMlflowRun(options: MlflowRunOptions): Promise<MlflowRu
   };
 }
 
-async function readRecord({ record, job, place }: MlflowRunOptions): Promise<RunRecord | null> {
+async function readRecord({ record, job, location }: MlflowRunOptions): Promise<RunRecord | null> {
   const text = await readFile(record, 'utf8').catch(() => null);
   const found = text === null ? null : (JSON.parse(text) as RunRecord);
-  const isOurs = found?.version === recordVersion && found.uid === job.uid && found.place === place;
+  const isOurs = found?.version === recordVersion && found.uid === job.uid && found.place === location;
   return isOurs ? found : null;
 }
 

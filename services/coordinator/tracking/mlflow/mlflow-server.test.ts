@@ -115,7 +115,7 @@ test("starts, fills and ends a run with the fields of MLflow's API", async () =>
       .splice(0)
       .slice(-4)
       .map(({ what }) => what),
-    ['create', 'log-batch', 'update', 'update'].map((place) => `POST /api/2.0/mlflow/runs/${place}`),
+    ['create', 'log-batch', 'update', 'update'].map((location) => `POST /api/2.0/mlflow/runs/${location}`),
   );
   assert.deepEqual(
     bodies.slice(-4).map((body) => JSON.parse(body)),

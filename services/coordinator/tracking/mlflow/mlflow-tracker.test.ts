@@ -55,7 +55,7 @@ const epochs = (...numbers: readonly number[]): RunUpdate => ({
   events: numbers.map((epoch) => ({
     event: { kind: 'epochTrained', sequence: epoch + 1 } as never,
     at: 1000 * epoch,
-    points: [{ set: 'validation', epoch, figures: { loss: epoch + 0.5 } }],
+    points: [{ set: 'validation', epoch, metrics: { loss: epoch + 0.5 } }],
   })),
   losses: [],
 });
@@ -71,7 +71,7 @@ function show(
 ): Promise<Tracker> & { readonly warnings: string[] } {
   const warnings: string[] = [];
   const tracker = openMlflowTracker({
-    ...{ open: async () => server, place: 'http://mlflow', runId: undefined, experiment: { name: 'pets' } },
+    ...{ open: async () => server, location: 'http://mlflow', runId: undefined, experiment: { name: 'pets' } },
     ...{ job: { uid: name, name, digest: 'sha256:0' }, user: 'ann', startedAt: 0, out: '/out' },
     ...{ record: path.join(folder, `${name}.json`), parameters: { seed: 7 }, warn: (text) => void warnings.push(text) },
     ...{ paceMilliseconds: 1, retryMilliseconds: 5 },
@@ -190,7 +190,7 @@ test('another job or tracking URI starts a new run, in the experiment given by n
   const job = { uid: 'other', name: 'films', digest: 'sha256:0' };
   await showToEnd(server, 'own', { startedAt: 7, experiment: { id: '5', name: 'pets' } });
   await showToEnd(server, 'own', { job, experiment: { id: '5' } });
-  await showToEnd(server, 'own', { job, place: 'http://elsewhere', experiment: {} });
+  await showToEnd(server, 'own', { job, location: 'http://elsewhere', experiment: {} });
   assert.deepEqual(server.begun, [
     { experimentId: '1', name: 'own', user: 'ann', startTime: 7 },
     { experimentId: '5', name: 'films', user: 'ann', startTime: 0 },

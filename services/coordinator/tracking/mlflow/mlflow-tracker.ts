@@ -20,7 +20,7 @@ const requestsMax = 1000;
 const closingMilliseconds = { answering: 10_000, away: 2000 } as const;
 
 export async function openMlflowTracker(options: MlflowOptions): Promise<Tracker> {
-  const { warn, place, paceMilliseconds = 2000, retryMilliseconds = 15_000 } = options;
+  const { warn, location, paceMilliseconds = 2000, retryMilliseconds = 15_000 } = options;
   const run = await openMlflowRun(options);
   const waiting: MlflowUpdate[] = [];
   const closing = new AbortController();
@@ -45,7 +45,7 @@ export async function openMlflowTracker(options: MlflowOptions): Promise<Tracker
       const isRefused = thrown instanceof MlflowRefusal;
       isUnreachable = !isRefused;
       const later = isRefused ? 'the rejected values are skipped' : 'logging will be retried';
-      warnOnce(`MLflow at ${place}: ${reason}; training continues, and ${later}`);
+      warnOnce(`MLflow at ${location}: ${reason}; training continues, and ${later}`);
       return isRefused;
     }
   };
@@ -82,7 +82,7 @@ export async function openMlflowTracker(options: MlflowOptions): Promise<Tracker
       if (waiting.length > 0) send();
       const timeoutMilliseconds = closingMilliseconds[isUnreachable ? 'away' : 'answering'];
       await Promise.race([sending, delay(timeoutMilliseconds, undefined, { ref: false })]);
-      if (waiting.length > 0) warn(`could not log the run's outcome to MLflow at ${place}; see the output folder`);
+      if (waiting.length > 0) warn(`could not log the run's outcome to MLflow at ${location}; see the output folder`);
     },
   };
 }

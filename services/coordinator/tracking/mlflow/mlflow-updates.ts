@@ -31,8 +31,8 @@ export function mlflowUpdates({ events, losses }: RunUpdate, after: number): rea
   const fresh = events.filter(({ event }) => event.sequence > after);
   const metrics = [
     ...fresh.flatMap(({ at, points }) =>
-      points.flatMap(({ set, epoch, figures }) =>
-        Object.entries(figures).map(([name, value]) => metric(`${prefixes[set]}${name}`, value, { at, step: epoch })),
+      points.flatMap(({ set, epoch, metrics }) =>
+        Object.entries(metrics).map(([name, value]) => metric(`${prefixes[set]}${name}`, value, { at, step: epoch })),
       ),
     ),
     ...losses.map(({ loss, ...when }) => metric('batch_loss', loss, when)),

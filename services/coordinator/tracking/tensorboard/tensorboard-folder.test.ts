@@ -26,7 +26,7 @@ const epochs = (...numbers: readonly number[]): RunUpdate => ({
   events: numbers.map((epoch) => ({
     event: { kind: 'epochTrained' } as never,
     at: 1000 * epoch,
-    points: [{ set: 'train', epoch, figures: { loss: epoch + 0.5 } }],
+    points: [{ set: 'train', epoch, metrics: { loss: epoch + 0.5 } }],
   })),
   losses: numbers.map((epoch) => ({ at: 1000 * epoch, step: 10 * epoch + 10, loss: 2 })),
 });
@@ -139,7 +139,7 @@ test('each split is a separate run, and files of other programs stay', async (co
   const own = await temporaryFolder(context);
   await writeFiles(own, { 'events.out.tfevents.1.laptop.v2': '' });
   const sets = ['validation', 'test', 'retention'] as const;
-  const points = sets.map((set, i) => ({ set, epoch: 4, figures: { loss: i + 1, accuracy: 0.5 } }));
+  const points = sets.map((set, i) => ({ set, epoch: 4, metrics: { loss: i + 1, accuracy: 0.5 } }));
   const board = await openTensorboard({ folder: own, uid: 'A', now: 5000, parameters: {} });
   await board.add({ events: [{ event: { kind: 'tested' } as never, at: 9000, points }], losses: [] });
   await board.close();

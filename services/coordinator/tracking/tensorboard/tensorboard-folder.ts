@@ -61,8 +61,8 @@ export async function openTensorboard({ folder, now, uid, parameters }: Tensorbo
   return {
     async add({ events, losses }: RunUpdate) {
       for (const { event, at, points } of events) {
-        for (const { set, epoch, figures } of points) {
-          const values = Object.entries(figures).map(([name, value]) => ({ tag: `epoch_${name}`, simpleValue: value }));
+        for (const { set, epoch, metrics } of points) {
+          const values = Object.entries(metrics).map(([name, value]) => ({ tag: `epoch_${name}`, simpleValue: value }));
           fileOf(set).add({ at, step: epoch, values });
         }
         const hasSucceeded = endings[event.kind];

@@ -90,7 +90,7 @@ function listedPlaylist({ cell }: BorisEvent, videos: readonly string[], { dataR
 /** Returns the durations of the events' videos by listed name; missing and unreadable videos are absent. */
 async function durationsOf(events: readonly BorisEvent[], source: SegmentSource): Promise<Map<string, number>> {
   const { videos } = findVideos(
-    events.map(({ video }) => ({ name: video, moments: [] })),
+    events.map(({ video }) => ({ name: video, segments: [] })),
     source,
   );
   const measure = async ({ name, file }: FoundVideo) => ({

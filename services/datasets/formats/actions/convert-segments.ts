@@ -48,7 +48,7 @@ export class SegmentConverter {
       throw new ThawError('DataInvalid', `${found}; expected at most ${durationText(secondsMax)}: split the video`);
     }
     const seen = new Set<string>();
-    return video.moments.flatMap((segment) => {
+    return video.segments.flatMap((segment) => {
       const name = normalizeClassName(segment.name);
       const reason = segmentProblem(segment, { id, seconds });
       if (reason !== null) this.misplaced.push({ id: segment.location, reason });

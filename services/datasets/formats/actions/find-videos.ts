@@ -22,7 +22,7 @@ export function findVideos(
   const listed = () => videos.map(({ name }) => name);
   const finder = new FileFinder({ folders: [root], below: root, extensions: of.extensions, listed, dataRules });
   const byName = new Map<string, string | null>();
-  const found = new Map<string, FoundVideo & { readonly moments: ListedSegment[] }>();
+  const found = new Map<string, FoundVideo & { readonly segments: ListedSegment[] }>();
   for (const video of videos) {
     const known = byName.get(video.name);
     const file =
@@ -33,9 +33,9 @@ export function findVideos(
     if (first) {
       requireSame(first, video, list);
       // Append one by one: a spread could exceed the maximum number of arguments.
-      for (const segment of video.moments) first.moments.push(segment);
+      for (const segment of video.segments) first.segments.push(segment);
     } else {
-      found.set(file ?? id, { ...video, moments: [...video.moments], id, file });
+      found.set(file ?? id, { ...video, segments: [...video.segments], id, file });
     }
   }
   return { videos: [...found.values()], searched: finder.searched };

@@ -27,7 +27,7 @@ export const labelStudio = segmentFormat(
     const videos: ListedVideo[] = [];
     let [unlabeled, areTasks, areLabels, usesDefaultFps] = [0, false, false, false];
     const tasks = [...objectsOf(text, file, source)];
-    for (const { object, line, place } of tasks) {
+    for (const { object, line, position } of tasks) {
       areTasks ||= Array.isArray(object.annotations) && isFields(object.data);
       const values = valuesIn(object);
       if (values === null) {
@@ -38,11 +38,11 @@ export const labelStudio = segmentFormat(
       const name = videoIn(data, of);
       if (name === null) return null;
       const rate = rateNames.map((one) => Number(data[one])).find((one) => one > 0);
-      const timeline = { rate: rate ?? defaultFps, place: `${path.basename(file)}:${place ?? line}` };
+      const timeline = { rate: rate ?? defaultFps, position: `${path.basename(file)}:${position ?? line}` };
       const segments = values.flatMap((value) => segmentsIn(value, timeline));
       areLabels ||= segments.length > 0;
       usesDefaultFps ||= rate === undefined && values.some(({ ranges }) => Array.isArray(ranges));
-      videos.push({ name, line, moments: segments });
+      videos.push({ name, line, segments });
     }
     if (areTasks && !areLabels) {
       const found = `${plural(videos.length + unlabeled, 'Label Studio task')} but no action segment`;
@@ -50,7 +50,7 @@ export const labelStudio = segmentFormat(
       throw new ThawError('DataInvalid', `${file}: found ${found}; ${expected}`);
     }
     if (!areLabels) return null;
-    for (const { object, line, place } of tasks) accountForVideo(object, `${file}:${place ?? line}`, source);
+    for (const { object, line, position } of tasks) accountForVideo(object, `${file}:${position ?? line}`, source);
     source.ledger.describe({ labels: 'the first annotation of each task' });
     return { videos, misplaced: [], warnings: usesDefaultFps ? [defaultFpsWarning] : [] };
   },
@@ -84,7 +84,7 @@ function accountForVideo(task: Fields, location: string, { ledger, of }: Segment
     ledger.useFields(data, { parent: 'data', used }, location);
   }
   for (const value of values) {
-    if (segmentsIn(value, { rate: defaultFps, place: location }).length > 0)
+    if (segmentsIn(value, { rate: defaultFps, position: location }).length > 0)
       ledger.useFields(value, regionFields, location);
     else ledger.skip({ kind: 'annotation', name: 'non-segment', value, location });
   }
@@ -113,10 +113,10 @@ interface Timeline {
   /** Frames per second. */
   readonly rate: number;
   /** The task's location in the export, for messages. */
-  readonly place: string;
+  readonly position: string;
 }
 
-function segmentsIn(value: Fields, { rate, place }: Timeline): ListedSegment[] {
+function segmentsIn(value: Fields, { rate, position }: Timeline): ListedSegment[] {
   const { ranges, timelinelabels, labels = timelinelabels, start, end } = value;
   const names = (Array.isArray(labels) ? labels : []).filter((one) => typeof one === 'string');
   const isTime = typeof start === 'number' && typeof end === 'number';
@@ -126,7 +126,7 @@ function segmentsIn(value: Fields, { rate, place }: Timeline): ListedSegment[] {
     : isTime
       ? [[start, end] as const]
       : [];
-  const where = Array.isArray(ranges) ? `${place} (${rate} fps)` : place;
+  const where = Array.isArray(ranges) ? `${position} (${rate} fps)` : position;
   return names.flatMap((name) => spans.map(([start, end]) => ({ name, start, end, location: where })));
 }
 

@@ -32,7 +32,7 @@ export interface ListedVideo {
   /** The line that lists the video; absent if unknown. */
   readonly line?: number;
   /** The video's action segments; empty if it contains no action. */
-  readonly moments: readonly ListedSegment[];
+  readonly segments: readonly ListedSegment[];
   readonly set?: SplitName | undefined;
   /** Value of the job's group column. */
   readonly group?: string | undefined;

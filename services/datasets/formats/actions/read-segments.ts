@@ -32,9 +32,9 @@ export async function readSegments(listed: ListedVideos, source: SegmentSource):
       (box.label === null ? labels : [box.label]).map((label) => ({ ...box, label })),
     );
     const regions = packAnnotations({ kind: 'boxes', width: Math.ceil(seconds), height: 1, boxes: videoSegments });
-    const stretch = { start: 0, end: seconds };
+    const timeRange = { start: 0, end: seconds };
     samples.push({
-      ...{ id, file, label: '', regions, stretch },
+      ...{ id, file, label: '', regions, timeRange },
       ...(set && { set }),
       ...(group !== undefined && { group }),
       ...(likelyGroup !== undefined && { likelyGroup }),
@@ -45,7 +45,7 @@ export async function readSegments(listed: ListedVideos, source: SegmentSource):
   samples.groupColumn = listed.groupColumn;
   if (lines.length > 0) samples.lists.push({ file: source.file, lines, separator: listed.separator });
   for (const one of [...listed.misplaced, ...converter.misplaced]) samples.misplaced.push(one);
-  samples.segmentCount = videos.reduce((sum, { moments }) => sum + moments.length, listed.misplaced.length);
+  samples.segmentCount = videos.reduce((sum, { segments }) => sum + segments.length, listed.misplaced.length);
   return { samples, warnings: [...listed.warnings, ...converter.warnings] };
 }
 
@@ -86,8 +86,8 @@ function requireSeconds(videos: readonly MeasuredVideo[], list: string): void {
   let [count, late, furthest, areIntegers] = [0, 0, 0, true];
   let example = '';
   let areMinutes = true;
-  for (const { id, seconds, moments } of videos) {
-    for (const { start, end, location, isClockTime = false } of moments) {
+  for (const { id, seconds, segments } of videos) {
+    for (const { start, end, location, isClockTime = false } of segments) {
       count += 1;
       furthest = Math.max(furthest, end / seconds);
       areMinutes &&= isClockTime && start % 60 === 0 && end / 60 <= lastSecond(seconds);

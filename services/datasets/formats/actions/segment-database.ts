@@ -56,7 +56,7 @@ export const segmentDatabase = segmentFormat(
         return { name: label === ambiguousClass ? ignored : label, start, end, location };
       });
       // ActivityNet's download script prefixes file names with "v_".
-      return { name, alias: `v_${name}`, set: splitNamed(subset, dataRules), seconds: duration, moments: segments };
+      return { name, alias: `v_${name}`, set: splitNamed(subset, dataRules), seconds: duration, segments };
     });
     return { ...withSplits(videos, source), misplaced: [] };
   },
@@ -80,7 +80,7 @@ function withSplits(
   { ledger, file }: SegmentSource,
 ): Pick<ListedVideos, 'videos' | 'warnings'> {
   const isUnlabeled = (set: SplitName): boolean =>
-    all.every((video) => video.set !== set || video.moments.length === 0);
+    all.every((video) => video.set !== set || video.segments.length === 0);
   const unlabeledSplits = splitNames.filter((set) => all.some((video) => video.set === set) && isUnlabeled(set));
   const videos = all.filter(({ set }) => set === undefined || !unlabeledSplits.includes(set));
   for (const { name, set } of all)

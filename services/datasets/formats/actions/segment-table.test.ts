@@ -37,7 +37,7 @@ test('a table yields one sample per video, with its segments', async (context) =
   const ofB = ['b c.mp4 pass 62.5-70', 'b c.mp4 run 80-90'];
   assert.deepEqual(lines, [...ofB, 'a.mp4 pass 1-2.5', 'a.mp4 run 2-8', 'a.mp4 pass 10-11', 'none.mp4']);
   assert.deepEqual(
-    samples.map(({ stretch }) => stretch),
+    samples.map(({ timeRange }) => timeRange),
     [90, 20, 5].map((end) => ({ start: 0, end })),
   );
   assert.deepEqual([column.misplaced, column.segmentCount], [[], 5]);

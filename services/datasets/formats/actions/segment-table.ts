@@ -49,13 +49,23 @@ export function segmentsOf(list: CsvRows, source: SegmentSource, tool?: ToolColu
   const columns = columnsOf(list, source);
   const { header, rows, separator, warnings = [] } = list;
   const seconds = header.findIndex((name) => durationColumns.has(timeKey(name)));
-  const { label, stretch, split, group, likelyGroup } = columns;
+  const { label, timeRange, split, group, likelyGroup } = columns;
   const derivedFrom = tool?.used.map((name) => header.indexOf(name)) ?? [];
-  const used = [columns.path, label, stretch.start, stretch.end, split, group, likelyGroup, seconds, ...derivedFrom];
+  const used = [
+    columns.path,
+    label,
+    timeRange.start,
+    timeRange.end,
+    split,
+    group,
+    likelyGroup,
+    seconds,
+    ...derivedFrom,
+  ];
   const isMetadata = (name: string) => metadataColumns.test(timeKey(name)) || tool?.metadata.test(name) === true;
   accountForColumns(list, { file, ledger, used, isMetadata });
   ledger.describe({
-    labels: `column "${header[label]}", from "${header[stretch.start]}" to "${header[stretch.end]}" in seconds`,
+    labels: `column "${header[label]}", from "${header[timeRange.start]}" to "${header[timeRange.end]}" in seconds`,
     ...(split !== undefined && { splits: `column "${header[split]}"` }),
   });
   const labelsOf = tool || isReadBy(4, dataRules) ? undefined : segmentLabels(list, label, source);
@@ -63,7 +73,7 @@ export function segmentsOf(list: CsvRows, source: SegmentSource, tool?: ToolColu
   const misplaced: ListedVideos['misplaced'][number][] = [];
   const videos: ListedVideo[] = [];
   for (const row of rows) {
-    const read = ledger.parseRow({ file, line: row.place ?? row.line }, () => videoOf(row, reading));
+    const read = ledger.parseRow({ file, line: row.position ?? row.line }, () => videoOf(row, reading));
     if (!read) continue;
     if (typeof read.reason === 'string') misplaced.push({ id: locationOf(row, file), reason: read.reason });
     if (read.video) videos.push(read.video);
@@ -76,18 +86,18 @@ export function segmentsOf(list: CsvRows, source: SegmentSource, tool?: ToolColu
   };
 }
 
-type SegmentColumns = TableColumns & { readonly label: number; readonly stretch: TimeRangeColumns };
+type SegmentColumns = TableColumns & { readonly label: number; readonly timeRange: TimeRangeColumns };
 
 /** Throws DataInvalid if a column is missing. */
 function columnsOf(list: CsvRows, source: SegmentSource): SegmentColumns {
   const { file, field, of, group, columns: named, mayLackNamed, dataRules } = source;
   const videoModality = { ...of, hasTimeRanges: true, canBeInline: false };
   const found = findColumns(list, { file, field, of: videoModality, group, named, mayLackNamed, dataRules });
-  const { label, stretch } = found;
-  if (label === undefined || !stretch) throw new ThawError('DataInvalid', `${file}: ${missingTimesMessage(list)}`);
+  const { label, timeRange } = found;
+  if (label === undefined || !timeRange) throw new ThawError('DataInvalid', `${file}: ${missingTimesMessage(list)}`);
   const mayGroup = field === 'spec.data.source' && group === undefined && found.likelyGroup === undefined;
   const whole = { ...list, rows: completeRows(list.rows, found) };
-  return { ...(mayGroup ? withSources(found, whole, { of, hasClasses: false }) : found), label, stretch };
+  return { ...(mayGroup ? withSources(found, whole, { of, hasClasses: false }) : found), label, timeRange };
 }
 
 function missingTimesMessage({ header }: CsvRows): string {
@@ -123,10 +133,10 @@ function videoOf(row: Row, { columns, seconds: durationColumn, header, file, lab
     const found = `column "${header[index as number]}" contains ${structureText(structure)}`;
     throw new ThawError('DataInvalid', `${file}:${line}: ${found}; expected a single value, and one row per segment`);
   };
-  const { path: pathColumn, label, stretch, split, group, likelyGroup } = columns;
-  const indices = [label, stretch.start, stretch.end];
+  const { path: pathColumn, label, timeRange, split, group, likelyGroup } = columns;
+  const indices = [label, timeRange.start, timeRange.end];
   const names = labelsOf?.(row) ?? [value(label)];
-  const cells = [names.join('|'), value(stretch.start), value(stretch.end)] as const;
+  const cells = [names.join('|'), value(timeRange.start), value(timeRange.end)] as const;
   const [name, first, last] = cells;
   const isEmpty = name === '' && first === '' && last === '';
   if (value(pathColumn) === '') return isEmpty ? null : { reason: `has no "${header[pathColumn]}"` };
@@ -138,7 +148,7 @@ function videoOf(row: Row, { columns, seconds: durationColumn, header, file, lab
     );
   const seconds = secondsIn(value(durationColumn));
   const video = {
-    ...{ name: value(pathColumn), line, moments: [] },
+    ...{ name: value(pathColumn), line, segments: [] },
     ...(set && { set }),
     ...(group !== undefined && { group: value(group) }),
     ...(value(likelyGroup) !== '' && { likelyGroup: value(likelyGroup) }),
@@ -154,11 +164,11 @@ function videoOf(row: Row, { columns, seconds: durationColumn, header, file, lab
   if (invalidTime !== null)
     return { video, reason: `has the invalid time "${invalidTime}" (expected a form like 62.5 or 0:01:02.5)` };
   const times = { start, end, isClockTime: last.includes(':'), location: locationOf(row, file) };
-  return { video: { ...video, moments: names.map((one) => ({ name: one, ...times })) } };
+  return { video: { ...video, segments: names.map((one) => ({ name: one, ...times })) } };
 }
 
-function locationOf({ place, line }: Row, file: string): string {
-  return `${path.basename(file)}:${place ?? line}`;
+function locationOf({ position, line }: Row, file: string): string {
+  return `${path.basename(file)}:${position ?? line}`;
 }
 
 /**
@@ -167,19 +177,20 @@ function locationOf({ place, line }: Row, file: string): string {
  */
 function segmentLabels(
   { header, rows }: CsvRows,
-  place: number,
+  position: number,
   { file, columns }: SegmentSource,
 ): (row: Row) => readonly string[] | null {
-  const cellOf = ({ values }: Row): string => (values[place] ?? '').trim();
+  const cellOf = ({ values }: Row): string => (values[position] ?? '').trim();
   const cells = new Set(Array.from(rows, cellOf));
   const isCombined = (cell: string): boolean =>
     cell.includes('|') || (/[;,\n]/.test(cell) && cell.split(/[;,\n]/).every((part) => cells.has(part.trim())));
   const combined = [...cells].filter(isCombined).map((cell) => ({ values: [cell], line: 0 }));
   const separator =
-    columns?.separator ?? findSeparator({ rows: combined, place: 0, column: `${file}: column "${header[place]}"` });
+    columns?.separator ??
+    findSeparator({ rows: combined, position: 0, column: `${file}: column "${header[position]}"` });
   return (row) => {
     const cell = cellOf(row);
-    const list = row.structures?.get(place) ?? structureIn(cell);
+    const list = row.structures?.get(position) ?? structureIn(cell);
     if (typeof list === 'object' && list !== null) return tagsInList(list);
     return separator !== null && cell.includes(separator) ? readTags(cell, separator) : [cell];
   };

@@ -132,7 +132,7 @@ test('a duration column is used only if the video reports no duration', async ()
   };
   const { samples, column } = await lasting(65_535);
   assert.deepEqual(
-    samples.map(({ id, stretch }) => `${id} ${stretch?.end}`),
+    samples.map(({ id, timeRange }) => `${id} ${timeRange?.end}`),
     ['a.mp4 65535', 'b.mp4 40'],
   );
   assert.deepEqual(
@@ -224,8 +224,8 @@ test('a duration can come from several columns or a database, is rounded up, and
     await writeFiles(folder, { [name]: list });
     const of = { ...clipModality, secondsOf: async () => null };
     const { samples, column } = await loadSegments(path.join(folder, name), { of });
-    const lengths = samples.map(({ stretch, regions }) => [
-      stretch?.end,
+    const lengths = samples.map(({ timeRange, regions }) => [
+      timeRange?.end,
       unpackAnnotations(regions as Uint8Array).width,
     ]);
     assert.deepEqual([lengths, column.lacking.map(({ id }) => id)], [[[2.25, 3]], ['b.mp4']], list);

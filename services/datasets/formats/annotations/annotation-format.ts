@@ -67,15 +67,12 @@ const exportFiles = {
 /** Number of images that are inspected for instance masks. */
 const inspectedMax = 16;
 
-async function extraAnnotations({
-  skeletons = [],
-  pictures: images,
-}: ListedImages): Promise<('points' | 'outlines')[]> {
+async function extraAnnotations({ skeletons = [], images }: ListedImages): Promise<('points' | 'outlines')[]> {
   // Any size works, because only the annotation types matter here. Errors are reported when the labels are read.
   const reading = images.slice(0, inspectedMax).map((one) => one.read({ width: 1000, height: 1000 }).catch(() => null));
   const objects = (await Promise.all(reading)).flatMap((one) => (one?.kind === 'objects' ? one.objects : []));
-  const hasOutlines = objects.some(({ polygons, runs }) => polygons ?? runs);
-  return [...(skeletons.length > 0 ? (['points'] as const) : []), ...(hasOutlines ? (['outlines'] as const) : [])];
+  const hasMasks = objects.some(({ polygons, runs }) => polygons ?? runs);
+  return [...(skeletons.length > 0 ? (['points'] as const) : []), ...(hasMasks ? (['outlines'] as const) : [])];
 }
 
 /** Whether a file represents its whole folder. Users often pass the file that other training tools expect. */
@@ -92,13 +89,13 @@ async function sourceAt(
   const wanted = labelRules(labels).imageAnnotation ?? 'boxes';
   const options = { ...given, field, wanted, isAsBefore: isReadBy(3, dataRules) } as const;
   if (isFile && !representsFolder(location))
-    return { ...options, root: path.dirname(location), only: path.basename(location), files: [], pictures: [] };
+    return { ...options, root: path.dirname(location), only: path.basename(location), files: [], images: [] };
   const isNamed = isFile && /\.ya?ml$/.test(location) && !options.isAsBefore;
   const folder = isNamed ? await dataFolder(dataPath) : isFile ? dataPath.above : dataPath;
   const files = [...(await folder.listing()).files];
   const images = files.filter((file) => isSampleFile(of, file));
   if (isNamed && images.length === 0) await requireSplitPaths(location, field);
-  return { ...options, folder, root: folder.location, files, pictures: images, ...(isNamed && { named: location }) };
+  return { ...options, folder, root: folder.location, files, images, ...(isNamed && { named: location }) };
 }
 
 /** Caches dataset folders that differ from their data.yaml's folder, because every format lists them. */
@@ -130,7 +127,7 @@ async function filesOf(source: AnnotationSource, images: Iterable<string>): Prom
 }
 
 function requireImages(listed: ListedImages, dataPath: DataPath): ListedImages {
-  if (listed.pictures.length === 0) throw noImagesError(listed, dataPath);
+  if (listed.images.length === 0) throw noImagesError(listed, dataPath);
   return listed;
 }
 

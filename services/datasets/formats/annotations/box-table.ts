@@ -29,8 +29,8 @@ export const boxTable = annotationFormat('a table of boxes', [], async (source) 
   for (const table of tables) {
     const parquet = parquetFileNames.test(table.name) ? await openParquet(table.file, rowGroups) : undefined;
     const rows: BoxRow[] = [];
-    for (const { object, line, place } of await boxRecords(table.file, source)) {
-      const position = { file: table.file, line: place ?? line };
+    for (const { object, line, position: recordPosition } of await boxRecords(table.file, source)) {
+      const position = { file: table.file, line: recordPosition ?? line };
       const row = ledger.parseRow(position, () => reader.read(object, `${position.file}:${position.line}`));
       if (!row) continue;
       if (parquet?.embedded.includes(row.column)) {
@@ -46,7 +46,7 @@ export const boxTable = annotationFormat('a table of boxes', [], async (source) 
   ledger.describe({ labels: `${labelColumn ? `column "${labelColumn}"` : 'one class'}, with boxes as ${text}` });
   if (splitColumn && haveSplits(images)) ledger.describe({ splits: `column "${splitColumn}"` });
   useSplitFiles(tables, ledger);
-  const pictures = images.map(
+  const listedImages = images.map(
     ({ boxes, size, ...image }): ListedImage => ({
       ...image,
       async read(actual) {
@@ -60,7 +60,7 @@ export const boxTable = annotationFormat('a table of boxes', [], async (source) 
     }),
   );
   warnings.push(...splitFileWarnings(tables, source.ledger), ...predefinedSplitWarnings(images));
-  return { pictures, names: [], missing: [...found.missing], searched: found.searched, warnings };
+  return { images: listedImages, names: [], missing: [...found.missing], searched: found.searched, warnings };
 });
 
 interface Found {
@@ -78,7 +78,7 @@ function addRows(rows: readonly BoxRow[], table: SplitFile, source: AnnotationSo
   const parents = [folder, path.join(folder, 'images'), root, path.join(folder, '..', 'images')];
   const finder = new FileFinder({
     folders: [folder, ...parents.flatMap((parent) => [path.join(parent, subset), parent])],
-    others: source.pictures.map((image) => path.join(root, image)),
+    others: source.images.map((image) => path.join(root, image)),
     below: only === undefined ? undefined : root,
     extensions: of.extensions,
     listed: () => rows.map(({ image }) => image),

@@ -106,15 +106,15 @@ function keypointsOrMask(
     return { pose: { points, area: area ?? defaultAreaFraction * areaOf(edges) } };
   }
   if (wanted !== 'outlines') return {};
-  const hasOutline = polygons !== undefined || runs !== undefined;
-  if (!hasOutline && !isIgnored) mistakes.count('noOutline', id);
-  return { outline: rasterizeInstance(object, size), ...(!hasOutline && { isIgnored: true }) };
+  const hasMask = polygons !== undefined || runs !== undefined;
+  if (!hasMask && !isIgnored) mistakes.count('noMask', id);
+  return { instanceMask: rasterizeInstance(object, size), ...(!hasMask && { isIgnored: true }) };
 }
 
 /** Whether two boxes are duplicates, as when two people labeled the image or a tool wrote the box twice. */
 function isSame(one: LabeledBox, other: LabeledBox): boolean {
   const isSameBox = one.label === other.label && one.edges.every((edge, i) => edge === other.edges[i]);
-  return isSameBox && isDeepStrictEqual([one.pose, one.outline], [other.pose, other.outline]);
+  return isSameBox && isDeepStrictEqual([one.pose, one.instanceMask], [other.pose, other.instanceMask]);
 }
 
 function maskOf(
@@ -124,10 +124,10 @@ function maskOf(
 ): Annotations {
   const fill = classes.of(background);
   const drawn = objects.map((object) => {
-    const hasOutline = object.polygons !== undefined || object.runs !== undefined;
-    if (!hasOutline) mistakes.count('noOutline', id);
+    const hasMask = object.polygons !== undefined || object.runs !== undefined;
+    if (!hasMask) mistakes.count('noMask', id);
     // A crowd is not a single instance, but its pixels still belong to its class.
-    const isLabeled = hasOutline && normalizeClassName(object.name) !== null;
+    const isLabeled = hasMask && normalizeClassName(object.name) !== null;
     return { ...object, value: isLabeled ? classes.of(object.name) : ignoreIndex };
   });
   return { kind: 'mask', ...size, mask: drawMask(size, drawn, fill) };

@@ -61,7 +61,7 @@ export const cvat = annotationFormat('CVAT', [cvatWriter], async (source) => {
   const labels = lists.map(({ location }) => path.relative(source.root, location)).join(', ');
   ledger.describe({ labels, ...(haveSplits(listed) && { splits: 'CVAT subsets' }) });
   return {
-    pictures: listed,
+    images: listed,
     names: [],
     missing,
     searched,
@@ -111,7 +111,7 @@ export async function namesInCvat(source: AnnotationSource): Promise<ReadonlySet
 }
 
 /** Returns the candidate CVAT files. An XML file that is paired with an image belongs to Pascal VOC. */
-function candidateFiles({ only, files, pictures: images }: AnnotationSource): readonly string[] {
+function candidateFiles({ only, files, images }: AnnotationSource): readonly string[] {
   const all = (only === undefined ? files : [only]).filter((file) => /\.xml$/i.test(file));
   const known = all.filter((file) => path.posix.basename(file) === 'annotations.xml');
   return known.length > 0 ? known : pairFiles(images, all).lost.slice(0, openedMax);
@@ -126,7 +126,7 @@ function requireImageExport({ location, root, images }: CvatFile, { dataRules }:
 }
 
 /** Exports store their images in `images`; project exports have one subfolder per subset there. */
-function finderOf(list: CvatFile, { root, pictures: images, dataRules }: AnnotationSource): FileFinder {
+function finderOf(list: CvatFile, { root, images, dataRules }: AnnotationSource): FileFinder {
   const folder = path.dirname(list.location);
   const others = images.map((image) => path.join(root, image));
   const listed = () => list.images.map(({ attributes: { subset = '', name = '' } }) => path.posix.join(subset, name));

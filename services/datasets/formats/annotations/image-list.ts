@@ -36,9 +36,9 @@ export function imageList(source: AnnotationSource, options: PerImageLabels): Li
     isInNone = () => false,
     ...more
   } = options;
-  const files = new Map(pairs.labelled.map(({ picture: image, labels }) => [image, path.join(root, labels)]));
+  const files = new Map(pairs.labelled.map(({ image, labels }) => [image, path.join(root, labels)]));
   const [included, unlabeled, withoutSplit]: [string[], string[], string[]] = [[], [], []];
-  for (const image of pairs.pictures) {
+  for (const image of pairs.images) {
     if (!files.has(image) && !isBackground(image)) unlabeled.push(image);
     else (isInNone(image) ? withoutSplit : included).push(image);
   }
@@ -66,7 +66,7 @@ export function imageList(source: AnnotationSource, options: PerImageLabels): Li
   return {
     names: [],
     ...more,
-    pictures: images,
+    images,
     missing: pairs.lost.map((file) => `the image of ${file}`),
     warnings: [...(more.warnings ?? []), ...predefinedSplitWarnings(images)],
   };

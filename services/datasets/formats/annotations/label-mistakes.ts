@@ -10,7 +10,7 @@ const kinds = {
   empty: ['object', 'skipped: zero area'],
   repeated: ['object', 'skipped: duplicate annotation'],
   ignored: ['object', 'ignored in training and evaluation: marked as crowd or difficult'],
-  noOutline: ['object', 'with a box but no polygon or mask: pixels in the box count as unlabeled'],
+  noMask: ['object', 'with a box but no polygon or mask: pixels in the box count as unlabeled'],
   noPoints: ['object', 'ignored in training and evaluation: no labeled keypoint'],
   otherClass: ['object', 'skipped: the class has no keypoints'],
   maskOutside: [

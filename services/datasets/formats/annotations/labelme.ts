@@ -28,7 +28,7 @@ const shapeSchema = z.looseObject({
 export type LabelmeShape = z.infer<typeof shapeSchema>;
 
 export const labelme = annotationFormat('LabelMe', [labelmeWriter], async (source) => {
-  const { root, files, pictures: images } = source;
+  const { root, files, images } = source;
   const found = pairFiles(
     images,
     files.filter((file) => file.endsWith('.json')),
@@ -67,10 +67,10 @@ async function pairByImagePath(
   const finder = new FileFinder({
     folders: [root],
     dataRules,
-    others: pairs.pictures.map((file) => path.join(root, file)),
+    others: pairs.images.map((file) => path.join(root, file)),
   });
-  const images = new Set(pairs.pictures);
-  const pairedImages = new Set(pairs.labelled.map(({ picture: image }) => image));
+  const images = new Set(pairs.images);
+  const pairedImages = new Set(pairs.labelled.map(({ image }) => image));
   const labelled = [...pairs.labelled];
   const [lost, others]: [string[], string[]] = [[], []];
   const read = mapConcurrently(pairs.lost, async (file) => ({ file, json: await openJson(path.join(root, file)) }));
@@ -82,7 +82,7 @@ async function pairByImagePath(
     const image = found === null ? '' : path.relative(root, found).replaceAll(path.sep, '/');
     if (!images.has(image)) lost.push(file);
     else if (pairedImages.has(image)) others.push(file);
-    else labelled.push({ picture: image, labels: file });
+    else labelled.push({ image, labels: file });
     pairedImages.add(image);
   }
   return { pairs: { ...pairs, labelled, lost }, others };

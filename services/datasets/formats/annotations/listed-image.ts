@@ -25,7 +25,7 @@ export interface AnnotationSource extends ReaderOptions {
   /** Paths of all files below the folder, in byte order. */
   readonly files: readonly string[];
   /** The image files, some of which may be masks. */
-  readonly pictures: readonly string[];
+  readonly images: readonly string[];
   /** The only annotation file to read, if the job names a file instead of a folder. */
   readonly only?: string;
   /** Absolute path of the data.yaml, if the job names one instead of a folder. */
@@ -33,7 +33,7 @@ export interface AnnotationSource extends ReaderOptions {
 }
 
 export interface ListedImages {
-  readonly pictures: readonly ListedImage[];
+  readonly images: readonly ListedImage[];
   /** The declared class names; some classes may have no object. */
   readonly names: readonly string[];
   /** Ids of listed images whose files are missing. */

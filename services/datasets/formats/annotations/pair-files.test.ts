@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isInClassFolder, pairFiles, splitOfPath } from './pair-files.ts';
 
-const cases: readonly (readonly [picture: string, labels: string, isPair: boolean])[] = [
+const cases: readonly (readonly [image: string, labels: string, isPair: boolean])[] = [
   ['images/train/a.jpg', 'labels/train/a.txt', true],
   ['train/images/a.jpg', 'train/labels/a.txt', true],
   ['train/images/a.jpg', 'valid/labels/a.txt', false],
@@ -18,14 +18,14 @@ const cases: readonly (readonly [picture: string, labels: string, isPair: boolea
 
 for (const [image, labels, isPair] of cases) {
   test(`${labels} is ${isPair ? '' : 'not '}of ${image}`, () => {
-    assert.deepEqual(pairFiles([image], [labels]).labelled, isPair ? [{ picture: image, labels }] : []);
+    assert.deepEqual(pairFiles([image], [labels]).labelled, isPair ? [{ image, labels }] : []);
   });
 }
 
 test('a duplicate name is resolved by its folder, or not at all', () => {
   const images = ['images/a/1.jpg', 'images/b/1.jpg', 'images/c/1.jpg'];
   const { labelled, lost } = pairFiles(images, ['labels/b/1.txt', 'labels/d/1.txt', 'labels/b/2.txt']);
-  assert.deepEqual(labelled, [{ picture: 'images/b/1.jpg', labels: 'labels/b/1.txt' }]);
+  assert.deepEqual(labelled, [{ image: 'images/b/1.jpg', labels: 'labels/b/1.txt' }]);
   assert.deepEqual(lost, ['labels/b/2.txt']);
 });
 
@@ -33,8 +33,8 @@ test('Pascal VOC folder names are ignored, so images may be in subfolders', () =
   const images = ['JPEGImages/b/1.jpg', 'JPEGImages/c/1.jpg'];
   const { labelled } = pairFiles(images, ['Annotations/b/1.xml', 'Annotations/c/1.xml']);
   assert.deepEqual(labelled, [
-    { picture: 'JPEGImages/b/1.jpg', labels: 'Annotations/b/1.xml' },
-    { picture: 'JPEGImages/c/1.jpg', labels: 'Annotations/c/1.xml' },
+    { image: 'JPEGImages/b/1.jpg', labels: 'Annotations/b/1.xml' },
+    { image: 'JPEGImages/c/1.jpg', labels: 'Annotations/c/1.xml' },
   ]);
 });
 
@@ -54,7 +54,7 @@ test('content words in folder names are ignored in any case, and are not classes
   ];
   for (const folder of folders) {
     const { labelled } = pairFiles(['a/1.jpg', 'b/1.jpg'], [`${folder}/b/1.txt`]);
-    assert.deepEqual([labelled[0]?.picture, isInClassFolder(`${folder}/1.jpg`)], ['b/1.jpg', false], folder);
+    assert.deepEqual([labelled[0]?.image, isInClassFolder(`${folder}/1.jpg`)], ['b/1.jpg', false], folder);
   }
 });
 
@@ -62,16 +62,16 @@ test('labels go to the image of their name, and those that fit it less well do n
   const images = ['a.jpg', 'b.png', 'img_c.jpg', 'd.jpg'];
   const labels = ['elsewhere/a.txt', 'a_label.txt', 'c_gt.txt', 'b.png.txt', 'a.txt'];
   assert.deepEqual(pairFiles(images, labels).labelled, [
-    { picture: 'a.jpg', labels: 'a.txt' },
-    { picture: 'b.png', labels: 'b.png.txt' },
-    { picture: 'img_c.jpg', labels: 'c_gt.txt' },
+    { image: 'a.jpg', labels: 'a.txt' },
+    { image: 'b.png', labels: 'b.png.txt' },
+    { image: 'img_c.jpg', labels: 'c_gt.txt' },
   ]);
 });
 
 test('label files with a name affix are also matched by folder, in any case', () => {
   const { labelled } = pairFiles(['north/1.jpg', 'south/1.jpg'], ['South/1_mask.png', 'North/1_mask.png']);
   assert.deepEqual(labelled, [
-    { picture: 'north/1.jpg', labels: 'North/1_mask.png' },
-    { picture: 'south/1.jpg', labels: 'South/1_mask.png' },
+    { image: 'north/1.jpg', labels: 'North/1_mask.png' },
+    { image: 'south/1.jpg', labels: 'South/1_mask.png' },
   ]);
 });

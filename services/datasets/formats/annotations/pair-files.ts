@@ -8,9 +8,9 @@ import { nameKey } from '@thaw/common/text/same-name.ts';
 import { commonNamesOnly, splitNamed } from '../shared/split-names.ts';
 
 export interface Pairs {
-  readonly pictures: readonly string[];
+  readonly images: readonly string[];
   /** The pairs, in image order. Images without labels are omitted. */
-  readonly labelled: readonly { readonly picture: string; readonly labels: string }[];
+  readonly labelled: readonly { readonly image: string; readonly labels: string }[];
   /** Label files whose image is missing. */
   readonly lost: readonly string[];
 }
@@ -49,10 +49,10 @@ export function pairFiles(images: readonly string[], labels: readonly string[]):
     if (commonSplitOfPath(image) === commonSplitOfPath(file)) found.set(image, file);
   }
   return {
-    pictures: images,
+    images,
     labelled: images.flatMap((image) => {
       const file = found.get(image);
-      return file === undefined ? [] : [{ picture: image, labels: file }];
+      return file === undefined ? [] : [{ image, labels: file }];
     }),
     lost: [...rest].filter((file) => !stems.has(stemOf(file))),
   };

@@ -28,7 +28,7 @@ export async function readAnnotations(
   if (wanted === 'points') samples.skeleton = skeletonIn(listed, field);
   const classes = new ClassIndices();
   const mistakes = new LabelMistakes();
-  const hasSets = haveSplits(listed.pictures);
+  const hasSets = haveSplits(listed.images);
   if (hasSets) ledger.describe({ splits: 'folder names' });
   const errors = new Map<ListedImage, ThawError>();
   const reject = (image: ListedImage, thrown: unknown): null => {
@@ -47,7 +47,7 @@ export async function readAnnotations(
     return { image, size: size ?? unknownSize, labels, bytes };
   };
   let hasObjects = false;
-  for await (const { image, size, labels, bytes } of mapConcurrently(listed.pictures, readLabels, listed.atOnce)) {
+  for await (const { image, size, labels, bytes } of mapConcurrently(listed.images, readLabels, listed.atOnce)) {
     const { id, file, set, group } = image;
     let regions: Annotations | null = null;
     try {
@@ -69,7 +69,7 @@ export async function readAnnotations(
     });
   }
   hasObjects &&= classes.names.some((name) => name !== background);
-  const invalid = hasObjects ? undefined : listed.pictures.find((image) => errors.has(image));
+  const invalid = hasObjects ? undefined : listed.images.find((image) => errors.has(image));
   if (invalid) throw errors.get(invalid);
   requireLabels(listed, { classes, mistakes, hasObjects, wanted }, field);
   samples.annotationClasses = classes.names;
@@ -89,7 +89,7 @@ function emptyCellError({ location }: ListedImage): ThawError {
 }
 
 /** Throws DataInvalid if the dataset defines no keypoints. */
-function skeletonIn({ skeletons: [first, ...others] = [], pictures: images }: ListedImages, field: string): Skeleton {
+function skeletonIn({ skeletons: [first, ...others] = [], images }: ListedImages, field: string): Skeleton {
   if (first) return resolveSkeleton([first, ...others]);
   const expected = 'expected `keypoints` in the COCO categories, or `kpt_shape` in the YOLO data.yaml';
   const found = `found no keypoint definition for ${images[0]?.location}`;
@@ -111,7 +111,7 @@ interface LabelSummary {
 /** Throws DataInvalid if no image has an object to train on. */
 function requireLabels(listed: ListedImages, found: LabelSummary, field: string): void {
   if (found.hasObjects) return;
-  const { pictures: images } = listed;
+  const { images } = listed;
   const [what, expected] = whyNone(listed, found);
   const where = `in ${plural(images.length, 'image')}, according to ${images[0]?.location}`;
   throw new ThawError('DataInvalid', `${field}: found ${what} ${where}; ${expected}`);
@@ -119,7 +119,7 @@ function requireLabels(listed: ListedImages, found: LabelSummary, field: string)
 
 /** Returns the finding and the remedy for a dataset without objects to train on. */
 function whyNone({ whyEmpty }: ListedImages, { mistakes, wanted }: LabelSummary): readonly [string, string] {
-  const [boxes, withoutKeypoints] = [mistakes.countOf('noOutline'), mistakes.countOf('noPoints')];
+  const [boxes, withoutKeypoints] = [mistakes.countOf('noMask'), mistakes.countOf('noPoints')];
   const detectionHint = 'to train on boxes, use task: objectDetection';
   if (boxes > 0)
     return [`${plural(boxes, 'box', 'boxes')} but no segmentation`, `expected polygons or masks; ${detectionHint}`];

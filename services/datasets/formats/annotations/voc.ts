@@ -23,7 +23,7 @@ const drawnFolder = /(^|\/)(Segmentation(Class|Object)\w*|\w+Visualization)\//i;
 
 export const voc = annotationFormat('Pascal VOC', [vocWriter], async (source) => {
   const { root, files } = source;
-  const images = source.pictures.filter((file) => !drawnFolder.test(file));
+  const images = source.images.filter((file) => !drawnFolder.test(file));
   const pairs = pairFiles(
     images,
     files.filter((file) => /\.xml$/i.test(file)),
@@ -34,7 +34,7 @@ export const voc = annotationFormat('Pascal VOC', [vocWriter], async (source) =>
   return imageList(source, {
     pairs,
     read: async (file) => objectsIn(parseXml(await readXml(file)), file, source),
-    ...(await readImageSets(source, { pictures: images })),
+    ...(await readImageSets(source, { images })),
     whyEmpty: 'expected objects with bounding boxes; Label Studio omits polygons from VOC exports, so export as COCO',
   });
 });

@@ -20,7 +20,7 @@ import { haveSplits } from './splits/predefined-splits.ts';
 import { yoloWriter } from './write-yolo.ts';
 
 export const yolo = annotationFormat('YOLO', [yoloWriter], async (source) => {
-  const { root, files, pictures: images, field, ledger } = source;
+  const { root, files, images, field, ledger } = source;
   const pairs = pairFiles(
     images,
     files.filter((file) => file.endsWith('.txt') && !isClassList(file)),
@@ -38,14 +38,14 @@ export const yolo = annotationFormat('YOLO', [yoloWriter], async (source) => {
       `${field}: ${root}: ${found}; expected a data.yaml with names, or a classes.txt`,
     );
   }
-  const places = await splitPathsOf(classes, source);
-  const sets = await readImageSets(source, { pictures: images, places });
+  const splitPaths = await splitPathsOf(classes, source);
+  const sets = await readImageSets(source, { images, splitPaths });
   ledger.useFile(classes.file);
   if (/\.ya?ml$/.test(classes.file)) await accountForYaml(classes.file, sets.splitFiles, ledger);
-  if (haveSplits(places)) ledger.describe({ splits: path.basename(classes.file) });
+  if (haveSplits(splitPaths)) ledger.describe({ splits: path.basename(classes.file) });
   const firstLines = (await Promise.all(texts.map((file) => textOf(path.join(root, file))))).join('\n').split('\n');
   const isPose = firstLines.some((line) => hasKeypointsAfterBox(line.trim().split(/\s+/).slice(1).map(Number), false));
-  const folders = new Set(pairs.labelled.map(({ picture: image }) => path.posix.dirname(image)));
+  const folders = new Set(pairs.labelled.map(({ image }) => path.posix.dirname(image)));
   return imageList(source, {
     pairs: { ...pairs, lost },
     read: async (file, size) => ({

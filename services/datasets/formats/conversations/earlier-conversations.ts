@@ -10,9 +10,11 @@ export function earlierConversation(fields: Fields): readonly Turn[] | string {
   const wrong = turns.find(({ role }) => !roles.has(role));
   if (wrong) return `the role "${wrong.role}", which is not one of ${[...roles].join(', ')}`;
   // Some datasets start with an assistant greeting, which is not an answer.
-  const asked = turns.findIndex(({ role }) => role === 'user');
+  const firstUserTurn = turns.findIndex(({ role }) => role === 'user');
   const read = turns.map((turn, i): Turn => {
-    return turn.role === assistantRole && (asked < 0 || i < asked) ? { ...turn, isLearned: false } : turn;
+    return turn.role === assistantRole && (firstUserTurn < 0 || i < firstUserTurn)
+      ? { ...turn, isLearned: false }
+      : turn;
   });
   return read;
 }
@@ -36,11 +38,11 @@ function turnsIn(fields: Fields): readonly Turn[] | string {
 }
 
 function earlierTurns(pair: unknown): readonly Turn[] | null {
-  const [asked, answered, ...others] = Array.isArray(pair) ? (pair as readonly unknown[]) : [];
-  if (typeof asked !== 'string' || typeof answered !== 'string' || others.length > 0) return null;
+  const [question, reply, ...others] = Array.isArray(pair) ? (pair as readonly unknown[]) : [];
+  if (typeof question !== 'string' || typeof reply !== 'string' || others.length > 0) return null;
   return [
-    { role: 'user', content: asked },
-    { role: assistantRole, content: answered },
+    { role: 'user', content: question },
+    { role: assistantRole, content: reply },
   ];
 }
 
@@ -50,9 +52,9 @@ function ownTurnsIn(fields: Fields): readonly Turn[] | string {
   if (listed !== undefined) return turnsOf(listed);
   if (isPair(fields)) return ownTurnsIn({ prompt: fields.question, completion: fields.answer });
   if (prompt !== undefined && completion !== undefined) {
-    const [asked, answered] = [partOf(prompt, 'user'), partOf(completion, assistantRole)];
-    if (typeof asked === 'string') return asked;
-    return typeof answered === 'string' ? answered : [...asked, ...answered];
+    const [question, reply] = [partOf(prompt, 'user'), partOf(completion, assistantRole)];
+    if (typeof question === 'string') return question;
+    return typeof reply === 'string' ? reply : [...question, ...reply];
   }
   if (typeof instruction !== 'string' || typeof output !== 'string') {
     const names = Object.keys(fields).slice(0, namesShownMax).join(', ') || 'nothing';

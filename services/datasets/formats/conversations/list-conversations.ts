@@ -77,7 +77,7 @@ async function listConversations(
       ...(isNamed && group !== undefined && { group }),
       ...(first && { likelyGroup: isReadBy(4, dataRules) ? locationOf(first) : prefix + first.id }),
     });
-    if (first) samples.alike = 'of conversations that share a group id or a long paragraph';
+    if (first) samples.likelyGroupSource = 'of conversations that share a group id or a long paragraph';
   }
   return { samples, warnings: [] };
 }
@@ -94,8 +94,11 @@ async function readFiles(
   const found: ListedConversation[] = [];
   for (const { file, name, set } of lists) {
     const fileType = csvFileNames.test(file) ? 'csv' : parquetFileNames.test(file) ? 'parquet' : undefined;
-    for (const { object, line, place } of await readRecords(file, { ...options, expected: `expected ${title}` })) {
-      const position = { file, line: isByEarlierRules ? line : (place ?? line) };
+    for (const { object, line, position: recordPosition } of await readRecords(file, {
+      ...options,
+      expected: `expected ${title}`,
+    })) {
+      const position = { file, line: isByEarlierRules ? line : (recordPosition ?? line) };
       const id = `${name}:${position.line}`;
       const turns = ledger.parseRow(position, () =>
         read(object, { ledger, location: locationOf({ position }), fileType }),

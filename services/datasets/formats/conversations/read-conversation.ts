@@ -190,9 +190,9 @@ function withTools(record: RecordPart, turns: Turn[]): Turn[] {
 
 /** Links tool results, and excludes a greeting before the first user message from the loss. */
 function completed(turns: readonly Turn[]): Turn[] {
-  const asked = turns.findIndex(({ role }) => role === 'user');
+  const firstUserTurn = turns.findIndex(({ role }) => role === 'user');
   return withLinkedResults(turns).map((turn, i) =>
-    turn.role === assistantRole && (asked < 0 || i < asked) ? { ...turn, isLearned: false } : turn,
+    turn.role === assistantRole && (firstUserTurn < 0 || i < firstUserTurn) ? { ...turn, isLearned: false } : turn,
   );
 }
 

@@ -69,7 +69,7 @@ test("every tool's export of one text gives the same entities", async (context) 
     { text: ada, label: [[0, 12, 'PER'], [17, 21, 'LOC']] }, // biome-ignore format: a table
     { text: ada, entities: [{ id: 1, start_offset: 0, end_offset: 12, label: 'PER' }, { start_offset: 17, end_offset: 21, label: 'LOC' }] }, // biome-ignore format: a table
     { text: ada, label: labels },
-    { text: ada, kind: labels.slice(0, 1), place: labels.slice(1), annotation_id: 3 },
+    { text: ada, kind: labels.slice(0, 1), position: labels.slice(1), annotation_id: 3 },
     { text: ada, label: [{ start: '0', end: '12', labels: ['PER'] }, { start: '17', end: '21', labels: ['LOC'] }] }, // biome-ignore format: a table
     { text: ada, tokens: [{ text: 'Ada', start: 0 }], spans: [{ start: 0, end: 12, label: 'PER' }, { start: 17, end: 21, label: 'LOC' }] }, // biome-ignore format: a table
     { data: { text: ada }, annotations: [{ result }] },

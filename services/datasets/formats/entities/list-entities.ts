@@ -110,8 +110,8 @@ async function readAll(
   const text = parquetFileNames.test(file) ? null : await textOf(file, options);
   if (text === null || (!isTagged(text) && (jsonFileNames.test(file) || /^\s*[[{]/.test(text)))) {
     const records = [...(await readRecords(file, { ...options, text, expected: expectedObject }))];
-    const found = records.map(({ object, line, place = line }) =>
-      ledger.parseRow({ file, line: place }, () => parseEntityObject(object, { file, line }, options)),
+    const found = records.map(({ object, line, position = line }) =>
+      ledger.parseRow({ file, line: position }, () => parseEntityObject(object, { file, line }, options)),
     );
     return { form: records[0]?.object.annotations ? entityTasks.name : doccanoWriter.name, found };
   }

@@ -20,7 +20,7 @@ export function withFrameGroups(samples: SampleList, root: string): SampleList {
   if (!videoOf) return samples;
   const grouped = new SampleList(root);
   for (const sample of samples) grouped.push({ ...sample, likelyGroup: videoOf(sample.id) ?? sample.id });
-  grouped.alike = `of frames from the same video (based on names such as "${samples.ids.at(0)}")`;
+  grouped.likelyGroupSource = `of frames from the same video (based on names such as "${samples.ids.at(0)}")`;
   return grouped;
 }
 
@@ -64,7 +64,7 @@ function isWholeVideo(frames: readonly FrameName[], video: string): boolean {
  * prove that they are frames.
  */
 export function sequenceWarnings(samples: SampleList): string[] {
-  if (samples.alike !== undefined || samples.at(0)?.set !== undefined) return [];
+  if (samples.likelyGroupSource !== undefined || samples.at(0)?.set !== undefined) return [];
   const count = { sequences: 0, frames: 0 };
   for (const { names } of foldersIn(samples.ids)) {
     const lengths = new Map<string | undefined, number>();

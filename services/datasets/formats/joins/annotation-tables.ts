@@ -81,8 +81,9 @@ export function chooseTables(
     label === undefined ? hasLabelColumn(one) : columnOf(label, one.table.header) !== undefined;
   const confirmed = joined.filter(({ name }) => usual.some((one) => one.name === name));
   // Tables with equal columns belong together, also if no column is named like a label.
-  const areAlike = new Set(confirmed.map(({ table }) => String(table.header))).size === 1;
-  const labeled = areAlike && !joined.some(hasLabels) && confirmed.length > 1 ? confirmed : confirmed.filter(hasLabels);
+  const haveOneHeader = new Set(confirmed.map(({ table }) => String(table.header))).size === 1;
+  const labeled =
+    haveOneHeader && !joined.some(hasLabels) && confirmed.length > 1 ? confirmed : confirmed.filter(hasLabels);
   if (labeled.length === 0) return withSplits(bestFamily(joined, hasLabels).map(({ name, file }) => ({ name, file })));
   // A table whose files are all missing stays, and so does a test set without labels, so that both are reported.
   const families = new Set(labeled.map(familyOf));

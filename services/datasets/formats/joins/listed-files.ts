@@ -73,10 +73,10 @@ export function listedFiles(
   // If few rows have a namesake and several paths exist as written, the other files are simply missing.
   const isPartial = 2 * files.filter(Boolean).length <= rows.length;
   if (isPartial && rows.filter(direct.find).length > 1) return direct;
-  const byRow = new Map(rows.map(({ place, line }, i) => [place ?? line, files[i]]));
+  const byRow = new Map(rows.map(({ position, line }, i) => [position ?? line, files[i]]));
   const prefix = path.join(root, path.sep);
   const find = (row: Row): string | null => {
-    const matched = byRow.get(row.place ?? row.line);
+    const matched = byRow.get(row.position ?? row.line);
     // Only a path can lead out of the searched folder.
     const mayExist = present > 0 || (matched === undefined && /[/\\]/.test(row.values[column] ?? ''));
     return (mayExist ? direct.find(row) : null) ?? (matched === undefined ? null : prefix + matched);

@@ -29,7 +29,7 @@ test('Kinetics is joined by id and times, and its clips are used whole', async (
   const { manifest, counts } = await indexFiles(context, 'videoClassification', files);
   assert.deepEqual([manifest.classes, counts], [actions, [12, 6, 4]]);
   assert.equal(labelsByFile(manifest)['train/-train_0_000000_000010.mp4'], 'air drumming');
-  assert.equal(manifest.sets.train.stretches, undefined);
+  assert.equal(manifest.sets.train.timeRanges, undefined);
   const { task, columns } = await guessFiles(context, files);
   assert.deepEqual([task, columns], ['videoClassification', { path: 'youtube_id', label: 'label' }]);
 });

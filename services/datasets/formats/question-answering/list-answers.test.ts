@@ -9,12 +9,17 @@ import { assertMessages } from '../../testing/assert-messages.ts';
 import { answers as format } from './list-answers.ts';
 
 /** The questions of a folder, with a line such as `a.csv:2 Rome` for each; `-` stands for no answer. */
-async function listed(context: TestContext, files: Readonly<Record<string, string | Buffer>>, isAsked = false) {
+async function listed(context: TestContext, files: Readonly<Record<string, string | Buffer>>, isUnlabeled = false) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
   const written: string[] = [];
   const add = (text: string) => ({ file: path.join(folder, 'texts'), offset: written.push(text), bytes: text.length });
-  const found = await listSamplesAt(folder, 'data', { of: textModality, labels: 'answers', written: { add }, isAsked });
+  const found = await listSamplesAt(folder, 'data', {
+    of: textModality,
+    labels: 'answers',
+    written: { add },
+    isUnlabeled,
+  });
   const lines = found.samples.map(({ id, regions }, i) => {
     const labels = unpackAnnotations(regions as Uint8Array);
     const boxes = labels.kind === 'boxes' ? labels.boxes.filter(({ isIgnored }) => !isIgnored) : [];

@@ -37,19 +37,19 @@ async function listAnswers(
   { location, field }: DataPath,
   options: ReaderOptions,
 ): Promise<SampleListing> {
-  const { written, dataRules, isAsked = false, ledger } = options;
-  const reading = { needsAnswers: !isAsked, dataRules };
+  const { written, dataRules, isUnlabeled = false, ledger } = options;
+  const reading = { needsAnswers: !isUnlabeled, dataRules };
   const found: (RecordRoles & { readonly list: SplitFile; readonly question: ListedQuestion })[] = [];
   const [splitField] = roleFields(options);
   for (const list of lists) {
     const { file } = list;
-    for (const { fields, place } of await questionRecords(file, { ...options, field })) {
-      const question = ledger.parseRow({ file, line: place }, () => questionOf(fields, { file, place }, reading));
+    for (const { fields, position } of await questionRecords(file, { ...options, field })) {
+      const question = ledger.parseRow({ file, line: position }, () => questionOf(fields, { file, position }, reading));
       if (!question) continue;
       const used = [...usedFields(fields), splitField];
-      ledger.useFields(fields, { used, metadata: ['title', 'plausible_answers'] }, `${file}:${place}`);
+      ledger.useFields(fields, { used, metadata: ['title', 'plausible_answers'] }, `${file}:${position}`);
       for (const one of [structureIn(fields.answers)].flat().filter(isFields))
-        ledger.useFields(one, answerFields, `${file}:${place}`);
+        ledger.useFields(one, answerFields, `${file}:${position}`);
       accountForOwnSplit(list, fields[splitField], ledger);
       found.push({ list, question, ...rolesOf(fields, options) });
     }
@@ -77,7 +77,7 @@ async function questionRecords(file: string, options: RecordOptions) {
   if (squad)
     return squad.map((one, i) => ({
       fields: options.ledger.withoutIgnored(one, file),
-      place: String(one.id ?? i + 1),
+      position: String(one.id ?? i + 1),
     }));
   const lowercase = (object: Fields): Fields =>
     Object.fromEntries(Object.entries(object).map(([name, value]) => [knownName(name), value]));
@@ -87,7 +87,7 @@ async function questionRecords(file: string, options: RecordOptions) {
     )?.[0] ?? name;
   return Array.from(await readRecords(file, { ...options, text }), ({ object, line }) => ({
     fields: isCsv ? lowercase(object) : object,
-    place: String(line),
+    position: String(line),
   }));
 }
 
@@ -96,9 +96,9 @@ interface From {
   readonly written: SampleReadOptions['written'];
 }
 
-function add(samples: SampleList, { place, text, context, answers, misplaced }: ListedQuestion, from: From): void {
+function add(samples: SampleList, { position, text, context, answers, misplaced }: ListedQuestion, from: From): void {
   const { file, name, set } = from.list;
-  const id = `${name}:${place}`;
+  const id = `${name}:${position}`;
   const [reason] = misplaced;
   if (reason !== undefined) samples.misplaced.push({ id, reason });
   // An answer with a wrong offset is a data error, and does not make the question unanswerable.

@@ -9,7 +9,7 @@ const question = 'Where did  Ada live?';
 function readQuestions(text: string, file: string, options: QuestionOptions): ListedQuestion[] {
   const squad = squadIn(text)?.map((object, i) => ({ object, line: object.id ?? i + 1 }));
   return (squad ?? [...objectsOf(text, file)]).map(({ object, line }) =>
-    questionOf(object, { file, place: String(line) }, options),
+    questionOf(object, { file, position: String(line) }, options),
   );
 }
 
@@ -21,7 +21,7 @@ const answersOf = ({ text, answers }: ListedQuestion): string[] =>
 
 test('every format of one question gives the same sample', () => {
   const qas = [{ id: 'x1', question, answers: [{ text: 'London', answer_start: 15 }] }];
-  for (const [place, text] of [
+  for (const [position, text] of [
     ['x1', JSON.stringify({ version: '1.1', data: [{ title: 'Ada', paragraphs: [{ context, qas }] }] })],
     ['1', JSON.stringify({ data: [{ paragraphs: [{ context, qas: [{ ...qas[0], id: undefined }] }] }] })],
     ['1', JSON.stringify({ question, context, answers: { text: ['London'], answer_start: [15] } })],
@@ -30,7 +30,7 @@ test('every format of one question gives the same sample', () => {
     ['1', JSON.stringify({ question, text: context, answer: 'London', answer_start: '15' })],
   ] as const) {
     const [found, ...others] = read(text);
-    assert.deepEqual([found?.place, others.length, found?.misplaced], [place, 0, []], text);
+    assert.deepEqual([found?.position, others.length, found?.misplaced], [position, 0, []], text);
     assert.equal(found?.text, `Where did Ada live?\n${context}`);
     assert.deepEqual(answersOf(found as ListedQuestion), ['London'], text);
     assert.equal(found?.answers[0]?.start, found?.text.indexOf('London'));

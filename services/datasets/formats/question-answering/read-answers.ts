@@ -11,7 +11,7 @@ import { booleanIn, isEmptyValue, structureIn } from '../shared/cell-values.ts';
 
 export interface ListedQuestion {
   /** The question's line number or id in its file. */
-  readonly place: string;
+  readonly position: string;
   readonly context: string;
   /** The stored sample: the question joined with its context. */
   readonly text: string;
@@ -23,7 +23,7 @@ export interface ListedQuestion {
 
 interface QuestionLocation {
   readonly file: string;
-  readonly place: string;
+  readonly position: string;
 }
 
 const expected =
@@ -59,13 +59,13 @@ const headCharacters = 1000;
 /** Parses a question from a JSON object or a table row. Throws DataInvalid. */
 export function questionOf(
   fields: Fields,
-  { file, place }: QuestionLocation,
+  { file, position }: QuestionLocation,
   reading: QuestionOptions,
 ): ListedQuestion {
   const { needsAnswers, dataRules } = reading;
   const { question, context = fields.text } = fields;
   const refuse = (found: string): never => {
-    throw new ThawError('DataInvalid', `${file}:${place}: found ${found}; ${expected}`);
+    throw new ThawError('DataInvalid', `${file}:${position}: found ${found}; ${expected}`);
   };
   if (typeof question !== 'string' || question.trim() === '') return refuse('no question');
   if (typeof context !== 'string' || context.trim() === '') return refuse('a question without a context');
@@ -83,7 +83,7 @@ export function questionOf(
   const found = (listed ?? []).map((one) => findAnswer(one, context, { linesOf, startsOf }));
   const answers = found.flatMap((one) => (typeof one === 'string' ? [] : [one]));
   return {
-    place,
+    position,
     context: shown,
     text,
     answers: answers.map(({ start, end }) => ({ start: offset + start, end: offset + end })),

@@ -12,7 +12,7 @@ export interface ListedObject {
   /** The 1-based line on which the object starts. */
   readonly line: number;
   /** The object's location if it is not the first on its line: "1.2" is the second object on line 1. */
-  readonly place?: string;
+  readonly position?: string;
 }
 
 const defaultRemedy = 'expected an array of objects, or one object per line, such as {"path": "a.mp4", "label": "run"}';
@@ -31,9 +31,11 @@ export function* objectsOf(text: string, file: string, options: ObjectOptions = 
   let [last, count] = [0, 0];
   for (const { content, line } of hasObjectInLine(text) ? linesOf(text) : valuesOf(text, file)) {
     [last, count] = [line, line === last ? count + 1 : 1];
-    const place = count === 1 ? undefined : `${line}.${count}`;
-    const object = ledger.parseRow({ file, line: place ?? line }, () => objectIn(content, `${file}:${line}`, expected));
-    if (object) yield place === undefined ? { object, line } : { object, line, place };
+    const position = count === 1 ? undefined : `${line}.${count}`;
+    const object = ledger.parseRow({ file, line: position ?? line }, () =>
+      objectIn(content, `${file}:${line}`, expected),
+    );
+    if (object) yield position === undefined ? { object, line } : { object, line, position };
   }
   if (last === 0) throw new ThawError('DataInvalid', `${file}: found an empty array; ${expected}`);
 }

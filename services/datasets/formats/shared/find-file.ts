@@ -57,10 +57,10 @@ export class FileFinder {
   get searched(): string {
     const { folders, below, others = [] } = this.#paths;
     const isCovered = (folder: string) => below !== undefined && `${folder}/`.startsWith(`${below}/`);
-    const places = folders.filter((folder) => !isCovered(folder) && isFolder(folder));
-    if (below !== undefined) places.unshift(`${below} and its subfolders`);
-    else if (others.length > 0) places.push("the dataset's other folders");
-    return places.join(', ') + (this.#ambiguity ? `, where ${this.#ambiguity}` : '');
+    const uncovered = folders.filter((folder) => !isCovered(folder) && isFolder(folder));
+    if (below !== undefined) uncovered.unshift(`${below} and its subfolders`);
+    else if (others.length > 0) uncovered.push("the dataset's other folders");
+    return uncovered.join(', ') + (this.#ambiguity ? `, where ${this.#ambiguity}` : '');
   }
 
   /** Returns the file's absolute path; null if it is missing or ambiguous. */

@@ -19,7 +19,7 @@ export interface TableColumns {
   /** The group column that was detected from its name or its values, if the job specifies none. */
   readonly likelyGroup?: number | undefined;
   /** Columns of each sample's start and end time; absent if samples are whole files. */
-  readonly stretch?: TimeRangeColumns | undefined;
+  readonly timeRange?: TimeRangeColumns | undefined;
   /** Warnings for the user, as sentences. */
   readonly warnings: readonly string[];
 }

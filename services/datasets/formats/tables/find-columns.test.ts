@@ -59,19 +59,19 @@ const taken: readonly (readonly [
     'of two starts the one in seconds counts',
     'path|label|start_time|begin|stop\na|b|0:10|1|2',
     {},
-    { stretch: { start: 3, end: 4, isCertain: false } },
+    { timeRange: { start: 3, end: 4, isCertain: false } },
   ],
   [
     'the end next to a "start" counts whatever it holds',
     'path|label|start|stop\na|b|1|x',
     {},
-    { stretch: { start: 2, end: 3, isCertain: true } },
+    { timeRange: { start: 2, end: 3, isCertain: true } },
   ],
   [
     'earlier rules know no other names of times',
     'path|label|begin|stop\na|b|1|2',
     { dataRules: 2 },
-    { stretch: undefined },
+    { timeRange: undefined },
   ],
   [
     'earlier rules know no groups and no warnings',
@@ -115,7 +115,7 @@ const taken: readonly (readonly [
     'named times go before usual ones',
     'path|label|to|from|begin|stop',
     { named: { start: 'from', end: 'to' } },
-    { stretch: { start: 3, end: 2, isCertain: true } },
+    { timeRange: { start: 3, end: 2, isCertain: true } },
   ],
 ];
 
@@ -176,7 +176,7 @@ test('times are identified by the names that datasets give them', () => {
   const times =
     'start_timestamp|end_timestamp begin_time|stop_time segment_start|segment_end clip_start|clip_end begin|stop_timestamp';
   for (const pair of times.split(' '))
-    assert.deepEqual(columnsOf(`path|label|${pair}`).stretch, { start: 2, end: 3, isCertain: false }, pair);
+    assert.deepEqual(columnsOf(`path|label|${pair}`).timeRange, { start: 2, end: 3, isCertain: false }, pair);
   const warned = (name: string, value: string): string => columnsOf(`path|label|${name}\na|b|${value}`).warnings.join();
   for (const name of ['start_ms', 'begin_frame', 'end_time_msec', 'stop_milliseconds'])
     assert.match(warned(name, '1'), /time ranges/, name);

@@ -44,7 +44,7 @@ export function objectRows(text: string, { file, dataRules, ledger = new InputLe
         else accountForChoices(listed.object, known, { ledger, location });
       }
       const row = rowOf(fields, header, listed.line);
-      yield listed.place === undefined ? row : { ...row, place: listed.place };
+      yield listed.position === undefined ? row : { ...row, position: listed.position };
     }
   };
   const [format, labelForm] = first === head[0]?.object ? ['JSON records', 'doccano'] : ['Label Studio', 'labelstudio'];

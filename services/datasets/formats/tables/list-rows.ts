@@ -64,7 +64,7 @@ export async function listRows(table: OpenedTable, reading: TableReadOptions & R
   let unlabeled = 0;
   let skipsMinusOne: boolean | undefined;
   for (const row of rows) {
-    const { line, place } = row;
+    const { line, position } = row;
     if (isBlankRow(row, columns) || isUnlabeled(row, columns)) {
       const isMetadata = isBlankRow(row, columns);
       ledger.skip({ kind: 'row', name: isMetadata ? 'blank' : 'unlabeled', location: `${file}:${line}`, isMetadata });
@@ -86,7 +86,7 @@ export async function listRows(table: OpenedTable, reading: TableReadOptions & R
       read.lacking.push({ id, column: header[lacking] as string, line });
       continue;
     }
-    const parsed = ledger.parseRow({ file, line: place ?? line }, () => {
+    const parsed = ledger.parseRow({ file, line: position ?? line }, () => {
       const sample = sampleOf(row, columns, csv);
       requireLabel(sample.label, { file, row }, reading);
       return sample;
@@ -99,7 +99,7 @@ export async function listRows(table: OpenedTable, reading: TableReadOptions & R
       ? { ...listed, file, ...written?.add(bytes ?? textOf(row, columns)) }
       : remote
         ? { ...listed, file: fileBelow(remote.root, listed.file, { file, row }) }
-        : found !== null && files?.match?.idOf && !listed.stretch
+        : found !== null && files?.match?.idOf && !listed.timeRange
           ? { ...listed, id: files.match.idOf(found), file: found }
           : ledger.parseRow({ file, line }, () => asOnDisk(listed, found, { file, row }));
     if (!sample) continue;
@@ -107,7 +107,7 @@ export async function listRows(table: OpenedTable, reading: TableReadOptions & R
     else {
       read.push(sample);
       lines.push(line);
-      if (columns.id !== undefined) locations.push(place ?? '');
+      if (columns.id !== undefined) locations.push(position ?? '');
     }
     // Yield to the event loop, so that signals are handled.
     if (lines.length % rowsPerYield === 0) await turn();
@@ -146,8 +146,8 @@ function requireLabel(
 }
 
 /** Returns the fallback id of a row: its file name and line. */
-function rowId({ place, line }: Row, file: string): string {
-  return `${path.basename(file)}:${place ?? line}`;
+function rowId({ position, line }: Row, file: string): string {
+  return `${path.basename(file)}:${position ?? line}`;
 }
 
 /** Returns the row's text or text pair. */
@@ -189,32 +189,33 @@ function sampleOf(row: Row, columns: TableColumns, { file, header, isRemote }: C
   if (split !== undefined && !set) {
     throw new ThawError('DataInvalid', `${file}:${line}: split: found "${split}"; expected ${splitNames.join(', ')}`);
   }
-  const stretch = columns.stretch && timeRangeIn(values, columns.stretch, { place: `${file}:${line}`, header });
+  const timeRange =
+    columns.timeRange && timeRangeIn(values, columns.timeRange, { position: `${file}:${line}`, header });
   // Time ranges of one video are correlated, so they belong in the same split.
-  const ownGroup = optional(columns.group) ?? (stretch && location);
+  const ownGroup = optional(columns.group) ?? (timeRange && location);
   const likelyGroup = columns.likelyGroup === undefined ? '' : (values[columns.likelyGroup] ?? '');
   return {
-    id: optional(columns.id) ?? (stretch ? `${location} ${stretch.start}-${stretch.end ?? ''}` : location),
+    id: optional(columns.id) ?? (timeRange ? `${location} ${timeRange.start}-${timeRange.end ?? ''}` : location),
     file: isRemote ? location : path.resolve(path.dirname(file), location),
     label,
     ...(ownGroup !== undefined && { group: ownGroup }),
     ...(likelyGroup !== '' && { likelyGroup }),
     ...(set && { set }),
-    ...(stretch && { stretch }),
+    ...(timeRange && { timeRange }),
   };
 }
 
 function timeRangeIn(
   values: readonly string[],
   columns: TimeRangeColumns,
-  { place, header }: { readonly place: string; readonly header: readonly string[] },
+  { position, header }: { readonly position: string; readonly header: readonly string[] },
 ): TimeRange {
   const [start = '', end = ''] = [values[columns.start], values[columns.end]];
   const timeRange = parseTimeRange(start, end);
   if (timeRange) return timeRange;
   const [first, last] = [`"${header[columns.start]}"`, `"${header[columns.end]}"`];
   const expected = `expected seconds from the start of the file, such as 12.5, with ${first} before ${last}`;
-  throw new ThawError('DataInvalid', `${place}: invalid time range from "${start}" to "${end}"; ${expected}`);
+  throw new ThawError('DataInvalid', `${position}: invalid time range from "${start}" to "${end}"; ${expected}`);
 }
 
 interface RowLocation {

@@ -34,8 +34,8 @@ export function isBlankRow(row: Row, { path, label, hasInlineSamples }: TableCol
  * a default that the other rows do not use. An empty text is reported later as a bad sample, like an empty file.
  */
 export function lackingColumn(row: Row, columns: SampleColumns & Partial<TableColumns>): number | undefined {
-  const { path, label, id, split, group, stretch, hasInlineSamples } = columns;
-  const needed = [hasInlineSamples ? undefined : path, label, id, split, group, stretch?.start];
+  const { path, label, id, split, group, timeRange, hasInlineSamples } = columns;
+  const needed = [hasInlineSamples ? undefined : path, label, id, split, group, timeRange?.start];
   return needed.find((index) => index !== undefined && isEmpty(row, index));
 }
 

@@ -15,7 +15,7 @@ async function readingOf(context: TestContext, task: TaskName, name: string, lin
   const samples = Object.values(manifest.sets).flatMap(({ ids, paths }) =>
     [...ids].filter((_, i) => paths.at(i) !== 'v/40.mp4'),
   );
-  const hasRanges = manifest.sets.train.stretches !== undefined;
+  const hasRanges = manifest.sets.train.timeRanges !== undefined;
   return { samples: samples.sort(), hasRanges, classes: manifest.classes.filter((one) => one.length <= 4) };
 }
 

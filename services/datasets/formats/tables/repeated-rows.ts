@@ -23,11 +23,11 @@ interface RepeatOptions {
 export function withoutRepeatedRows(samples: SampleList, { list, root, ledger, warnings }: RepeatOptions): SampleList {
   if (!mayRepeat(samples.files)) return samples;
   const { file, lines } = samples.lists[0] as SourceTable;
-  const times = samples.stretches ? new Map() : timesByLine(list);
+  const times = samples.timeRanges ? new Map() : timesByLine(list);
   const firsts = new Map<string, number>();
   return filterSamples(samples, root, (sample, index) => {
     // Time ranges with their own ids are separate samples.
-    const key = sample.stretch ? `${sampleKey(sample)} ${sample.id}` : sample.file;
+    const key = sample.timeRange ? `${sampleKey(sample)} ${sample.id}` : sample.file;
     const first = firsts.get(key) ?? index;
     firsts.set(key, first);
     if (first === index) return true;
@@ -83,6 +83,6 @@ export function withoutSharedRows(
   });
 }
 
-function sampleKey({ file, stretch }: ListedSample): string {
-  return stretch ? `${file} ${stretch.start} ${stretch.end}` : file;
+function sampleKey({ file, timeRange }: ListedSample): string {
+  return timeRange ? `${file} ${timeRange.start} ${timeRange.end}` : file;
 }

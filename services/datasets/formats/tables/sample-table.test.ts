@@ -68,7 +68,7 @@ test('remarks below a table do not change what its columns are for', async (cont
   const times = 'path,label,begin_time,end_time,a,note\n1.mp4,run,5,9,,\n2.mp4,jump,2,4,,\n';
   const cut = await listed(context, `${times},,3,4,,checked\n,,5,6,,twice\n`, undefined, clipModality);
   assert.deepEqual(
-    cut.samples.map(({ stretch }) => stretch),
+    cut.samples.map(({ timeRange }) => timeRange),
     [undefined, undefined],
   );
 });
@@ -159,7 +159,7 @@ test('a table of videos may name time ranges, which stay together', async (conte
   const text = 'path,start,end,label\na b.mp4,0,2.5,run\na b.mp4,2.5,4,jump\nc.mp4,1,2,run\n';
   const { samples } = await listed(context, text, undefined, clipModality);
   assert.deepEqual(
-    samples.map(({ id, group, stretch }) => [id, group, stretch]),
+    samples.map(({ id, group, timeRange }) => [id, group, timeRange]),
     [
       ['a b.mp4 0-2.5', 'a b.mp4', { start: 0, end: 2.5 }],
       ['a b.mp4 2.5-4', 'a b.mp4', { start: 2.5, end: 4 }],
@@ -167,7 +167,7 @@ test('a table of videos may name time ranges, which stay together', async (conte
     ],
   );
   const { samples: ofImages } = await listed(context, 'path,label,start,end\na.png,cat,monday,friday\n');
-  assert.equal(ofImages[0]?.stretch, undefined);
+  assert.equal(ofImages[0]?.timeRange, undefined);
 });
 
 for (const [what, text, message] of [

@@ -42,7 +42,7 @@ export async function readSampleTable(file: string, field: string, given: TableR
   const found = mayGroup && !isByEarlierRules ? withSources(known, completeTable, { of, hasClasses }) : known;
   // Times that are part of the file names are no ranges, and need no warning.
   const { columns, warnings: columnWarnings } = files?.match?.areTrimmed
-    ? { columns: { ...found, stretch: undefined }, warnings: found.warnings.slice(known.warnings.length) }
+    ? { columns: { ...found, timeRange: undefined }, warnings: found.warnings.slice(known.warnings.length) }
     : await ignoreSourceVideoTimes(found, completeTable, async (row) => {
         if (!files) return null;
         const video = files.find(row) ?? path.resolve(path.dirname(file), row.values[known.path] as string);
@@ -88,16 +88,16 @@ async function ignoreSourceVideoTimes(
   { header, rows }: CsvRows,
   secondsOf: (row: Row) => Promise<number | null>,
 ): Promise<{ readonly columns: TableColumns; readonly warnings: readonly string[] }> {
-  const { stretch, warnings } = columns;
-  if (!stretch || stretch.isCertain) return { columns, warnings };
-  const areWithinFiles = await areRangesInFiles(rows, { ...columns, stretch }, secondsOf);
-  const [start, end] = [header[stretch.start], header[stretch.end]];
+  const { timeRange, warnings } = columns;
+  if (!timeRange || timeRange.isCertain) return { columns, warnings };
+  const areWithinFiles = await areRangesInFiles(rows, { ...columns, timeRange }, secondsOf);
+  const [start, end] = [header[timeRange.start], header[timeRange.end]];
   const remedy = `to use them as time ranges, set data.columns: {start: "${start}", end: "${end}"}`;
   if (areWithinFiles === true) return { columns, warnings };
   const why =
     areWithinFiles === false ? 'the files are shorter and seem to be trimmed already' : 'no file reports its duration';
   const warning = `using whole files and ignoring the times in "${start}" and "${end}", because ${why}; ${remedy}`;
-  return { columns: { ...columns, stretch: undefined }, warnings: [...warnings, warning] };
+  return { columns: { ...columns, timeRange: undefined }, warnings: [...warnings, warning] };
 }
 
 /** Rejects a repeated id that is not explained by a repeated row. */

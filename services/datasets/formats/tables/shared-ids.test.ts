@@ -32,5 +32,5 @@ test('texts without a group are not grouped together', () => {
   );
   samples.groupColumn = 'group';
   describeTextGroups(samples);
-  assert.equal(samples.alike, undefined);
+  assert.equal(samples.likelyGroupSource, undefined);
 });

@@ -31,11 +31,11 @@ export function withUniqueIds(samples: SampleList, { root, locations, column }: 
   for (const row of samples.lacking) named.lacking.push(row);
   let index = 0;
   for (const sample of samples) {
-    const { stretch, offset, likelyGroup = sample.id } = sample;
+    const { timeRange, offset, likelyGroup = sample.id } = sample;
     const isInline = sample.file === file || offset !== undefined;
     const rowId = `${path.basename(file)}:${locations.at(index) || lines.at(index)}`;
     const baseId = isInline ? rowId : path.relative(root, sample.file);
-    const id = stretch ? `${baseId} ${stretch.start}-${stretch.end ?? ''}` : baseId;
+    const id = timeRange ? `${baseId} ${timeRange.start}-${timeRange.end ?? ''}` : baseId;
     named.push({ ...sample, id, likelyGroup });
     index += 1;
   }
@@ -51,7 +51,7 @@ export function describeTextGroups(samples: SampleList): void {
   for (const { likelyGroup } of samples) {
     if (likelyGroup === undefined) continue;
     if (known.has(likelyGroup)) {
-      samples.alike = `from the column "${samples.groupColumn}"`;
+      samples.likelyGroupSource = `from the column "${samples.groupColumn}"`;
       return;
     }
     known.add(likelyGroup);

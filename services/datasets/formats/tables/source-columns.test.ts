@@ -168,9 +168,9 @@ test('inline texts are grouped only by known column names', () => {
 });
 
 test('the time ranges of one file count as one sample of their source', () => {
-  const stretch = { start: 2, end: 3, isCertain: true };
+  const timeRange = { start: 2, end: 3, isCertain: true };
   assert.deepEqual(
-    [2, 4].map((ofFile) => isGroup('session', { stretch }, ofFile)),
+    [2, 4].map((ofFile) => isGroup('session', { timeRange }, ofFile)),
     [true, false],
   );
 });

@@ -46,15 +46,15 @@ export function withSources(columns: TableColumns, list: CsvRows, options: Sourc
   const found = sourceColumns(list, columns, options).filter(({ isKnown }) => isKnown || !columns.hasInlineSamples);
   const best = found.find(({ rank }) => rank >= (isPresplit ? 2 : 1));
   const other = found.find((one) => one !== best && (!best || (one.rank >= 2 && !isWithin(one.keys, best.keys))));
-  const name = other && list.header[other.place];
+  const name = other && list.header[other.position];
   const warning = `samples with the same "${name}" may be in several splits; data.split.group: "${name}" keeps them together`;
   const warnings = other && !isPresplit ? [...columns.warnings, warning] : columns.warnings;
-  return { ...columns, likelyGroup: best?.place, warnings };
+  return { ...columns, likelyGroup: best?.position, warnings };
 }
 
 interface SourceColumn {
   /** Index of the column. */
-  readonly place: number;
+  readonly position: number;
   /** Whether the column has a common group name, such as "patient" or "session". */
   readonly isKnown: boolean;
   /** Strength of the evidence. At 0 the column may be a mere attribute, which is no reason to group samples. */
@@ -71,7 +71,7 @@ function sourceColumns({ header, rows }: CsvRows, known: TableColumns, { of, has
   const indices = unassignedColumns(header, known);
   if (indices.length === 0) return [];
   const columns = indices.map((columnIndex) => ({
-    place: columnIndex,
+    position: columnIndex,
     keys: new CountList(),
     areNumbers: true,
     areFiles: true,
@@ -80,19 +80,19 @@ function sourceColumns({ header, rows }: CsvRows, known: TableColumns, { of, has
   for (const { values } of rows) {
     // Time ranges of one file are always in the same split.
     const before = files.size;
-    if (known.stretch && files.add(textKey(values[known.path] ?? '')).size === before) continue;
+    if (known.timeRange && files.add(textKey(values[known.path] ?? '')).size === before) continue;
     classes.push(label === undefined ? 0 : keyOf(values[label]));
     for (const column of columns) {
-      const value = values[column.place] ?? '';
+      const value = values[column.position] ?? '';
       column.keys.push(keyOf(value));
       if (value === '') continue;
       column.areNumbers &&= /^-?\d+([.,]\d+)?$/.test(value);
       column.areFiles &&= of.extensions.has(path.extname(value).toLowerCase());
     }
   }
-  const found = columns.flatMap(({ place, keys, ...kind }): SourceColumn[] => {
-    const isKnown = groupColumnNames.has(columnKey(header[place] as string));
-    const column = { place, isKnown, keys: keys.packed() };
+  const found = columns.flatMap(({ position, keys, ...kind }): SourceColumn[] => {
+    const isKnown = groupColumnNames.has(columnKey(header[position] as string));
+    const column = { position, isKnown, keys: keys.packed() };
     const stats = statsOf(column.keys);
     const rank = rankOf(stats, { ...kind, isKnown });
     if (rank === null || (label !== undefined && isLabel(column, stats.values, classes.packed()))) return [];
@@ -104,9 +104,9 @@ function sourceColumns({ header, rows }: CsvRows, known: TableColumns, { of, has
 /** Returns the indices of the columns that have no other role, by use or by name. */
 function unassignedColumns(
   header: readonly string[],
-  { path: file, label, id, split, stretch }: TableColumns,
+  { path: file, label, id, split, timeRange }: TableColumns,
 ): number[] {
-  const used = new Set([file, label, id, split, stretch?.start, stretch?.end]);
+  const used = new Set([file, label, id, split, timeRange?.start, timeRange?.end]);
   const names = new Set([...commonColumnNames('label'), ...commonColumnNames('split')].flat());
   const isOther = (name: string): boolean =>
     names.has(columnKey(name)) || isTimeColumn(name) || fillsTemplate(name, header[label ?? -1]);

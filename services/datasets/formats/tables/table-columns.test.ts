@@ -23,7 +23,7 @@ async function read(context: TestContext, text: string, { seconds, ...wishes }: 
 }
 
 const listed = ({ samples }: SampleListing): unknown[] => Array.from(samples, ({ id, label }) => [id, label]);
-const timeRanges = ({ samples }: SampleListing): unknown[] => Array.from(samples, ({ stretch }) => stretch);
+const timeRanges = ({ samples }: SampleListing): unknown[] => Array.from(samples, ({ timeRange }) => timeRange);
 
 for (const header of [
   'Path,LABEL',
@@ -110,11 +110,11 @@ test('files that were already trimmed to the listed times are used whole', async
     [undefined, /duration; .*data\.columns: \{start: "time_start", end: "time_end"\}/],
   ] as const) {
     const { samples, warnings } = await read(context, text, seconds === undefined ? {} : { seconds });
-    assert.deepEqual([samples.stretches, warnings.length], [undefined, 1]);
+    assert.deepEqual([samples.timeRanges, warnings.length], [undefined, 1]);
     assert.match(warnings[0] ?? '', why);
   }
   const named = await read(context, text, { columns: { start: 'time_start', end: 'time_end' }, seconds: 10 });
-  assert.equal(named.samples.stretches?.length, 4);
+  assert.equal(named.samples.timeRanges?.length, 4);
 });
 
 for (const [what, text, message] of [
@@ -132,7 +132,7 @@ for (const [what, text, message] of [
 ] as const) {
   test(`a warning names ${what}`, async (context) => {
     const { samples, warnings } = await read(context, text);
-    assert.deepEqual([samples.stretches, warnings.length], [undefined, 1]);
+    assert.deepEqual([samples.timeRanges, warnings.length], [undefined, 1]);
     assert.match(warnings[0] ?? '', message);
   });
 }

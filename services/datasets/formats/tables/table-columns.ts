@@ -92,15 +92,15 @@ export function findColumns({ header, rows, binary }: CsvRows, options: ColumnOp
     asSplitColumn(completeTable, columnOf('split', header));
   const likelyGroup =
     group === undefined && !ignoresAliases ? aliasedColumn('group', completeTable, options) : undefined;
-  const stretch = options.of.hasTimeRanges ? timeRangeColumns(completeTable, options) : undefined;
-  const warnings = stretch || !options.of.hasTimeRanges ? [] : unusedTimeWarnings(completeTable);
+  const timeRange = options.of.hasTimeRanges ? timeRangeColumns(completeTable, options) : undefined;
+  const warnings = timeRange || !options.of.hasTimeRanges ? [] : unusedTimeWarnings(completeTable);
   return {
     ...indices,
     id: documentedColumn('id'),
     split,
     group: groupColumn,
     likelyGroup,
-    stretch,
+    timeRange,
     warnings: ignoresAliases ? [] : warnings,
   };
 }

@@ -14,7 +14,7 @@ export interface Row {
   /** Line of the row in its file, counted from 1. */
   readonly line: number;
   /** "LINE.N" if the row is the Nth JSON object on its line; absent if it is the first. */
-  readonly place?: string;
+  readonly position?: string;
   /** JSON arrays and objects in cells, by column index. */
   readonly structures?: ReadonlyMap<number, object>;
 }

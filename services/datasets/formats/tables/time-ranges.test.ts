@@ -28,7 +28,7 @@ test('times are seconds, or hours, minutes and seconds', () => {
 });
 
 test('a file that ends before the middle of its time range was cut out of a longer one', async () => {
-  const columns = { path: 0, stretch: { start: 1, end: 2, isCertain: false } } as never;
+  const columns = { path: 0, timeRange: { start: 1, end: 2, isCertain: false } } as never;
   const timeRanges = (seconds: number | null, ...rows: readonly (readonly string[])[]) =>
     areRangesInFiles(
       rows.map((values, i) => ({ values, line: i + 2 })),
@@ -44,13 +44,13 @@ test('a file that ends before the middle of its time range was cut out of a long
 test('eight evenly spaced files are probed for their duration, and invalid times are ignored', async () => {
   const rows = Array.from({ length: 20 }, (_, line) => ({ values: ['2', '1', String(line)], line }));
   const asked: string[] = [];
-  const columns = { path: 2, stretch: { start: 0, end: 1, isCertain: false } } as never;
+  const columns = { path: 2, timeRange: { start: 0, end: 1, isCertain: false } } as never;
   assert.equal(await areRangesInFiles(rows, columns, async ({ values }) => asked.push(String(values[2]))), null);
   assert.equal(asked.join(), '0,2,5,7,10,12,15,17');
 });
 
 test('one odd row does not decide whether files were trimmed', async () => {
-  const columns = { path: 0, stretch: { start: 1, end: 2, isCertain: false } } as never;
+  const columns = { path: 0, timeRange: { start: 1, end: 2, isCertain: false } } as never;
   const rows = Array.from({ length: 20 }, (_, line) => ({ values: [`${line}.mp4`, '30', '40'], line }));
   const repeated = [...rows, { values: ['3.mp4', '50', '60'], line: 20 }];
   assert.equal(await areRangesInFiles(repeated, columns, async () => 10), false);

@@ -34,19 +34,19 @@ const [probedFiles, probedFilesMax] = [8, 40];
  */
 export async function areRangesInFiles(
   rows: Iterable<Row>,
-  { path, stretch }: TableColumns & { readonly stretch: TimeRangeColumns },
+  { path, timeRange }: TableColumns & { readonly timeRange: TimeRangeColumns },
   secondsOf: (row: Row) => Promise<number | null>,
 ): Promise<boolean | null> {
   const listed = [...rows];
   const files = new Set(listed.map(({ values }) => values[path]));
-  const rangeKey = ({ values }: Row): string => `${values[path]} ${values[stretch.start]} ${values[stretch.end]}`;
+  const rangeKey = ({ values }: Row): string => `${values[path]} ${values[timeRange.start]} ${values[timeRange.end]}`;
   const ranges = files.size < listed.length ? new Set(listed.map(rangeKey)).size : files.size;
   // A trimmed clip has only one range.
   if (ranges > files.size && !areExceptions(ranges - files.size, ranges)) return true;
   const probe = async (count: number) => {
     const found = { known: 0, outside: 0 };
     for (const row of spread(listed, count)) {
-      const range = parseTimeRange(row.values[stretch.start] ?? '', row.values[stretch.end] ?? '');
+      const range = parseTimeRange(row.values[timeRange.start] ?? '', row.values[timeRange.end] ?? '');
       const seconds = await secondsOf(row);
       if (!range || seconds === null) continue;
       found.known += 1;

@@ -79,7 +79,7 @@ test('a shared id becomes the group, and texts are identified by line', async (c
       ['a.csv:4', '101'],
     ],
   );
-  assert.equal(samples.alike, 'from the column "id"');
+  assert.equal(samples.likelyGroupSource, 'from the column "id"');
   const unique = await read(context, 'a.csv', 'id,text,label\n100,Hi,ham\n101,Win,spam\n');
   assert.deepEqual(labelsOf(unique), [
     ['100', 'ham'],

@@ -44,9 +44,9 @@ export function accountForTable(
   { file, ledger, of, match }: TableAccount,
 ): void {
   const { header, format = 'CSV' } = table;
-  const { path: sample, textPair, label, id, split, group, likelyGroup, stretch, hasInlineSamples } = columns;
+  const { path: sample, textPair, label, id, split, group, likelyGroup, timeRange, hasInlineSamples } = columns;
   const named = (index: number): string => columnText(header[index] as string);
-  const range = stretch ? `, from "${header[stretch.start]}" to "${header[stretch.end]}"` : '';
+  const range = timeRange ? `, from "${header[timeRange.start]}" to "${header[timeRange.end]}"` : '';
   const matched = match ? `, matched by name${match.areTrimmed ? ' and times' : ''}` : '';
   const pair = `text pairs in the columns "${header[sample]}" and "${header[textPair ?? -1]}"`;
   ledger.describe({
@@ -55,7 +55,7 @@ export function accountForTable(
     ...(label !== undefined && { labels: named(label) }),
     ...(split !== undefined && { splits: named(split) }),
   });
-  const used = new Set([sample, textPair, label, id, split, group, likelyGroup, stretch?.start, stretch?.end]);
+  const used = new Set([sample, textPair, label, id, split, group, likelyGroup, timeRange?.start, timeRange?.end]);
   const mayPair = of.canBeInline && hasInlineSamples && label !== undefined && textPair === undefined;
   const texts = mayPair ? otherTexts(table, used) : [];
   const remedyFor = (name: string): string | undefined => {

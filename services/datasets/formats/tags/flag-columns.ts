@@ -38,7 +38,7 @@ export function withLabelColumn(list: CsvRows, options: FlagOptions): LabeledTab
   const remaining = [...header.keys()].filter((index) => !indices.includes(index) && header[index] !== 'label');
   const names = indices.map((index) => header[index] as string);
   const joined = (row: Row): Row => {
-    const positive = indices.filter((columnIndex) => isTrue(row, { place: columnIndex, header, file }));
+    const positive = indices.filter((columnIndex) => isTrue(row, { position: columnIndex, header, file }));
     const isBlank = row.values.every((value) => value === '');
     const label = isBlank ? '' : JSON.stringify(positive.map((index) => header[index]));
     const others = withColumns(row, remaining);
@@ -46,7 +46,7 @@ export function withLabelColumn(list: CsvRows, options: FlagOptions): LabeledTab
   };
   const all = function* (): Generator<Row> {
     for (const row of rows) {
-      const found = ledger.parseRow({ file, line: row.place ?? row.line }, () => joined(row));
+      const found = ledger.parseRow({ file, line: row.position ?? row.line }, () => joined(row));
       if (found) yield found;
     }
   };
@@ -87,18 +87,18 @@ function namedColumns(header: readonly string[], named: readonly string[], file:
 
 interface Cell {
   /** Index of the column. */
-  readonly place: number;
+  readonly position: number;
   readonly header: readonly string[];
   readonly file: string;
 }
 
-function isTrue({ values, line }: Row, { place, header, file }: Cell): boolean {
-  const flag = isEmptyValue(values[place]) ? false : booleanIn(values[place]);
+function isTrue({ values, line }: Row, { position, header, file }: Cell): boolean {
+  const flag = isEmptyValue(values[position]) ? false : booleanIn(values[position]);
   if (flag !== undefined) return flag;
   const expected = 'expected 1, 0 or an empty cell; to choose the label columns, set data.columns: {labels: [NAME, …]}';
   throw new ThawError(
     'DataInvalid',
-    `${file}:${line}: found "${values[place]}" in the column "${header[place]}"; ${expected}`,
+    `${file}:${line}: found "${values[position]}" in the column "${header[position]}"; ${expected}`,
   );
 }
 

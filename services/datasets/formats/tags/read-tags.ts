@@ -13,7 +13,7 @@ const separators = ['|', ';', ',', '\n'];
 interface LabelCells {
   readonly rows: Iterable<Row>;
   /** Index of the label column. */
-  readonly place: number;
+  readonly position: number;
   /** The file and column name, for messages. */
   readonly column: string;
   readonly dataRules?: EarlierRules | undefined;
@@ -23,12 +23,12 @@ interface LabelCells {
  * Detects the label separator; null if no cell has several labels. A separator in a few odd cells does not count next
  * to a common one. Throws DataInvalid if two separators are common.
  */
-export function findSeparator({ rows, place, column, dataRules }: LabelCells): string | null {
+export function findSeparator({ rows, position, column, dataRules }: LabelCells): string | null {
   const seen = new Map<string, { readonly example: string; count: number }>();
   let [cells, numberCells, spacedCells] = [0, 0, 0];
   for (const { values, structures } of rows) {
-    const cell = (values[place] ?? '').trim();
-    if (cell === '' || structures?.has(place) || listIn(cell, dataRules)) continue;
+    const cell = (values[position] ?? '').trim();
+    if (cell === '' || structures?.has(position) || listIn(cell, dataRules)) continue;
     for (const one of separators.filter((separator) => cell.includes(separator)))
       seen.set(one, { example: seen.get(one)?.example ?? cell, count: (seen.get(one)?.count ?? 0) + 1 });
     cells += 1;

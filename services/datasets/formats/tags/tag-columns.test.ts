@@ -82,7 +82,7 @@ test('a usual name in the plural has the labels, if no other column may have the
 
 test('the separator is detected in plain cells, and a space only between numbers', () => {
   const separatorOf = (...cells: readonly string[]) =>
-    findSeparator({ rows: cells.map((cell) => ({ values: [cell], line: 2 })), place: 0, column: 'here' });
+    findSeparator({ rows: cells.map((cell) => ({ values: [cell], line: 2 })), position: 0, column: 'here' });
   assert.deepEqual(
     [separatorOf('a\nb'), separatorOf(' ["a", "b"]', 'a|b'), separatorOf('3 12 ', '')],
     ['\n', '|', ' '],

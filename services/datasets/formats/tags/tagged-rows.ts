@@ -37,7 +37,7 @@ export function taggedRows(
   { file, dataRules, ledger = new InputLedger(), ...given }: ListSource,
 ): TaggedRows {
   const columnIndex = columns.label as number;
-  const cells = { rows, dataRules, place: columnIndex, column: `${file}, column "${header[columnIndex]}"` };
+  const cells = { rows, dataRules, position: columnIndex, column: `${file}, column "${header[columnIndex]}"` };
   const positions = isReadBy(4, dataRules) ? null : multiHotNames(rows, columnIndex);
   if (positions)
     ledger.describe({ labels: `multi-hot vectors in ${columnText(header[columnIndex] as string)}, named by position` });
@@ -53,7 +53,7 @@ export function taggedRows(
   };
   const read = function* (): Generator<Row> {
     for (const row of rows) {
-      const tagged = ledger.parseRow({ file, line: row.place ?? row.line }, () => withTags(row, columns, notation));
+      const tagged = ledger.parseRow({ file, line: row.position ?? row.line }, () => withTags(row, columns, notation));
       if (tagged) yield tagged;
     }
   };
@@ -158,9 +158,9 @@ function mergeRows(rows: Iterable<Row>, columns: TableColumns, file: string): Ta
 }
 
 /** Returns the key that identifies a row's sample; null if the row cannot be merged, such as a text without an id. */
-function sampleKey({ values }: Row, { path, id, stretch, hasInlineSamples }: TableColumns): string | null {
+function sampleKey({ values }: Row, { path, id, timeRange, hasInlineSamples }: TableColumns): string | null {
   if (!values[path] || (hasInlineSamples && id === undefined)) return null;
-  const keyColumns = hasInlineSamples ? [path, id] : [path, stretch?.start, stretch?.end];
+  const keyColumns = hasInlineSamples ? [path, id] : [path, timeRange?.start, timeRange?.end];
   return JSON.stringify(keyColumns.map((index) => values[index ?? -1]));
 }
 

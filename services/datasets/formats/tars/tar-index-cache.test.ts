@@ -14,10 +14,10 @@ function opened(files: TarFiles) {
 
 test('a tar index is cached losslessly until the stamp changes', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
-  const labelIn = async (look: string | null, label: string) => {
+  const labelIn = async (stamp: string | null, label: string) => {
     const tar = opened({ 'a.jpg': '', 'a.cls': label });
     const samplesOf = await tarReader({ of: imageModality, hasLabels: true }, { root: '/data', cacheDirectory });
-    return (await samplesOf({ stamp: look, use: (work) => work(tar) })).samples[0]?.[3];
+    return (await samplesOf({ stamp, use: (work) => work(tar) })).samples[0]?.[3];
   };
   assert.deepEqual([await labelIn('1', 'Löwe 猫'), await labelIn('1', 'dog')], ['Löwe 猫', 'Löwe 猫']);
   assert.deepEqual(

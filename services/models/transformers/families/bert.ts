@@ -19,7 +19,7 @@ export const bertConfig = z.object({
 
 export function bertFacts(config: z.infer<typeof bertConfig>): Omit<TextFacts, 'family'> {
   const { vocab_size: tokens, max_position_embeddings: positions, type_vocab_size: types } = config;
-  return { ...encoderFacts(config, config.intermediate_size), tokens, places: positions, types: types ?? 2 };
+  return { ...encoderFacts(config, config.intermediate_size), tokens, positions, types: types ?? 2 };
 }
 
 const tokenTypesName = ({ family }: TextFacts): string =>
@@ -49,7 +49,7 @@ export const bert: TextFamily = {
 
   build(add, tokens, facts, { text, isPooled, poolsMean, hasTokenHead, separator }) {
     const { family, width, epsilon, labels, ofTokens, firstPosition: offset, types: input_dim } = facts;
-    const positioned = add('places', 'Positions', [tokens], { input_dim: facts.places, ...(offset && { offset }) });
+    const positioned = add('places', 'Positions', [tokens], { input_dim: facts.positions, ...(offset && { offset }) });
     const hasTypes = facts.hasSecondType && separator !== undefined;
     const typed = hasTypes ? add('types', 'TokenTypes', [positioned, text], { input_dim, separator }) : positioned;
     const normed = add('places_norm', 'LayerNormalization', [typed], { epsilon });

@@ -44,10 +44,10 @@ test('LayerScale is folded into the weight and bias of the preceding projection'
 });
 
 test('rejects missing or non-square position embeddings, and a class token of another width', () => {
-  const [places, token] = ['dinov2.embeddings.position_embeddings', 'dinov2.embeddings.cls_token'];
+  const [positions, token] = ['dinov2.embeddings.position_embeddings', 'dinov2.embeddings.cls_token'];
   for (const tensors of [
-    new Map([...written].filter(([name]) => name !== places)),
-    new Map(written).set(places, { shape: [1, 4, 2], data: new Float32Array(8) }),
+    new Map([...written].filter(([name]) => name !== positions)),
+    new Map(written).set(positions, { shape: [1, 4, 2], data: new Float32Array(8) }),
     new Map(written).set(token, { shape: [1, 1, 3], data: new Float32Array(3) }),
   ]) {
     assert.throws(() => read(tensors), { code: 'ModelInvalid', message: /position_embeddings\.weight: found nothing/ });

@@ -32,7 +32,7 @@ export const distilbert: TextFamily = {
       ...headOutputsOf(config),
       dropout: { embedded: config.dropout, attention: config.attention_dropout, mixed: config.dropout },
       tokens: config.vocab_size,
-      places: config.max_position_embeddings,
+      positions: config.max_position_embeddings,
     })),
   names: {
     backbone: 'distilbert.',

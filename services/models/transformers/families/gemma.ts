@@ -46,7 +46,7 @@ function gemma1Facts(config: z.infer<typeof gemma1Config>, keyHeads: number): Fa
   const biases = config.attention_bias ? 'all' : 'none';
   return {
     ...decoderFacts({ ...config, hidden_act: 'silu' }, { keyHeads, headWidth: 256, biases }),
-    places: config.max_position_embeddings,
+    positions: config.max_position_embeddings,
     activation: 'gelu_tanh',
     tokenScale: Math.sqrt(config.hidden_size),
     normOffset: 1,

@@ -42,7 +42,7 @@ export const gpt2: TextFamily = {
       labels: [],
       dropout: { embedded, attention, attended: hidden, mixed: hidden },
       tokens: config.vocab_size,
-      places: config.n_positions,
+      positions: config.n_positions,
     })),
   names: {
     backbone: 'transformer.',
@@ -56,7 +56,7 @@ export const gpt2: TextFamily = {
   hasInputsFirst: true,
 
   build(add, tokens, facts) {
-    const positioned = add('places', 'Positions', [tokens], { input_dim: facts.places });
+    const positioned = add('places', 'Positions', [tokens], { input_dim: facts.positions });
     const hidden = addBlocks(add, positioned, facts, { norms: 'before', activation: 'gelu_tanh', causal: true });
     const normed = add('norm', 'LayerNormalization', [hidden], { epsilon: facts.epsilon });
     const logits = add('vocabulary', 'TiedDense', [normed], { of: tokens, units: facts.tokens });

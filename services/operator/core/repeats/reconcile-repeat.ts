@@ -45,14 +45,14 @@ function isDue(facts: RepeatFacts): boolean {
 
 /** The spec is propagated only when the parent changes, so that a run can autoscale or be scaled directly. */
 function changeOf(facts: RepeatFacts, { metadata }: FineTuneJob): RepeatDecision['change'] {
-  const { name: run, annotations: held = {} } = metadata;
+  const { name: run, annotations: current = {} } = metadata;
   const why = cancelReason(facts);
   if (why !== undefined) {
     const body = { metadata: { annotations: { [annotations.cancelled]: why } } };
-    return held[annotations.cancelled] === undefined ? { run, body } : null;
+    return current[annotations.cancelled] === undefined ? { run, body } : null;
   }
   const generation = String(facts.job.metadata.generation);
-  if (held[annotations.generation] === generation) return null;
+  if (current[annotations.generation] === generation) return null;
   const { suspend, activeDeadlineSeconds = null, trainers } = facts.job.spec;
   const { replicas, min, max = null, autoscale = null } = trainers;
   const spec = { suspend, activeDeadlineSeconds, trainers: { replicas, min, max, autoscale } };

@@ -48,7 +48,7 @@ function runsStatus(facts: RepeatFacts, begun: string | null): RepeatStatus {
   const ended = newestEnded(facts);
   const end = ended && (ended.status?.serving?.message ?? `failed: ${recordedOutcome({ job: ended })?.message}`);
   const served = ended?.status?.serving?.served;
-  const asked = isUnderWay ? job.metadata.annotations?.[annotations.runNow] : undefined;
+  const runNow = isUnderWay ? job.metadata.annotations?.[annotations.runNow] : undefined;
   const next = begun === null ? nextRunTime(facts) : null;
   return {
     ...before,
@@ -58,7 +58,7 @@ function runsStatus(facts: RepeatFacts, begun: string | null): RepeatStatus {
     ...(ended && { lastEnd: `${ended.metadata.name} ${ended.status?.serving ? 'is' : 'has'} ${end}` }),
     ...(next !== null && { nextRunTime: timeText(next) }),
     ...(served !== undefined && { served }),
-    ...(asked !== undefined && { asked }),
+    ...(runNow !== undefined && { asked: runNow }),
   };
 }
 

@@ -85,7 +85,7 @@ function filesById({ sets }: DataManifest): (set: SplitName, id: string) => Show
     let row = 0;
     for (const known of ids) {
       const piece = offsets && { offset: offsets[row], bytes: byteLengths[row] };
-      if (known === id) return { path: paths.at(row) as string, stretch: timeRangeOf(sets[set], row), piece };
+      if (known === id) return { path: paths.at(row) as string, timeRange: timeRangeOf(sets[set], row), piece };
       row += 1;
     }
     return { path: id };

@@ -264,8 +264,8 @@ it('computes the expected calibration error', () => {
     { count: 4, correct: 1, confidence: 0.5 },
     { count: 6, correct: 6, confidence: 0.9 },
   ];
-  const { sure, right, error } = calibrationMetrics(cells);
-  assert.deepEqual([sure.toFixed(3), right.toFixed(3), error.toFixed(3)], ['0.740', '0.700', '0.160']);
+  const { meanConfidence, accuracy, error } = calibrationMetrics(cells);
+  assert.deepEqual([meanConfidence.toFixed(3), accuracy.toFixed(3), error.toFixed(3)], ['0.740', '0.700', '0.160']);
 });
 
 it('reports what a temperature has changed, and shows the model as it predicts', () => {

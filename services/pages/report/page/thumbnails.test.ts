@@ -84,11 +84,11 @@ it('quotes a text, which is a piece of a file with tokens', async () => {
 it('marks an answer where it is labeled, not where the same letters stand before it', async () => {
   const text = 'In 1998 there were 9 of them, and 9 came.';
   const words = wordsIn(text).map((word, i) => ({ ...word, token: 5 + i, tokens: 1 }));
-  const window = { question: 'How many came?', text, start: 0, words, place: 0, count: 1, mayLack: true };
+  const window = { question: 'How many came?', text, start: 0, words, index: 0, count: 1, mayLack: true };
   const marked = async (right: string, start: number) => {
     const token = words.find((word) => word.end > start)?.token ?? 0;
-    const place = right === '' ? { first: 0, last: 0 } : { first: token, last: token };
-    const regions = { kind: 'answer', width: 32, height: 1, ...place, right: [right], window } as const;
+    const index = right === '' ? { first: 0, last: 0 } : { first: token, last: token };
+    const regions = { kind: 'answer', width: 32, height: 1, ...index, right: [right], window } as const;
     const asked = [{ path: 'rows', marked: [{ regions, isTruth: true }] }];
     const [found] = await makeThumbnails(asked, { root: folder, modality: textModality });
     return found?.kind === 'asked' ? [found.before, found.found, found.after] : found;
@@ -103,8 +103,8 @@ it('marks an answer where it is labeled, not where the same letters stand before
 it('reads a remote image by byte range and skips oversized files', async () => {
   await write('far.png', 5, 3);
   const asked: object[] = [];
-  const read = (place: object) => {
-    asked.push(place);
+  const read = (index: object) => {
+    asked.push(index);
     return readFile(path.join(folder, 'far.png'));
   };
   const [far] = await makeThumbnails([{ path: 'a.tar', piece: { offset: 512, bytes: 9 } }], {

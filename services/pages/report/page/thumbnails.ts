@@ -33,7 +33,7 @@ export interface ShownFile {
   /** Path of the file, relative to `root`. */
   readonly path: string;
   /** The clip's time range in its video file. */
-  readonly stretch?: TimeRange | undefined;
+  readonly timeRange?: TimeRange | undefined;
   /** The sample's byte range, if it is part of a larger file. */
   readonly piece?: Pick<SampleFile, 'offset' | 'bytes'> | undefined;
   /** Overlays to draw on the image. */
@@ -61,19 +61,19 @@ async function makeThumbnail(shown: ShownFile, options: ThumbnailOptions): Promi
     }
     if (remote) {
       const bytes = await remote.read({ ...shown.piece, path: shown.path });
-      return { kind: 'made', ...(await modality.thumbnail(bytes, shown.stretch)) };
+      return { kind: 'made', ...(await modality.thumbnail(bytes, shown.timeRange)) };
     }
     const sample = { file: resolveSample(root, shown.path), content: undefined, bytes: undefined, ...shown.piece };
     const { size: fileBytes } = await statSample(sample.file);
     const size = sample.bytes ?? fileBytes;
     if (modality.opensFiles)
-      return { kind: 'made', ...(await modality.thumbnail(fileLocation(sample), shown.stretch)) };
+      return { kind: 'made', ...(await modality.thumbnail(fileLocation(sample), shown.timeRange)) };
     if (size > viewedBytesMax) return none(`its file has ${size} bytes; the limit is ${viewedBytesMax}`);
     const bytes = await readSampleFile(sample);
     const image = shown.marked ? await modality.drawOverlays?.(bytes, shown.marked, options.names ?? []) : bytes;
     // Captions are illegible at the usual size.
     const scale = shown.marked ? 2 : 1;
-    return { kind: 'made', ...(await modality.thumbnail(image ?? bytes, shown.stretch, scale)) };
+    return { kind: 'made', ...(await modality.thumbnail(image ?? bytes, shown.timeRange, scale)) };
   } catch (thrown) {
     const { code, message } = thrown as NodeJS.ErrnoException;
     return none(code === 'ENOENT' ? 'its file no longer exists' : (message.split('\n')[0] ?? 'unreadable'));

@@ -26,7 +26,7 @@ for (const [bits, drift, choice, computed] of [
 ] as const) {
   test(`an earlier boundary cached with ${bits} bits is verified through the features computed from it`, async (context) => {
     const { aTrainer } = await aMachine(context);
-    await aTrainer({ drift: (place) => (place === 3 ? drift : 0) }).atEarly.fill(0, 1, 2, 3);
+    await aTrainer({ drift: (location) => (location === 3 ? drift : 0) }).atEarly.fill(0, 1, 2, 3);
     const { atLate, counts } = aTrainer();
     assert.deepEqual(await atLate.epoch(0, 1, 2, 3), [20.5, 22.5, 24.5, 26.5]);
     assert.deepEqual(
@@ -56,7 +56,7 @@ test('a corrupt row or a locally unreadable sample does not invalidate the other
   await damage(early, 1);
   const { atEarly, counts } = aTrainer({ bad: 1 });
   await atEarly.fill(0, 1, 2, 3);
-  assert.deepEqual([counts.choices, counts.proved], [[{ level: 'early', ...read }], 3]);
+  assert.deepEqual([counts.choices, counts.verified], [[{ level: 'early', ...read }], 3]);
 });
 
 test('rows of others are checked at their fixed positions', async (context) => {
@@ -161,7 +161,7 @@ test('an intermediate boundary is not verified with a block that it has only in 
 
 test('a mismatch is detected at any position in a block, even after a bad sample', async (context) => {
   const { aTrainer } = await aMachine(context);
-  await aTrainer({ drift: (place) => (place === 3 ? 0.125 : 0) }).atEarly.fill(0, 1, 2, 3);
+  await aTrainer({ drift: (location) => (location === 3 ? 0.125 : 0) }).atEarly.fill(0, 1, 2, 3);
   assert.deepEqual(await aTrainer({ bad: 0 }).atEarly.epoch(0, 1, 2, 3), [null, 22, 24, 26]);
 });
 

@@ -134,7 +134,7 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
   const readRow = (level: Level, ref: SampleRef): Uint8Array | undefined => {
     const found = findRow(level, ref);
     if (!found) return undefined;
-    const { sample, place: location } = found;
+    const { sample, location } = found;
     const row = orDisableWrites(() => readPackRow(location.file, sample, location, level.rowBytes), null);
     if (row) return row;
     open.get(level.key)?.locations.delete(sample);
@@ -224,7 +224,7 @@ function locateRow(opened: OpenLevel | undefined, sample: string | null) {
   const location = sample === null ? undefined : opened?.locations.get(sample);
   if (sample === null || !opened || !location) return null;
   const isOwn = location.file === opened.own?.file || opened.noted.has(location.file);
-  return { sample, place: location, isTrusted: opened.isVerified || isOwn };
+  return { sample, location, isTrusted: opened.isVerified || isOwn };
 }
 
 /** Skips unverified rows: verification times their read, which must not include starting a thread. */
@@ -234,7 +234,7 @@ async function readTrusted(
   found: readonly ReturnType<typeof locateRow>[],
 ) {
   const wanted = found.flatMap((row) =>
-    row?.isTrusted ? [{ ...row.place, sample: row.sample, checksum: row.place.checksum.toString('hex') }] : [],
+    row?.isTrusted ? [{ ...row.location, sample: row.sample, checksum: row.location.checksum.toString('hex') }] : [],
   );
   const rows = (await readRows({ wanted, rowBytes })).values();
   return found.map((row) => (row?.isTrusted ? rows.next().value : null));
@@ -253,7 +253,7 @@ function readPack(opened: OpenLevel, name: string, reportDamage: (file: string, 
   if (pack === opened.own) return;
   const kind = { levelKey: level.key, rowBytes: level.rowBytes };
   const found = indexPack(bytesOfFile(pack.file), { from: pack.end, to: fstatSync(pack.file).size }, kind);
-  for (const [sample, location] of found.places) {
+  for (const [sample, location] of found.locations) {
     if (!locations.has(sample)) locations.set(sample, { ...location, file: pack.file });
   }
   pack.end = found.end;

@@ -30,8 +30,8 @@ const indexed = (magic: string, count: number) =>
 
 test('packs are written and read in the format that caches of earlier runs have', () => {
   assert.deepEqual([packHeader(kind), packBlock(header.length, [{ sample, row }]).index], [header, indexOf('BLCK', 1)]);
-  const places = new Map([[sample, { offset: 120, checksum }]]);
-  assert.deepEqual(indexed('BLCK', 1), { places, end: 122, damage: null, unfinished: false });
+  const locations = new Map([[sample, { offset: 120, checksum }]]);
+  assert.deepEqual(indexed('BLCK', 1), { locations, end: 122, damage: null, unfinished: false });
 });
 
 test('a block needs its magic number and 1 to 4096 rows, even with a valid checksum', () => {
@@ -43,7 +43,7 @@ test('a block needs its magic number and 1 to 4096 rows, even with a valid check
 });
 
 const block = Buffer.concat([indexOf('BLCK', 1), row]);
-const nothing = { places: new Map(), damage: null, unfinished: false };
+const nothing = { locations: new Map(), damage: null, unfinished: false };
 const cutOff = { ...nothing, end: 122, damage: 'byte 122' };
 
 for (const [what, from, parts, expected] of [
@@ -53,7 +53,7 @@ for (const [what, from, parts, expected] of [
     'has grown',
     122,
     [header, block, block],
-    { ...nothing, places: new Map([[sample, { offset: 178, checksum }]]), end: 180 },
+    { ...nothing, locations: new Map([[sample, { offset: 178, checksum }]]), end: 180 },
   ],
   ['has room for its next block', 122, [header, block, Buffer.alloc(58)], { ...cutOff, unfinished: true }],
   ['lacks its last byte', 122, [header, block, block.subarray(0, -1)], cutOff],

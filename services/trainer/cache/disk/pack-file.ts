@@ -63,7 +63,7 @@ export function packRowsIn(bytes: number, rowBytes: number): number {
 export interface PackBlock {
   readonly index: Buffer;
   /** Row locations by sample key. */
-  readonly places: ReadonlyMap<string, PackLocation>;
+  readonly locations: ReadonlyMap<string, PackLocation>;
 }
 
 /** Builds the index of a block that starts at byte offset `start`. */
@@ -83,7 +83,7 @@ export function packBlock(start: number, rows: readonly PackedRow[]): PackBlock 
     offset += row.length;
   }
   checksum(index.subarray(0, indexBytes)).copy(index, indexBytes);
-  return { index, places: locations };
+  return { index, locations };
 }
 
 /** Writes a block and returns the locations of its rows. */
@@ -92,7 +92,7 @@ export function writePackBlock(
   start: number,
   rows: readonly PackedRow[],
 ): ReadonlyMap<string, PackLocation> {
-  const { index, places: locations } = packBlock(start, rows);
+  const { index, locations } = packBlock(start, rows);
   // The index is written last, so a concurrent reader sees either no block or a complete one.
   const parts = rows.map(({ row }) => row);
   const written = writevSync(file, parts, start + index.length);
@@ -113,7 +113,7 @@ export type ReadBytes = (position: number, length: number) => Buffer | null;
 
 export interface PackIndex {
   /** Row locations by sample key. */
-  readonly places: ReadonlyMap<string, PackLocation>;
+  readonly locations: ReadonlyMap<string, PackLocation>;
   /** Byte offset of the first unread block. */
   readonly end: number;
   /** Describes the corruption at `end`; null if the pack is intact. */
@@ -125,11 +125,11 @@ export interface PackIndex {
 /** Reads the block indices (not the rows) in a byte range. `from` is 0 or the `end` of a previous result. */
 export function indexPack(read: ReadBytes, range: { from: number; to: number }, kind: PackKind): PackIndex {
   const locations = new Map<string, PackLocation>();
-  if (range.from >= range.to) return { places: locations, end: range.from, damage: null, unfinished: false };
+  if (range.from >= range.to) return { locations, end: range.from, damage: null, unfinished: false };
   const header = read(0, packHeaderBytes);
   if (!header?.equals(packHeader(kind))) {
     return {
-      places: locations,
+      locations,
       end: 0,
       damage: 'the header does not match this format version and cache level',
       unfinished: false,
@@ -143,7 +143,7 @@ export function indexPack(read: ReadBytes, range: { from: number; to: number }, 
     if (!rows || next > range.to) {
       const unfinished = blockHeader?.every((byte) => byte === 0) ?? true;
       return {
-        places: locations,
+        locations,
         end: start,
         damage: `the block at byte ${start} is incomplete or corrupt`,
         unfinished,
@@ -155,7 +155,7 @@ export function indexPack(read: ReadBytes, range: { from: number; to: number }, 
     }
     start = next;
   }
-  return { places: locations, end: start, damage: null, unfinished: false };
+  return { locations, end: start, damage: null, unfinished: false };
 }
 
 function blockIndex(read: ReadBytes, start: number, blockHeader: Buffer): { sample: string; sum: Buffer }[] | null {

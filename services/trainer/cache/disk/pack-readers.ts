@@ -37,7 +37,7 @@ export function packReaders(cores: number): ReadPackRows {
   return async ({ wanted, rowBytes }) => {
     const used = threads.slice(0, Math.min(wanted.length, Math.floor((wanted.length * rowBytes) / threadBytesMin)));
     const startOf = (part: number): number => Math.floor((part * wanted.length) / used.length);
-    const reads = used.map((ask, part) => ask({ wanted: wanted.slice(startOf(part), startOf(part + 1)), rowBytes }));
+    const reads = used.map((read, part) => read({ wanted: wanted.slice(startOf(part), startOf(part + 1)), rowBytes }));
     const rows = (await Promise.all(reads).catch(() => [])).flatMap((reply) => reply.rows);
     return wanted.map((_, i) => rows[i] ?? null);
   };

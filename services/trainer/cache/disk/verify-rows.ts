@@ -56,7 +56,7 @@ export async function verifyLevel(level: Level, refs: readonly SampleRef[], opti
   const [boundaryRows, ...intermediateRows] = runAtPositions(options.fromInput, block, input, options);
   const seconds = (performance.now() - started) / 1000;
   addTiming(costsOf(counts.costs, boundary).fromInput, seconds, block.length);
-  counts.proved += present.filter(Boolean).length;
+  counts.verified += present.filter(Boolean).length;
   await compare(level, { block, present, rows: boundaryRows as Uint8Array, seconds }, options);
   for (const [i, intermediate] of passes.entries()) {
     if (!block.every((ref) => folder.hasUnverified(intermediate, ref))) continue;

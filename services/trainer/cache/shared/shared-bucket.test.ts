@@ -36,22 +36,22 @@ test('only the indices and the requested rows of a bucket file are read', async 
     [300, 4],
   ] as const) {
     const { bucket, read } = aBucket();
-    const place = sharedBucket('s3://bucket', bucket);
+    const location = sharedBucket('s3://bucket', bucket);
     const rows = rowsOf(count, rowBytes);
     const file = sharedFile(level(rowBytes), rows);
     const { length } = file.bytes;
-    await place.write(level(rowBytes), file);
-    assert.deepEqual(await place.names(level(rowBytes)), [file.name]);
-    const places = await place.index(level(rowBytes), file.name);
-    assert.deepEqual(places, file.places);
+    await location.write(level(rowBytes), file);
+    assert.deepEqual(await location.names(level(rowBytes)), [file.name]);
+    const locations = await location.index(level(rowBytes), file.name);
+    assert.deepEqual(locations, file.locations);
     assert.equal(read.bytes, length - count * rowBytes);
 
     Object.assign(read, { requests: 0, bytes: 0 });
     const wanted = [rows.at(-1), rows[0]].map((row) => {
       const { sample = '' } = row ?? {};
-      return { sample, place: places.get(sample) as NonNullable<ReturnType<typeof places.get>> };
+      return { sample, location: locations.get(sample) as NonNullable<ReturnType<typeof locations.get>> };
     });
-    const found = await place.read(level(rowBytes), file.name, wanted);
+    const found = await location.read(level(rowBytes), file.name, wanted);
     assert.deepEqual(
       found.map((row) => new Uint8Array(row ?? [])),
       [rows.at(-1)?.row, rows[0]?.row],
@@ -62,9 +62,9 @@ test('only the indices and the requested rows of a bucket file are read', async 
 
 test('a file of a bucket that is damaged, cut or foreign is refused', async () => {
   const { bucket, files } = aBucket();
-  const place = sharedBucket('s3://bucket', bucket);
+  const location = sharedBucket('s3://bucket', bucket);
   const file = sharedFile(level(64), rowsOf(5, 64));
-  await place.write(level(64), file);
+  await location.write(level(64), file);
   const [[name, bytes]] = files as unknown as [[string, Uint8Array]];
   const harmed = [
     bytes.slice(0, -3),
@@ -74,19 +74,19 @@ test('a file of a bucket that is damaged, cut or foreign is refused', async () =
   ];
   for (const other of harmed) {
     files.set(name, other);
-    await place.names(level(64));
-    await assert.rejects(place.index(level(64), file.name));
+    await location.names(level(64));
+    await assert.rejects(location.index(level(64), file.name));
   }
   files.set(
     name,
     bytes.map((byte, i) => (i === bytes.length - 1 ? byte ^ 1 : byte)),
   );
-  await place.names(level(64));
-  const places = await place.index(level(64), file.name);
-  const rows = await place.read(
+  await location.names(level(64));
+  const locations = await location.index(level(64), file.name);
+  const rows = await location.read(
     level(64),
     file.name,
-    [...places].map(([sample, at]) => ({ sample, place: at })),
+    [...locations].map(([sample, at]) => ({ sample, location: at })),
   );
   assert.deepEqual(
     rows.map((row) => row !== null),
@@ -110,7 +110,7 @@ for (const [what, rowBytes, offsets, expected] of requests) {
       asked.push(...ranges.map(({ from, to }) => `${from}-${to}`));
       return [new Uint8Array(1)];
     };
-    const wanted = offsets.map((offset) => ({ sample: '', place: { offset, checksum: Buffer.alloc(16) } }));
+    const wanted = offsets.map((offset) => ({ sample: '', location: { offset, checksum: Buffer.alloc(16) } }));
     const rows = await sharedBucket('s3://bucket', { ...aBucket().bucket, read }).read(level(rowBytes), 'file', wanted);
     assert.deepEqual([asked, rows], [expected, offsets.map(() => null)]);
   });

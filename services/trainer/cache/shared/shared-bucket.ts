@@ -36,7 +36,7 @@ export function sharedBucket(displayName: string, files: BucketFiles): SharedFil
     async read(level, name, rows) {
       const ranges = rangesOf(level, rows);
       const pieces = await files.read(level.key, name, ranges);
-      return rows.map(({ sample, place: location }) => {
+      return rows.map(({ sample, location }) => {
         const row = partOf(ranges, pieces, location.offset, level.rowBytes);
         return row && isPackRow(row, sample, location) ? row : null;
       });
@@ -48,7 +48,7 @@ export function sharedBucket(displayName: string, files: BucketFiles): SharedFil
 
 function rangesOf({ rowBytes }: Level, rows: readonly WantedRow[]): ByteRange[] {
   const ranges: { from: number; to: number }[] = [];
-  for (const from of rows.map(({ place: location }) => location.offset).sort((a, b) => a - b)) {
+  for (const from of rows.map(({ location }) => location.offset).sort((a, b) => a - b)) {
     const last = ranges.at(-1);
     const to = from + rowBytes;
     if (last && from - last.to <= gapMax && to - last.from <= rangeBytesMax) last.to = to;

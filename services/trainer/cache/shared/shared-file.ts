@@ -31,7 +31,7 @@ export interface SharedFile {
   readonly name: string;
   readonly bytes: Uint8Array<ArrayBuffer>;
   /** The byte offset and checksum of each row, by sample key. */
-  readonly places: RowsOfFile;
+  readonly locations: RowsOfFile;
 }
 
 export function sharedFile(level: Level, rows: readonly PackedRow[]): SharedFile {
@@ -44,19 +44,19 @@ export function sharedFile(level: Level, rows: readonly PackedRow[]): SharedFile
   bytes.set(packHeader({ levelKey: level.key, rowBytes: level.rowBytes }));
   let end = packHeaderBytes;
   for (const block of blocks) {
-    const { index, places: blockLocations } = packBlock(end, block);
+    const { index, locations: blockLocations } = packBlock(end, block);
     bytes.set(index, end);
     for (const { sample, row } of block) bytes.set(row, blockLocations.get(sample)?.offset);
     for (const [sample, location] of blockLocations) locations.set(sample, location);
     end += packBlockBytes(block.length, level.rowBytes);
   }
-  return { name: fileName(level, locations), bytes, places: locations };
+  return { name: fileName(level, locations), bytes, locations };
 }
 
 /** Reads a file's index. Throws if the content does not match the digest in the file name. */
 export function indexSharedFile(level: Level, file: { name: string; bytes: number; read: ReadBytes }): RowsOfFile {
   const kind = { levelKey: level.key, rowBytes: level.rowBytes };
-  const { places: locations, damage } = indexPack(file.read, { from: 0, to: file.bytes }, kind);
+  const { locations, damage } = indexPack(file.read, { from: 0, to: file.bytes }, kind);
   if (damage !== null) throw new Error(damage);
   if (file.name !== fileName(level, locations))
     throw new Error('the content does not match the digest in the file name');

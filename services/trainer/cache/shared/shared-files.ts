@@ -8,7 +8,7 @@ export interface WantedRow {
   /** The sample's key. */
   readonly sample: string;
   /** The row's byte offset and checksum in the file. */
-  readonly place: PackLocation;
+  readonly location: PackLocation;
 }
 
 /** Reads and writes shared cache files. Each method rejects if the storage is unreachable or refuses the request. */

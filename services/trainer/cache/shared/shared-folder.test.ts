@@ -38,7 +38,7 @@ test('a level counts as used when files of it are listed, and no file stays open
     storedLevels(root).map(({ key, usedAt }) => [key, usedAt]),
     [[early.key, 2000]],
   );
-  const wanted = Array.from(await folder.index(early, file.name), ([sample, place]) => ({ sample, place }));
+  const wanted = Array.from(await folder.index(early, file.name), ([sample, location]) => ({ sample, location }));
   assert.deepEqual(await folder.read(early, file.name, wanted), [Buffer.alloc(early.rowBytes)]);
   folder.close();
   assert.deepEqual(await filesOpenIn(root), []);

@@ -45,7 +45,7 @@ export function sharedFolder(root: string, now: () => Date): SharedFiles {
     },
     async read(level, name, rows) {
       const file = files.open(fileOf(level, name));
-      return rows.map(({ sample, place: location }) => readPackRow(file, sample, location, level.rowBytes));
+      return rows.map(({ sample, location }) => readPackRow(file, sample, location, level.rowBytes));
     },
     async write(level, { name, bytes }) {
       markUsed(root, level, now());

@@ -99,7 +99,7 @@ test('rows are published when they are many, or have waited for a minute', async
 /** Storage that takes one event loop turn per file, and the row counts of the files it received. */
 function aSlowPlace() {
   const written: number[] = [];
-  const write: SharedFiles['write'] = async (_, { places }) => void written.push(await turn(places.size));
+  const write: SharedFiles['write'] = async (_, { locations }) => void written.push(await turn(locations.size));
   return { written, ...opened('nowhere', { instead: { write } }) };
 }
 
@@ -256,8 +256,8 @@ test('replicates shared rows that fit locally, and local rows that are not share
   const memory = memoryRows(4 * rowBytes);
   memory.reserveLevels([{ level, refs: all }]);
   memory.put(level, entries(1, 7));
-  const toSpread = (place: typeof rows): number[] =>
-    featureStore(memory, null, place)
+  const toSpread = (location: typeof rows): number[] =>
+    featureStore(memory, null, location)
       .toReplicate(level, all)
       .map(({ index }) => index);
   assert.deepEqual(toSpread(rows), [2, 0, 7]);
@@ -319,7 +319,7 @@ test('a trainer on another machine computes one block to verify the rest', async
   for (const memoryBytes of [1e6, 0]) {
     const { source, counts, store } = aTrainer(root, caches[memoryBytes === 0 ? 1 : 2] as string, memoryBytes);
     await source.fill(all);
-    assert.deepEqual([samplesComputed(counts), counts.proved], [0, 4]);
+    assert.deepEqual([samplesComputed(counts), counts.verified], [0, 4]);
     assert.ok(
       all.every((ref) => store.folders[0]?.has(level, ref)),
       'they are on its own disk now',
@@ -338,13 +338,13 @@ test('verification prefers samples that were already read, and adds others if ne
     ...string[],
   ];
   await aTrainer(root, caches[0] as string).source.fill(refs(...Array(12).keys()));
-  for (const [i, [readBefore, proved]] of [
+  for (const [i, [readBefore, verified]] of [
     [refs(9, 2, 11, 7, 5), [9, 2, 11, 7]],
     [refs(1, 20), [1, 0, 3, 4]],
   ].entries()) {
     const { source, counts, loaded } = aTrainer(root, caches[i + 1] as string, 1e6, readBefore as SampleRef[]);
     await source.fill(refs(0, 1, 3, 4, 6));
-    assert.deepEqual([loaded, samplesComputed(counts)], [proved, 0]);
+    assert.deepEqual([loaded, samplesComputed(counts)], [verified, 0]);
   }
 });
 
@@ -357,7 +357,7 @@ test('rows in a local cache are shared without being recomputed', async (context
   assert.equal(samplesComputed(second.counts), 0);
   const third = aTrainer(root as string, other as string);
   await third.source.fill(all);
-  assert.deepEqual([samplesComputed(third.counts), third.counts.proved], [0, 4]);
+  assert.deepEqual([samplesComputed(third.counts), third.counts.verified], [0, 4]);
 });
 
 test('rows computed for other trainers are written only to the shared cache', async (context) => {

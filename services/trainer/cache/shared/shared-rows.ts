@@ -34,7 +34,7 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
     ...options,
     written(level, file) {
       const opened = levels.get(level.key);
-      opened?.locations.add(file.name, file.places);
+      opened?.locations.add(file.name, file.locations);
       opened?.own.add(file.name);
       opened?.known.add(file.name);
     },
@@ -44,7 +44,7 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
   const reportDamage = (file: string, what: string): void => {
     counts.corrupt += 1;
     const location = `${files.displayName}: ${file}`;
-    log.warn({ place: location }, `shared features are unusable: ${location}: ${what}; recomputing them`);
+    log.warn({ location }, `shared features are unusable: ${location}: ${what}; recomputing them`);
   };
   const levelOf = (level: Level): SharedLevel => {
     const found = levels.get(level.key);
@@ -97,10 +97,7 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
       } catch (thrown) {
         isReachable = false;
         const location = files.displayName;
-        log.warn(
-          { place: location },
-          `cannot list shared features: ${reasonOf(thrown)}; the job continues without them`,
-        );
+        log.warn({ location }, `cannot list shared features: ${reasonOf(thrown)}; the job continues without them`);
       }
     },
     async read(level, refs) {
@@ -160,9 +157,9 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
     inOrder(level, refs) {
       const located = refs.flatMap((ref) => {
         const location = find(level, ref)?.location;
-        return location ? [{ ref, place: location }] : [];
+        return location ? [{ ref, location }] : [];
       });
-      located.sort(({ place: a }, { place: b }) =>
+      located.sort(({ location: a }, { location: b }) =>
         a.file === b.file ? a.offset - b.offset : a.file < b.file ? -1 : 1,
       );
       return located.map(({ ref }) => ref);
@@ -188,7 +185,7 @@ function byFile(found: readonly (Found | null)[]): ReadonlyMap<string, readonly 
     if (!one?.location || one.buffered) continue;
     const { sample, location } = one;
     const rows = files.get(location.file) ?? [];
-    rows.push({ sample, place: location });
+    rows.push({ sample, location });
     files.set(location.file, rows);
   }
   return files;

@@ -60,8 +60,7 @@ export function sharedWriter(options: SharedWriterOptions): SharedWriter {
     } catch (thrown) {
       const reason = thrown instanceof Error ? thrown.message : String(thrown);
       const location = files.displayName;
-      if (isOpen)
-        log.warn({ place: location }, `stopped writing to the shared feature cache: ${reason}; the job continues`);
+      if (isOpen) log.warn({ location }, `stopped writing to the shared feature cache: ${reason}; the job continues`);
       isOpen = false;
     }
   };

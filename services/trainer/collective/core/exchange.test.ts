@@ -177,7 +177,7 @@ test('of the announcements that come before the first step the newest is kept un
 });
 
 test('a step ends with the sums of all announcements, and with the lowest plan among them', () => {
-  const figures = (
+  const metrics = (
     acknowledgedSyncPoint: number,
     count: bigint,
     [weight, loss]: [number, number],
@@ -188,9 +188,9 @@ test('a step ends with the sums of all announcements, and with the lowest plan a
   });
   // The first member has no shard, and so no statistics.
   const { effects } = amongOthers(
-    figures(5, 0n, [0, 0]),
-    figures(3, 2n, [0.5, 8], 1n, -2n),
-    figures(4, 7n, [0.25, 16], 10n, 20n),
+    metrics(5, 0n, [0, 0]),
+    metrics(3, 2n, [0.5, 8], 1n, -2n),
+    metrics(4, 7n, [0.25, 16], 10n, 20n),
   );
   const sums = { count: 9, weight: 0.75, loss: 24, statistics: BigInt64Array.of(11n, 18n) };
   const outcome = { step: 1, exponents: Int32Array.of(0), nonFinite: [], acknowledgedSyncPoint: 3, ...sums };

@@ -258,7 +258,7 @@ function onQuantized(state: State, step: number, chunks: number): Effect[] {
     if (!isRelay) record.isPartReady[chunkNumber(record.geometry, location.slice, location.chunk)] = 1;
     sendParts(record, location.slice, effects);
     const part = record.parts.subarray(location.start, location.end);
-    if (isAdding(role)) contribute(record, { source: record.rank, place: location, part }, effects);
+    if (isAdding(role)) contribute(record, { source: record.rank, location, part }, effects);
     else if (isSoleContributor(record)) storeOwnPart(record, location);
   }
   return finishWhenComplete(record, effects);
@@ -290,8 +290,7 @@ function receiveChunks(
       effects.push({ kind: 'refused', refusal: chunk });
       break;
     }
-    if (frame.phase === phases.part)
-      contribute(record, { source: frame.source, place: location, part: chunk }, effects);
+    if (frame.phase === phases.part) contribute(record, { source: frame.source, location, part: chunk }, effects);
     else receiveSum(record, location, chunk, effects);
   }
   if (!chunks.isStillValid()) return giveUp(state, frame);
@@ -319,7 +318,7 @@ function inlineChunk({ payload, count }: Frame, { bits }: ExchangeOptions): Borr
 
 function contribute(
   record: StepRecord,
-  { source, place: location, part }: { source: number; place: ChunkLocation; part: Integers },
+  { source, location, part }: { source: number; location: ChunkLocation; part: Integers },
   effects: Effect[],
 ): void {
   if (addPart(record, source, location, part)) passOn(record, location, effects);

@@ -14,7 +14,7 @@ const ownerAttempts = 2;
  */
 export function missingOf(record: StepRecord, attempt: number): Map<number, Missing[]> {
   const missingByMember = new Map<number, Missing[]>();
-  const ask = (member: number, missing: Missing): void => {
+  const request = (member: number, missing: Missing): void => {
     const list = missingByMember.get(member) ?? [];
     if (list.length < missingPerNackMax) list.push(missing);
     missingByMember.set(member, list);
@@ -22,13 +22,13 @@ export function missingOf(record: StepRecord, attempt: number): Map<number, Miss
   if (record.done) return missingByMember;
   if (!record.scale) {
     for (const [member, received] of record.received.entries()) {
-      if (!received) ask(member, { phase: phases.announce, slice: 0, chunk: 0 });
+      if (!received) request(member, { phase: phases.announce, slice: 0, chunk: 0 });
     }
     return missingByMember;
   }
-  eachMissingPart(record, (source, slice, chunk) => ask(source, { phase: phases.part, slice, chunk }));
+  eachMissingPart(record, (source, slice, chunk) => request(source, { phase: phases.part, slice, chunk }));
   eachMissingSum(record, (owner, slice, chunk) => {
-    ask(holderOf(record, owner, attempt), { phase: phases.sum, slice, chunk });
+    request(holderOf(record, owner, attempt), { phase: phases.sum, slice, chunk });
   });
   return missingByMember;
 }

@@ -53,7 +53,7 @@ export function stateUploader({
     const blob = offeredBlob(bytes);
     offers.set(name, blob.chunks);
     const what = `storing ${bytes.length} bytes`;
-    const attempt = () => askToPull(coordinator, self, name);
+    const attempt = () => requestPull(coordinator, self, name);
     const pendingPull = retried(what, { attempt, received: () => 0, patienceSeconds: patienceSeconds() });
     const reply = await pendingPull.finally(() => offers.delete(name));
     if ('reason' in reply) return reply;
@@ -77,7 +77,7 @@ export function stateUploader({
 }
 
 /** Asks the coordinator to fetch from here. Resolves with the reason where it cannot. */
-function askToPull(
+function requestPull(
   coordinator: BlobsClient,
   holder: BlobPeer,
   name: string,

@@ -59,37 +59,37 @@ test('chunks are bitwise identical to the whole matmul, at a depth where 512 row
   assert.deepEqual(inPieces, whole);
 });
 
-const [blockSize, places, askedMax] = [8, 160, 130];
+const [blockSize, positions, lossPositionsMax] = [8, 160, 130];
 const facts: DecoderFacts = {
-  ...{ family: llama, blocks: 1, heads: 2, width: 8, inner: 16, tokens: columns, places, epsilon: 1e-5 },
+  ...{ family: llama, blocks: 1, heads: 2, width: 8, inner: 16, tokens: columns, positions, epsilon: 1e-5 },
   ...{ keyHeads: 2, headWidth: 4, hasBiasedMlp: false, hasHeadNorms: false, isTied: true },
   ...{ labels: [], dropout: {}, biases: 'none', rotary: { base: 100 } },
 };
 const labels = Array.from({ length: blockSize }, (_, text): Mask => {
-  const classes = new Uint8Array(places).fill(1, places - askedMax + text);
-  return { kind: 'mask', width: places, height: 1, classes };
+  const classes = new Uint8Array(positions).fill(1, positions - lossPositionsMax + text);
+  return { kind: 'mask', width: positions, height: 1, classes };
 });
 
 for (const [task, height, whole] of [
-  ['languageModeling', 640, blockSize * places],
-  ['chat', 528, blockSize * askedMax],
+  ['languageModeling', 640, blockSize * positions],
+  ['chat', 528, blockSize * lossPositionsMax],
 ] as const) {
   test(`evaluating ${task} computes logits in chunks of positions`, {
     skip,
   }, async (context) => {
     await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
     const backend = tensorflowBackend();
-    const graph = withTargets(textGraph(facts, { sequenceLength: places, isPooled: false }), task);
+    const graph = withTargets(textGraph(facts, { sequenceLength: positions, isPooled: false }), task);
     const weights = new Map(
       [...randomWeights(graph)].map(([name, { data, shape }]) => [name, tf.tensor(data, [...shape])]),
     );
     context.after(() => tf.dispose([...weights.values()]));
-    const tokens = Int32Array.from({ length: blockSize * places }, (_, i) => (i * i) % columns);
+    const tokens = Int32Array.from({ length: blockSize * positions }, (_, i) => (i * i) % columns);
     const { mock: operations } = context.mock.method(backend, 'operation');
     const evaluatedWith = (chunkHeight?: ChunkHeight) => {
       const program = createStageProgram({
-        ...{ graph, trainable: ['backbone/norm/scale'], seed: 1, blockSize, microBatch: 1, askedMax, task },
-        ...{ loss: { kind: 'nextToken' }, toInput: textModality.toInput({ tokens: places }) },
+        ...{ graph, trainable: ['backbone/norm/scale'], seed: 1, blockSize, microBatch: 1, lossPositionsMax, task },
+        ...{ loss: { kind: 'nextToken' }, toInput: textModality.toInput({ tokens: positions }) },
         value: (name) => weights.get(name) as tf.Tensor,
         compile: compileGraphs(backend, {}, chunkHeight),
       });

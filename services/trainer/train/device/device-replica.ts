@@ -107,7 +107,7 @@ export function deviceReplica(
     measure() {
       const step = started();
       step.measured = optimizer.read(step.totals);
-      const { loss, figures: metrics } = step.computed.sums();
+      const { loss, metrics } = step.computed.sums();
       return { loss, metrics, nonFinite: step.measured.nonFinite };
     },
     update() {

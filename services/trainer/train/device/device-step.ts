@@ -138,7 +138,7 @@ const resultsOf = (shards: readonly DeviceShard[]): ShardResults[] => shards.fla
 function contributionOf({ shard, results }: DeviceShard): ShardContribution {
   if (!results) return emptyShard(shard, 0);
   const { count } = results;
-  const { loss, figures: metrics } = results.sums();
+  const { loss, metrics } = results.sums();
   return { shard, gradient: null, count, weight: count, loss, statistics: packMetrics(metrics, new BigInt64Array(0)) };
 }
 

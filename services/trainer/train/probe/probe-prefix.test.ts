@@ -13,7 +13,7 @@ function behind(...layers: readonly string[]): Partition {
   return { prefix: ['input', ...layers], suffix: [], boundary: layers.slice(-1), boundaryFloats: 1 };
 }
 
-function proved(featureOf: (block: Uint8Array, row: number) => number, hasFixedPositions: boolean): number[] {
+function verified(featureOf: (block: Uint8Array, row: number) => number, hasFixedPositions: boolean): number[] {
   const model = { graph: { layers: [] } } as unknown as EngineModel;
   const featuresOf = prefixFeatures({ model, partitions: [], input, hasFixedPositions, tick: () => undefined });
   const features = (block: Uint8Array) => Float32Array.from(block, (_, row) => featureOf(block, row));
@@ -29,24 +29,24 @@ const dependencies: Readonly<Record<string, (block: Uint8Array, row: number) => 
 for (const [what, featureOf] of Object.entries(dependencies)) {
   test(`features of a sample must not depend on ${what}`, () => {
     const message = new RegExp(`depend on ${what}\\)`);
-    assert.throws(() => proved(featureOf, false), { code: 'EngineUnavailable', message });
+    assert.throws(() => verified(featureOf, false), { code: 'EngineUnavailable', message });
   });
 }
 
 test('with fixed positions, features may depend on the position but on no other sample', () => {
   assert.deepEqual(
-    proved((_, row) => row, true),
+    verified((_, row) => row, true),
     [...input.keys()],
   );
   for (const distance of [1, blockSize / 2]) {
     const mixed = (block: Uint8Array, row: number) => block[row ^ distance] as number;
-    assert.throws(() => proved(mixed, true), { code: 'EngineUnavailable', message: /other samples/ });
+    assert.throws(() => verified(mixed, true), { code: 'EngineUnavailable', message: /other samples/ });
   }
 });
 
 test('a block must give the same features twice', () => {
   let rows = 0;
-  assert.throws(() => proved(() => rows++, true), { message: /prefix differs/ });
+  assert.throws(() => verified(() => rows++, true), { message: /prefix differs/ });
 });
 
 test('one pass serves the boundaries on the way to the deepest, and none of another branch', () => {

@@ -262,7 +262,7 @@ function nudged(values: Float32Array, row = 0): Float32Array {
   return changed;
 }
 
-const withLosses = (losses: Float32Array) => ({ answers: new Float32Array(), losses });
+const withLosses = (losses: Float32Array) => ({ outputs: new Float32Array(), losses });
 
 let runs = 0;
 const unstable: readonly {
@@ -310,8 +310,8 @@ const unstable: readonly {
     said: /an evaluation batch differs/,
     spoil: (program) => ({
       evaluate(features, labels) {
-        const { answers, losses } = program.evaluate(features, labels);
-        return { answers: runs++ % 2 ? nudged(answers) : answers, losses };
+        const { outputs, losses } = program.evaluate(features, labels);
+        return { outputs: runs++ % 2 ? nudged(outputs) : outputs, losses };
       },
     }),
   },
@@ -409,8 +409,8 @@ test('a cached check is keyed by samples, labels, model and training settings', 
     await keyOf({}, { loadBlock: async () => ({ input: Uint8Array.of(1), present: [] }) }),
     await keyOf(withTrain({ ids: Array(samples).fill('other') })),
     await keyOf(withTrain({ labels: Array(samples).fill(0) })),
-    await keyOf({ askedMax: 13 }),
-    await keyOf({ askedMax: 17 }),
+    await keyOf({ lossPositionsMax: 13 }),
+    await keyOf({ lossPositionsMax: 17 }),
     await keyOf({ graph: smallGraph(side + 1) }),
     await keyOf({ job: { ...context.job, task: 'regression' } }),
     await keyOf(aContext([{ select: ['head/**'], microBatch: 4, batchNorm: 'adapt' }])),

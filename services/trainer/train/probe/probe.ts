@@ -152,13 +152,13 @@ async function cacheKeys(
   { context, hasFixedPositions = false }: ProbeOptions,
   { refs, readInput }: { readonly refs: readonly SampleRef[]; readonly readInput: () => Promise<Uint8Array> },
 ): Promise<(name: string) => string> {
-  const { job, graph, source, manifest, askedMax } = context;
+  const { job, graph, source, manifest, lossPositionsMax } = context;
   const contents = refs.map(sampleKeys({ manifest, data: job.data, seed: job.train.seed }));
   const weightOf = weightDigests(source);
   const facts = {
     ...{ hasFixedPositions, graph, task: job.task, seed: job.train.seed, loss: job.train.loss },
     // The dataset's longest reply determines how many positions a loss is summed over, which affects its last bit.
-    ...(askedMax && { askedMax }),
+    ...(lossPositionsMax && { lossPositionsMax }),
     // The program applies preprocessing to the decoded samples.
     preprocessing: job.model.preprocessing,
     samples: refs.map(({ index }) => manifest.sets.train.ids.at(index)),
@@ -238,7 +238,7 @@ function stableGradient(program: StageProgram, batch: MicroBatch): Float32Array 
 
 function stableEvaluation(program: StageProgram, features: Float32Array, labels: LabelColumn): Float32Array {
   return computeTwice('an evaluation batch', () => {
-    const { answers: outputs, losses } = program.evaluate(features, labels);
+    const { outputs, losses } = program.evaluate(features, labels);
     const both = new Float32Array(outputs.length + losses.length);
     both.set(outputs);
     both.set(losses, outputs.length);

@@ -46,7 +46,7 @@ export function cpuReplica(options: StepOptions, round: ScheduledRound, { local,
       computed = { ...program.gradients(batch, buffer()), step, count };
     },
     measure() {
-      const { gradient, loss, figures: metrics } = last();
+      const { gradient, loss, metrics } = last();
       const maxima = maximaOf(layout, [gradient]);
       return { loss, metrics, nonFinite: [...maxima.keys()].filter((i) => (maxima[i] as number) >= nonFiniteBits) };
     },

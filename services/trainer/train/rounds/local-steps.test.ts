@@ -45,7 +45,7 @@ async function trained({ optimizer, steps, localSteps, emaDecay, onNonFinite = '
   const gradients = ({ step, shard }: { step: number; shard: number }, gradient: Float32Array) => {
     gradient.set(gradientAt(weights, step, shard));
     if (trouble?.(step, shard) === 'NaN') gradient[3] = Number.NaN;
-    return { gradient, loss: 0.5, figures: { correct: 1 }, moments: new Float32Array(0) };
+    return { gradient, loss: 0.5, metrics: { correct: 1 }, moments: new Float32Array(0) };
   };
   const writeWeights: StepOptions['model']['writeWeights'] = (values) => {
     weights = values.get('kernel')?.data.slice() as Float32Array;

@@ -64,7 +64,7 @@ type RoundTotals = Pick<RoundOutcome, 'metrics' | 'applied' | 'stepsSkipped' | '
 
 /** Reads the sum of all contributions. As without local steps, NaN in any shard makes a step count as skipped. */
 export function readTotals(summed: BigInt64Array, steps: number): RoundTotals & { readonly statistics: BigInt64Array } {
-  const { figures: metrics, statistics: integers } = unpackMetrics(summed);
+  const { metrics, statistics: integers } = unpackMetrics(summed);
   const [penalty = 0n, gradientNorm = 0n, ...counts] = integers.subarray(0, 2 + steps);
   const updates = Number(counts.reduce((sum, count) => sum + (count % nonFiniteUnit), 0n));
   const mean = (sum: bigint): number => fromFixedPoint(sum) / updates;

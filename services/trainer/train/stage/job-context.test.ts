@@ -90,11 +90,14 @@ test('large tensors that nothing trains stay in their file, each under the diges
 
 test("programs get the job's seed, loss and number of loss positions", () => {
   const ofStage = { trainable: ['head/output/bias'], microBatch: 4 };
-  const expected = { ...ofStage, seed: 5, blockSize: 32, task: job.task, loss, askedMax: 7 };
-  assert.deepEqual(programOptions({ job, graph, askedMax: 7 } as never, ofStage), expected);
+  const expected = { ...ofStage, seed: 5, blockSize: 32, task: job.task, loss, lossPositionsMax: 7 };
+  assert.deepEqual(programOptions({ job, graph, lossPositionsMax: 7 } as never, ofStage), expected);
 });
 
 test('a chat job has the typical and maximum number of supervised tokens', async (context) => {
-  const { usualWeight, askedMax } = await fetched(context, new Map(), { jobDigest: 'chat', manifestDigest: 'replies' });
-  assert.deepEqual([usualWeight, askedMax], [2, 3]);
+  const { usualWeight, lossPositionsMax } = await fetched(context, new Map(), {
+    jobDigest: 'chat',
+    manifestDigest: 'replies',
+  });
+  assert.deepEqual([usualWeight, lossPositionsMax], [2, 3]);
 });

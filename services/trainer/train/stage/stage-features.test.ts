@@ -172,7 +172,7 @@ test('a video is computed window by window, under a key that does not depend on 
     return through(['pool'], { job: { task: 'actionDetection', model: { preprocessing } } });
   };
   const [three, four] = [await inWindows(3), await inWindows(4)];
-  assert.deepEqual([three.loaded.map(({ window }) => window?.stretch.start), three.row.length], [[0, 2, 4], 3 * 8]);
+  assert.deepEqual([three.loaded.map(({ window }) => window?.timeRange.start), three.row.length], [[0, 2, 4], 3 * 8]);
   assert.deepEqual(three.levels, four.levels);
 });
 

@@ -99,7 +99,7 @@ async function theStages(stages: readonly ResolvedStage[] = headThenWhole, featu
 /** The statistics that a shard with these moments announces. */
 function measure({ program, backward, collect }: StageRuntime, moments: Float32Array, count: number): BigInt64Array {
   const gradient = new Float32Array(0);
-  program.gradients = () => ({ gradient, loss: 0, figures: { correct: 0 }, moments });
+  program.gradients = () => ({ gradient, loss: 0, metrics: { correct: 0 }, moments });
   const { shards } = collect(1, [backward({ shard: 0, batch: {} as MicroBatch, count }, () => gradient)]);
   return unpackMetrics(shards[0]?.statistics as BigInt64Array).statistics;
 }

@@ -29,7 +29,7 @@ export function cpuStep(options: StepOptions): TrainingStep<ShardContribution> {
   return {
     backward({ shard, batch, count }, buffer) {
       if (count === 0) return emptyShard(shard, running.length);
-      const { gradient, loss, figures: metrics, moments } = program.gradients(batch, buffer());
+      const { gradient, loss, metrics, moments } = program.gradients(batch, buffer());
       const measured = shardStatistics(statisticsRule(), moments, count);
       // Keras' rule: the sum of weighted gradients over the number of samples, whatever their weights.
       return { shard, gradient, count, weight: count, loss, statistics: packMetrics(metrics, measured) };

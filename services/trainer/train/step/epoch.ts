@@ -85,7 +85,7 @@ async function computeGradients(epoch: RunningEpoch, step: number): Promise<Comp
 function update(epoch: RunningEpoch, step: number, reduced: StepResult) {
   epoch.enter('apply');
   const learningRate = epoch.learningRateAt(step);
-  const { figures: metrics, statistics } = unpackMetrics(reduced.statistics);
+  const { metrics, statistics } = unpackMetrics(reduced.statistics);
   if (isSkipped(epoch, step, nonFiniteParts(epoch.runtime, { ...reduced, statistics })))
     return { learningRate, metrics: null, applied: null, stepsSkipped: 1, stepsNonFinite: 1 };
   const applied = reduced.weight > 0 ? epoch.runtime.apply({ ...reduced, step, statistics }, learningRate) : null;

@@ -91,14 +91,14 @@ async function naive(program: StageProgram, part: number) {
     const { input } = await loadBlock([{ set: 'validation', index, view: 0 }]);
     const truth = labels[index] as number;
     const alone = program.evaluate(program.features(input), new Float32Array(blockSize).fill(truth));
-    const answers = [...alone.answers].slice(0, smallClasses);
+    const outputs = [...alone.outputs].slice(0, smallClasses);
     const loss = alone.losses[0] as number;
-    assert.ok(Math.abs(loss + Math.log(answers[truth] as number)) < 1e-5, 'cross-entropy by its definition');
+    assert.ok(Math.abs(loss + Math.log(outputs[truth] as number)) < 1e-5, 'cross-entropy by its definition');
     lossSum += Math.round(loss * fixedPointScale);
-    const guess = answers.indexOf(Math.max(...answers));
+    const guess = outputs.indexOf(Math.max(...outputs));
     confusion[truth * smallClasses + guess] = (confusion[truth * smallClasses + guess] ?? 0) + 1;
     count += 1;
-    if ([...answers].sort((a, b) => b - a).indexOf(answers[truth] as number) < 5) topFive += 1;
+    if ([...outputs].sort((a, b) => b - a).indexOf(outputs[truth] as number) < 5) topFive += 1;
   }
   const sums = { loss: lossSum, topFive: topFive * fixedPointScale };
   return { part, count, badSamples, sums, counts: { confusion: sparseOf(confusion) }, kept: {} };
@@ -160,7 +160,7 @@ test('parts are reported in the order of their numbers, and one may have several
   };
   const program = {
     counting: () => ({ add: () => undefined, counts: () => ({}) }),
-    evaluate: (losses: readonly number[]) => ({ answers: new Float32Array(2), losses }),
+    evaluate: (losses: readonly number[]) => ({ outputs: new Float32Array(2), losses }),
   };
   const board = progressBoard(newBoardBuffer());
   const own = new Map([[10, [7]], [9, [1, 2, 3]]]); // biome-ignore format: a table
@@ -208,7 +208,7 @@ for (const [loss, message] of spoilt) {
   test(`a loss of ${loss} fails the job`, async () => {
     const program = await aProgram();
     const evaluated = {
-      answers: new Float32Array(blockSize * smallClasses),
+      outputs: new Float32Array(blockSize * smallClasses),
       losses: new Float32Array(blockSize).fill(loss),
     };
     await assert.rejects(evaluate({ ...program, evaluate: () => evaluated }, [0]), { code: 'NonFinite', message });
@@ -225,9 +225,9 @@ test('in several views, loss and confusion are those of the mean probabilities',
     let loss = 0;
     for (const index of sound) {
       const { input } = await loadBlock(inViews([{ set: 'test', index, view: 0 }], views));
-      const answers = program.answers(program.features(input));
+      const outputs = program.outputs(program.features(input));
       const mean = Array.from({ length: smallClasses }, (_, i) =>
-        [0, 1, 2, 3, 4, 5].reduce((sum, view) => sum + (answers[view * smallClasses + i] as number) / 6, 0),
+        [0, 1, 2, 3, 4, 5].reduce((sum, view) => sum + (outputs[view * smallClasses + i] as number) / 6, 0),
       );
       const truth = labels[index] as number;
       loss -= Math.log(mean[truth] as number);
@@ -245,10 +245,10 @@ for (const [kind, schema] of Object.entries(classLosses)) {
     const program = await aProgram({ kind, ...smoothed });
     const refs = labels.slice(0, blockSize).map((_, index): SampleRef => ({ set: 'test', index, view: 0 }));
     const truths = labels.slice(0, blockSize);
-    const { answers, losses } = program.evaluate(program.features((await loadBlock(refs)).input), truths);
-    const again = program.lossesOf(answers, truths);
+    const { outputs, losses } = program.evaluate(program.features((await loadBlock(refs)).input), truths);
+    const again = program.lossesOf(outputs, truths);
     for (const [row, loss] of losses.entries()) assert.ok(Math.abs(loss - (again[row] as number)) < 1e-5, `row ${row}`);
-    const sure = answers.map((_, i) => (i % smallClasses === 0 ? 1 : 0));
+    const sure = outputs.map((_, i) => (i % smallClasses === 0 ? 1 : 0));
     assert.ok(program.lossesOf(sure, truths).every(Number.isFinite), 'a sure mistake has a finite loss');
   });
 }
@@ -261,7 +261,7 @@ test('each block prefetches the next, and is followed by a cancellation check', 
     prepare: async (...both: SampleRef[][]) => void did.push(both.map(named).join(' then ')),
     rows: () => ({ present: [false, false] }),
   };
-  const program = { counting: () => ({ counts: () => ({}) }), evaluate: () => ({ answers: [] }) };
+  const program = { counting: () => ({ counts: () => ({}) }), evaluate: () => ({ outputs: [] }) };
   const options = { set: 'test', parts: new Map([[0, [1, 2, 3, 4, 5]]]), labels: () => [0], blockSize: 2 };
   const checkCanceled = async () => void did.push('check');
   await evaluateParts({

@@ -6,7 +6,7 @@ import type { ChunkedVideo, SetName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { newTally } from '@thaw/common/evaluation/totals.ts';
 import type { Label, LabelColumn } from '@thaw/common/labels/label.ts';
-import { framingsOf, meanAnswer, type TestViews } from '@thaw/common/modalities/test-views.ts';
+import { framingsOf, meanOutputs, type TestViews } from '@thaw/common/modalities/test-views.ts';
 import { type JackknifeTally, jackknifeTally } from '@thaw/common/objectives/jackknife.ts';
 import type { Accumulator, EvaluationRequest } from '@thaw/common/objectives/objective.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
@@ -104,7 +104,7 @@ async function evaluatePart(
       { length: blockSize },
       (_, row): Label => sampleLabels[row] ?? (sampleLabels[0] as Label),
     );
-    const { answers: predictions, losses, present } = await evaluateBlock({ refs, upcoming, truths }, options);
+    const { outputs: predictions, losses, present } = await evaluateBlock({ refs, upcoming, truths }, options);
     const size = predictions.length / blockSize;
     for (const [row, { index: sample }] of refs.entries()) {
       if (!present[row]) {
@@ -175,12 +175,12 @@ async function evaluateBlock(
     await prepareBatches(source, block, blocks[view + 1] ?? following);
     const rows = batchOf(source, block, blockSize);
     if (!views) return { ...program.evaluate(rows.features, truths), present: rows.present };
-    viewOutputs.push(program.answers(rows.features));
+    viewOutputs.push(program.outputs(rows.features));
     present = present.map((isPresent, row) => isPresent && rows.present[row] === true);
     await checkCanceled();
   }
-  const predictions = meanAnswer(viewOutputs);
-  return { answers: predictions, losses: program.lossesOf(predictions, truths), present };
+  const predictions = meanOutputs(viewOutputs);
+  return { outputs: predictions, losses: program.lossesOf(predictions, truths), present };
 }
 
 /** Expands samples to all their test-time views. A sample's views are adjacent, so its file is downloaded once. */

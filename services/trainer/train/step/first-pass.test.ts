@@ -15,17 +15,17 @@ interface Given {
   readonly lastStep?: number;
   readonly data?: object;
   /** Samples in a file. */
-  readonly stretches?: number;
+  readonly timeRanges?: number;
   readonly sampleBytes?: number;
   readonly runtime?: object;
 }
 
 /** A member's work in a stage over two shards, whose samples have two views by default. */
 function workOf(rank: number, members: number, given: Given): FillWork {
-  const { lastStep = perEpoch, data = { views: 2, augment: [] }, stretches = 1, sampleBytes } = given;
+  const { lastStep = perEpoch, data = { views: 2, augment: [] }, timeRanges = 1, sampleBytes } = given;
   const columns = (set: string, length: number) => ({
     ids: Array.from({ length }, (_, i) => String(i)),
-    paths: Array.from({ length }, (_, i) => `${set}/${Math.floor(i / stretches)}.mp4`),
+    paths: Array.from({ length }, (_, i) => `${set}/${Math.floor(i / timeRanges)}.mp4`),
     byteLengths: sampleBytes ? Array<number>(length).fill(sampleBytes) : [],
   });
   const work = {
@@ -93,13 +93,13 @@ test('a stage shorter than an epoch is assigned only the samples that it reads',
 });
 
 test('all time ranges and views of a file are computed by one member, close together', () => {
-  const stretches = 5;
+  const timeRanges = 5;
   const members = [0, 1, 2];
   const fileOf = (ref: string): string => {
     const [set, index] = ref.split('/');
-    return `${set}/${Math.floor(Number(index) / stretches)}`;
+    return `${set}/${Math.floor(Number(index) / timeRanges)}`;
   };
-  const parts = members.map((rank) => dealt(rank, members.length, { stretches }).map(fileOf));
+  const parts = members.map((rank) => dealt(rank, members.length, { timeRanges }).map(fileOf));
   assert.equal(parts.flat().length, 2 * 190 + validation);
   const held = parts.flatMap((files) => [...new Set(files)]);
   assert.ok(held.length < new Set(held).size + members.length, `${held.length} files are read`);

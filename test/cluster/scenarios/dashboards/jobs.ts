@@ -55,8 +55,8 @@ export async function writeData(folder: string): Promise<void> {
       filter: `drawbox=x=${2 * (i % 24)}:w=${9 + 2 * Math.floor(i / 24)}:color=red:t=fill`,
     });
     for (let k = 0; k < stretchesOfLabel; k++) {
-      const stretch = (start: number) => `${(start + k / 125).toFixed(3)},${(start + k / 125 + 0.4).toFixed(3)}`;
-      rows.push(`${i}.mp4,${stretch(0)},early`, `${i}.mp4,${stretch(1.2)},late`);
+      const timeRange = (start: number) => `${(start + k / 125).toFixed(3)},${(start + k / 125 + 0.4).toFixed(3)}`;
+      rows.push(`${i}.mp4,${timeRange(0)},early`, `${i}.mp4,${timeRange(1.2)},late`);
     }
   }
   await writeFile(path.join(place, 'stretches.csv'), rows.join('\n'));

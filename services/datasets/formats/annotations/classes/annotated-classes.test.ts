@@ -17,7 +17,7 @@ function listed(names: readonly string[], samples: readonly (readonly number[])[
   return list;
 }
 
-const asked = { labels: 'boxes', place: '/data' } as const;
+const asked = { labels: 'boxes', location: '/data' } as const;
 
 test('classes are the annotated ones, sorted by name with background first', () => {
   const list = listed(['zebra', 'unused', 'ant', 'background'], [[0, 3], [2], [0]]);

@@ -12,7 +12,7 @@ import type { SampleList } from '../../../sample-list.ts';
 interface ClassOptions {
   readonly labels: LabelKind;
   /** Path of the dataset, for messages. */
-  readonly place: string;
+  readonly location: string;
 }
 
 /**
@@ -21,7 +21,7 @@ interface ClassOptions {
 export function annotatedClasses(
   listed: SampleList,
   sets: readonly SplitName[],
-  { labels, place }: ClassOptions,
+  { labels, location }: ClassOptions,
 ): string[] {
   const { stored, stratified, region, textLayout } = labelRules(labels);
   if (stored !== 'annotations') return [];
@@ -36,7 +36,7 @@ export function annotatedClasses(
     row += 1;
   }
   if (stratified === 'nothing') return [...present].sort(compareNames);
-  requireEnoughClasses([...present], { labels, place });
+  requireEnoughClasses([...present], { labels, location });
   const missing = [...present].filter((name) => !inTraining.has(name)).sort(compareNames);
   if (missing.length > 0) {
     const found = `found no ${region === 'segments' ? 'video' : textLayout ? 'text' : 'image'} with ${missing.slice(0, 5).join(', ')} in the training set`;
@@ -46,11 +46,11 @@ export function annotatedClasses(
   return present.has(background) ? [background, ...others] : others;
 }
 
-function requireEnoughClasses(present: readonly string[], { labels, place }: ClassOptions): void {
+function requireEnoughClasses(present: readonly string[], { labels, location }: ClassOptions): void {
   const { region, title } = labelRules(labels);
   // Every pixel has a class, so one class leaves nothing to learn.
   if (present.length >= (region === 'pixels' ? 2 : 1)) return;
   const found = present.length === 0 ? 'has no annotations' : `has only one class ("${present[0]}")`;
   const expected = `expected ${region === 'pixels' ? 'at least two classes' : title}`;
-  throw new ThawError('DataInvalid', `spec.data.source: ${place} ${found}; ${expected}`);
+  throw new ThawError('DataInvalid', `spec.data.source: ${location} ${found}; ${expected}`);
 }

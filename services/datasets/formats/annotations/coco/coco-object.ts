@@ -63,21 +63,21 @@ export function objectOf(
   const isByEarlierRules = isReadBy(4, dataRules);
   const hasCorners = !isByEarlierRules && areCorners(mode, location);
   const edges: Edges = hasCorners ? [x, y, width, height] : [x, y, x + width, y + height];
-  const outline = segmentationOf(segmentation, isByEarlierRules);
+  const instanceMask = segmentationOf(segmentation, isByEarlierRules);
   const usesMask = wanted === 'masks' || wanted === 'outlines' || !(width > 0 && height > 0);
-  if (!isByEarlierRules && outline.runs && usesMask) requireCompleteRuns(outline.runs, location);
-  if (!isByEarlierRules && bbox && bbox.length > 4 && !outline.polygons && !outline.runs)
+  if (!isByEarlierRules && instanceMask.runs && usesMask) requireCompleteRuns(instanceMask.runs, location);
+  if (!isByEarlierRules && bbox && bbox.length > 4 && !instanceMask.polygons && !instanceMask.runs)
     throw new ThawError(
       'DataInvalid',
       `${location}: found ${bbox.length} numbers in bbox; expected x, y, width and height`,
     );
   const count = pointCounts?.get(String(id));
-  const isAsWritten = isAsBefore || outline.polygons || outline.runs;
+  const isAsWritten = isAsBefore || instanceMask.polygons || instanceMask.runs;
   return {
     name,
     isIgnored: Boolean(iscrowd) || (!isByEarlierRules && ignore !== undefined && booleanIn(ignore) === true),
     ...(bbox?.length === 4 && { edges: isAsWritten ? edges : rotatedBoxBounds(edges, rotationIn(attributes)) }),
-    ...outline,
+    ...instanceMask,
     ...(count !== undefined && keypointsIn(value, count, location)),
   };
 }

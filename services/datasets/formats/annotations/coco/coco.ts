@@ -76,7 +76,7 @@ export function readCoco(lists: readonly CocoFile[], root: string): ListedImages
   const whyEmpty =
     'expected annotations; Label Studio exports brush labels with "Brush labels to COCO", not with "COCO"';
   const skeletons = indices.flatMap((index) => [...index.skeletons.values()]);
-  return { names, pictures: [...images.values()], missing, searched, warnings: [], whyEmpty, skeletons };
+  return { names, images: [...images.values()], missing, searched, warnings: [], whyEmpty, skeletons };
 }
 
 type Span = readonly [start: number, end: number];
@@ -120,7 +120,7 @@ function indexOf({ file, json, source }: CocoFile): CocoIndex {
   const used = new Set<string>();
 
   json.eachElement(requiredField(fields, 'annotations', file)[0], (start, end) => {
-    const { picture: listedImage, category } = referencesIn(json, start);
+    const { image: listedImage, category } = referencesIn(json, start);
     used.add(category);
     const offsets = annotations.get(listedImage);
     if (offsets) offsets.push(start, end);
@@ -158,14 +158,14 @@ function requiredField(fields: ReadonlyMap<string, Span>, key: string, file: str
 }
 
 /** Returns an annotation's image id and category id without parsing its other fields. */
-function referencesIn(json: JsonScanner, at: number): { readonly picture: string; readonly category: string } {
+function referencesIn(json: JsonScanner, at: number): { readonly image: string; readonly category: string } {
   let [listedImage, category] = ['', ''];
   json.eachField(at, (key, keyEnd, start, end) => {
     const length = keyEnd - key - 2;
     if (length === 8 && json.slice(key, keyEnd) === '"image_id"') listedImage = idIn(json, start, end);
     if (length === 11 && json.slice(key, keyEnd) === '"category_id"') category = idIn(json, start, end);
   });
-  return { picture: listedImage, category };
+  return { image: listedImage, category };
 }
 
 /** Returns class names by id. Skips unused supercategories, such as the project name that Roboflow lists first. */

@@ -50,7 +50,7 @@ export const coco = annotationFormat('COCO', [cocoWriter, boxTasks], async (sour
 });
 
 /** Returns the candidate COCO files. A JSON file that is paired with an image belongs to LabelMe. */
-function candidateFiles({ files, pictures: images, wanted }: AnnotationSource): readonly string[] {
+function candidateFiles({ files, images, wanted }: AnnotationSource): readonly string[] {
   const all = files.filter((file) => file.endsWith('.json'));
   const withPoints = wanted === 'points' ? all.filter((file) => keypointsFileName.test(file)) : [];
   const known = withPoints.length > 0 ? withPoints : all.filter((file) => knownName.test(file));
@@ -58,10 +58,7 @@ function candidateFiles({ files, pictures: images, wanted }: AnnotationSource): 
 }
 
 /** Returns the candidate image folders: the annotation file's folder, `images`, and a folder named after the file. */
-function imageFolders(
-  name: string,
-  { root, pictures: images }: AnnotationSource,
-): Pick<CocoFile, 'folders' | 'others'> {
+function imageFolders(name: string, { root, images }: AnnotationSource): Pick<CocoFile, 'folders' | 'others'> {
   const folder = path.dirname(path.join(root, name));
   const above = /^(annotations|labels)$/i.test(path.basename(folder)) ? path.dirname(folder) : folder;
   const subset = path.basename(name, '.json').replace(/^(instances|person_keypoints)_/, '');

@@ -18,7 +18,7 @@ test('YOLO polygons become instance masks, and an object with only a box is igno
   const { taken, warnings } = await loadImages(root, 'outlines');
   const boxes = taken.flatMap(({ regions }) => (regions.kind === 'boxes' ? regions.boxes : []));
   assert.deepEqual(
-    boxes.map(({ outline, isIgnored }) => [maskArea(outline as InstanceMask), isIgnored]),
+    boxes.map(({ instanceMask, isIgnored }) => [maskArea(instanceMask as InstanceMask), isIgnored]),
     [
       [16, false],
       [4, true],
@@ -41,8 +41,8 @@ test('RLE for a smaller image is resized to the actual image', () => {
 
 for (const [what, polygons, counts] of drawnByCoco) {
   test(`${what} has exactly the same pixels as in pycocotools`, () => {
-    const outline = rasterizeInstance({ polygons, edges: [0, 0, 1, 1] }, drawnSize);
-    assert.deepEqual(rleCountsOf(outline, drawnSize.width), decodeCocoRle(counts));
+    const instanceMask = rasterizeInstance({ polygons, edges: [0, 0, 1, 1] }, drawnSize);
+    assert.deepEqual(rleCountsOf(instanceMask, drawnSize.width), decodeCocoRle(counts));
   });
 }
 

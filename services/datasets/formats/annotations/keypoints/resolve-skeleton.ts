@@ -15,7 +15,7 @@ const nameCharactersMax = 100;
 export function resolveSkeleton([first, ...others]: readonly [ListedSkeleton, ...ListedSkeleton[]]): Skeleton {
   const skeleton = withDefaults(first);
   for (const other of others)
-    requireSameKeypoints(withDefaults(other), skeleton, { place: other.location, of: first.location });
+    requireSameKeypoints(withDefaults(other), skeleton, { location: other.location, of: first.location });
   return skeleton;
 }
 
@@ -23,7 +23,7 @@ export function resolveSkeleton([first, ...others]: readonly [ListedSkeleton, ..
 export function requireSameKeypoints(
   { names }: Skeleton,
   expected: Skeleton,
-  { place, of }: { readonly place: string; readonly of: string },
+  { location, of }: { readonly location: string; readonly of: string },
 ): void {
   if (isDeepStrictEqual(names, expected.names)) return;
   const at = names.findIndex((name, i) => name !== expected.names[i]);
@@ -34,7 +34,7 @@ export function requireSameKeypoints(
   const remedy = names[at] === String(at + 1) ? '; name them with kpt_names in data.yaml' : '';
   throw new ThawError(
     'DataInvalid',
-    `${place}: found ${found}; expected ${expectedText} as in ${of}: all objects need the same keypoints${remedy}`,
+    `${location}: found ${found}; expected ${expectedText} as in ${of}: all objects need the same keypoints${remedy}`,
   );
 }
 

@@ -5,7 +5,7 @@ import { fc } from '../../../../../test/support/fast-check.ts';
 import { drawnByCoco, drawnSize as size } from '../testing/drawn-by-coco.ts';
 import { drawMask, maskSize } from './draw-mask.ts';
 
-function alike(one: Uint8Array, other: Uint8Array): number {
+function likelyGroupSource(one: Uint8Array, other: Uint8Array): number {
   const [both, any] = [
     one.filter((value, i) => value && other[i]).length,
     one.filter((value, i) => value || other[i]).length,
@@ -18,7 +18,7 @@ for (const [what, polygons, counts] of drawnByCoco) {
     const own = drawMask(size, [{ value: 1, polygons }], 0).classes;
     const runs = { ...size, counts: decodeCocoRle(counts) };
     const theirs = drawMask(size, [{ value: 1, runs }], 0).classes;
-    assert.ok(alike(own, theirs) > 0.97, `${alike(own, theirs)}`);
+    assert.ok(likelyGroupSource(own, theirs) > 0.97, `${likelyGroupSource(own, theirs)}`);
     assert.equal(
       runs.counts.reduce((sum, count) => sum + count, 0),
       size.width * size.height,

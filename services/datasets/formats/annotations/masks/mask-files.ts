@@ -30,12 +30,12 @@ export async function listMaskFiles(
   );
   const all = [...masksOf.values()].flat();
   const { legend, read, isUnlabeled } = await openMasks(all, source, published?.legend);
-  const sets = await readImageSets(source, { pictures: found.images });
+  const sets = await readImageSets(source, { images: found.images });
   const withheld = withheldImages(found.images, sets, (image) => masksOf.get(image)?.some((one) => !isUnlabeled(one)));
   const images = found.images.filter((image) => !withheld.has(image));
   const labelled = images.flatMap((image) => {
     const [labels] = chosen.masksOf.get(image) ?? [];
-    return labels === undefined ? [] : [{ picture: image, labels }];
+    return labels === undefined ? [] : [{ image, labels }];
   });
   for (const { location } of all) ledger.useFile(location);
   skipFiles([...withheld], source, { name: 'images without labels', remedy: 'their split has no labeled mask' });
@@ -44,7 +44,7 @@ export async function listMaskFiles(
   ledger.describe({ labels: [`masks such as ${labelled[0]?.labels}`, ...merging.notes, legend.text].join('; ') });
   const byFirstMask = new Map([...masksOf.values()].map((masks) => [masks[0]?.location, masks]));
   const listed = imageList(source, {
-    pairs: { pictures: images, labelled, lost: chosen.lost },
+    pairs: { images, labelled, lost: chosen.lost },
     read: (file) => read(byFirstMask.get(file) ?? []),
     ...sets,
     names: legend.names,

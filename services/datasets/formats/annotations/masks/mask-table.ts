@@ -72,7 +72,7 @@ async function listTables(tables: readonly SplitFile[], source: AnnotationSource
   );
   if (haveSplits(rows)) ledger.describe({ splits: 'column "split"' });
   return {
-    pictures: rows.map(({ mask, ...image }) => ({ ...image, read: () => read([mask]) })),
+    images: rows.map(({ mask, ...image }) => ({ ...image, read: () => read([mask]) })),
     names: legend.names,
     missing: [],
     warnings: [...(legend.warnings ?? []), ...splitFileWarnings(tables, ledger), ...predefinedSplitWarnings(rows)],

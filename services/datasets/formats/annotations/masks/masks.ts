@@ -7,7 +7,7 @@ import { namesInCvat } from '../cvat.ts';
 import type { AnnotationSource } from '../listed-image.ts';
 import { listMaskFiles } from './mask-files.ts';
 import { findMaskTables } from './mask-table.ts';
-import { looks } from './pairing/file-series.ts';
+import { appearances } from './pairing/file-series.ts';
 import { findMasks, matchSeries } from './pairing/find-masks.ts';
 import { isCalledMask } from './pairing/path-words.ts';
 import { publishedDataset } from './published-datasets.ts';
@@ -22,7 +22,11 @@ export const masks = annotationFormat(title, [maskWriter], async (source) => {
   const files = candidateFiles(source);
   if (published?.masks) {
     const { masks: pattern, extras } = published;
-    const series = { files: files.filter((file) => pattern.test(file)), isNamed: true, look: looks.grayMask };
+    const series = {
+      files: files.filter((file) => pattern.test(file)),
+      isNamed: true,
+      appearance: appearances.grayMask,
+    };
     const needed = files.filter((file) => pattern.test(file) || !extras?.test(file));
     return () => listMaskFiles(matchSeries(needed, [series]), source, published);
   }
@@ -42,7 +46,7 @@ export const unnamedMasks = annotationFormat(title, [maskWriter], async (source)
 });
 
 /** Returns the image files without the instance masks and visualizations of exports in Pascal VOC's layout. */
-function candidateFiles({ pictures: images }: AnnotationSource): string[] {
+function candidateFiles({ images }: AnnotationSource): string[] {
   return images.filter((file) => !/(^|\/)(SegmentationObject\w*|SegmentationClassVisualization)\//i.test(file));
 }
 
@@ -58,7 +62,7 @@ async function namedMasks(files: readonly string[], source: AnnotationSource): P
 }
 
 /** Rejects per-object masks whose file names do not identify their image or class. */
-function rejectPerObjectMasks({ pictures: images, files, root, field }: AnnotationSource): void {
+function rejectPerObjectMasks({ images, files, root, field }: AnnotationSource): void {
   const single = images.find((file) => /^Masks\/.+_mask_\d+\.png$/.test(file));
   if (single !== undefined && files.some((file) => file.endsWith('.xml'))) {
     const what = `${single}, a per-object mask from CVAT's "LabelMe" export`;

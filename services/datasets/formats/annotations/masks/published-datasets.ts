@@ -46,7 +46,7 @@ const cityscapesIdCount = 34;
 /** The types of masks, in order of preference. */
 const cityscapesMasks = ['gtFine_labelIds', 'gtFine_labelTrainIds', 'gtCoarse_labelIds', 'gtCoarse_labelTrainIds'];
 
-function cityscapes({ pictures: images }: AnnotationSource): PublishedDataset | undefined {
+function cityscapes({ images }: AnnotationSource): PublishedDataset | undefined {
   for (const type of cityscapesMasks) {
     const masks = new RegExp(`_\\d{6}_\\d{6}_${type}\\.png$`);
     if (!images.some((file) => masks.test(file))) continue;
@@ -82,7 +82,7 @@ const vocClasses = (
 
 /** Many datasets copy the layout and the palette of Pascal VOC, so only its file names identify it. */
 async function pascalVoc(source: AnnotationSource): Promise<PublishedDataset | undefined> {
-  const masks = source.pictures.filter((file) => /(^|\/)SegmentationClass\//.test(file));
+  const masks = source.images.filter((file) => /(^|\/)SegmentationClass\//.test(file));
   const hasVocNames =
     masks.every((file) => /\/20(0[7-9]|1[0-2])_\d{6}\.png$/.test(file)) ||
     source.files.some((file) => /(^|\/)ImageSets\/Main\/pottedplant_\w+\.txt$/.test(file));

@@ -16,7 +16,7 @@ function labeled(...images: readonly string[]): Record<string, string | Buffer> 
 const layouts: readonly (readonly [
   what: string,
   yaml: string,
-  pictures: readonly string[],
+  images: readonly string[],
   sets: readonly (string | undefined)[],
   more?: Readonly<Record<string, string>>,
 ])[] = [

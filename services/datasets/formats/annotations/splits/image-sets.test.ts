@@ -18,7 +18,7 @@ test("the task's split files define the splits and the background images", async
   const known = async (wanted: 'boxes' | 'masks'): Promise<unknown> => {
     const images = ['street 1', 'a', 'b', 'c', 'd'].map((name) => `JPEGImages/${name}.jpg`);
     const source = { root, files: Object.keys(files), wanted, isAsBefore: false };
-    const { setOf, isBackground } = await readImageSets(source, { pictures: images });
+    const { setOf, isBackground } = await readImageSets(source, { images });
     return images.map((name) => (isBackground(name) ? (setOf(name) ?? 'listed') : 'none'));
   };
   assert.deepEqual(await known('boxes'), ['train', 'train', 'listed', 'none', 'none']);
@@ -67,7 +67,7 @@ for (const [what, texts, sets] of lists) {
     const root = await temporaryFolder(context);
     await writeFiles(root, texts);
     const source = { root, files: Object.keys(texts), wanted: 'boxes', isAsBefore: false } as const;
-    const { setOf } = await readImageSets(source, { pictures: Object.keys(sets) });
+    const { setOf } = await readImageSets(source, { images: Object.keys(sets) });
     assert.deepEqual(Object.fromEntries(Object.keys(sets).map((image) => [image, setOf(image)])), sets);
   });
 }
@@ -113,7 +113,7 @@ test('data rules 3 match images by name only, and current rules read UTF-16 spli
   const known = async (isAsBefore: boolean) => {
     const { setOf, isBackground } = await readImageSets(
       { root, files: Object.keys(texts), wanted: 'boxes', isAsBefore },
-      { pictures: images },
+      { images },
     );
     return images.map((name) => (isBackground(name) ? setOf(name) : 'none'));
   };
@@ -126,7 +126,7 @@ test('an unlisted image is skipped if there is a training set and another split'
   await writeFiles(root, { 'train.txt': ' a \n', 'valid.txt': 'b\n', 'test.txt': 'c\n' });
   const images = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
   const inNone = async (...files: readonly string[]) => {
-    const { isInNone } = await readImageSets({ root, files, wanted: 'boxes', isAsBefore: false }, { pictures: images });
+    const { isInNone } = await readImageSets({ root, files, wanted: 'boxes', isAsBefore: false }, { images });
     return images.filter(isInNone);
   };
   assert.deepEqual(await inNone('train.txt', 'test.txt'), ['b.jpg', 'd.jpg']);
@@ -135,13 +135,13 @@ test('an unlisted image is skipped if there is a training set and another split'
 });
 
 test('the source itself may be a split, with another one in a folder of it', async () => {
-  const places = [
+  const splitPaths = [
     { set: 'train', location: '/data', isFolder: true },
     { set: 'test', location: '/data/late', isFolder: true },
   ] as const;
   const images = ['a.jpg', 'late/b.jpg', 'later/c.jpg', 'too/late/d.jpg'];
   const source = { root: '/data', files: [], wanted: 'boxes', isAsBefore: false } as const;
-  const { setOf } = await readImageSets(source, { pictures: images, places });
+  const { setOf } = await readImageSets(source, { images, splitPaths });
   assert.deepEqual(images.map(setOf), ['train', 'test', 'train', 'train']);
 });
 
@@ -151,20 +151,17 @@ test('an image is skipped if the data.yaml lists omit it, but not if a list with
   await writeFiles(root, texts);
   const source = { root, files: Object.keys(texts), wanted: 'boxes', isAsBefore: false } as const;
   const images = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
-  assert.deepEqual(images.filter((await readImageSets(source, { pictures: images })).isInNone), ['d.jpg']);
-  const places = [
+  assert.deepEqual(images.filter((await readImageSets(source, { images })).isInNone), ['d.jpg']);
+  const splitPaths = [
     { set: 'train', location: `${root}/ImageSets/train.txt`, isFolder: false },
     { set: 'test', location: `${root}/ImageSets/mine.txt`, isFolder: false },
   ] as const;
-  assert.deepEqual(images.filter((await readImageSets(source, { pictures: images, places })).isInNone), [
-    'b.jpg',
-    'd.jpg',
-  ]);
+  assert.deepEqual(images.filter((await readImageSets(source, { images, splitPaths })).isInNone), ['b.jpg', 'd.jpg']);
 });
 
 test('data rules 3 ignore split files in subfolders', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'in/train.txt': 'a' });
   const source = { root, files: ['in/train.txt'], wanted: 'boxes', isAsBefore: true } as const;
-  assert.equal((await readImageSets(source, { pictures: ['in/a.jpg'] })).setOf('in/a.jpg'), undefined);
+  assert.equal((await readImageSets(source, { images: ['in/a.jpg'] })).setOf('in/a.jpg'), undefined);
 });

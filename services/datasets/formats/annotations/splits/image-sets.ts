@@ -37,16 +37,16 @@ interface SplitFile {
 
 interface SplitInputs {
   /** Paths of the images, excluding masks. */
-  readonly pictures: readonly string[];
+  readonly images: readonly string[];
   /** The split paths from data.yaml. */
-  readonly places?: readonly SplitPath[];
+  readonly splitPaths?: readonly SplitPath[];
 }
 
 type Source = Pick<AnnotationSource, 'root' | 'files' | 'wanted' | 'isAsBefore' | 'dataRules'>;
 
 export async function readImageSets(
   source: Source,
-  { pictures: images, places: paths = [] }: SplitInputs,
+  { images, splitPaths: paths = [] }: SplitInputs,
 ): Promise<ImageSets> {
   if (source.isAsBefore) return splitsByName(await splitFilesIn(source));
   const named = paths.filter(({ isFolder }) => !isFolder);

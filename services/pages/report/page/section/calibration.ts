@@ -25,7 +25,7 @@ function sectionOf(test: ClassifierTest): Section {
   if (cells.every(({ count }) => count === 0)) {
     return { ...frame, body: note('The trainers reported no confidence values.') };
   }
-  const { sure: meanConfidence, right: accuracy, error } = calibrationMetrics(cells);
+  const { meanConfidence, accuracy, error } = calibrationMetrics(cells);
   const about = `The mean confidence is ${shareText(meanConfidence)} and the accuracy is ${shareText(accuracy)}.`;
   const title = 'Reliability diagram';
   const chart = reliabilityChart({ id: 'chart-calibration', title, description: about, cells });

@@ -22,7 +22,7 @@ async function legendOf(context: TestContext, files: Files, masks: readonly (rea
     isAsBefore: false,
     ledger: new InputLedger(),
   } as const;
-  return findMaskLegend({ ...options, root, files: Object.keys(files), pictures: [] }, masks);
+  return findMaskLegend({ ...options, root, files: Object.keys(files), images: [] }, masks);
 }
 
 /** Returns the class of each pixel, inferring the legend from this mask alone. */

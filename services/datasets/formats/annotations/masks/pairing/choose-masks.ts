@@ -17,13 +17,13 @@ export interface ChosenMasks {
 interface Match {
   readonly mask: string;
   readonly image: string;
-  readonly look: number;
+  readonly appearance: number;
   readonly isNamed: boolean;
 }
 
 export function chooseMasks({ series, imagesOf, ambiguous }: FoundMasks): ChosenMasks {
-  const matches = series.flatMap(({ files, look, isNamed }) =>
-    files.flatMap((mask) => imagesOf.get(mask)?.map((image) => ({ mask, image, look, isNamed })) ?? []),
+  const matches = series.flatMap(({ files, appearance, isNamed }) =>
+    files.flatMap((mask) => imagesOf.get(mask)?.map((image) => ({ mask, image, appearance, isNamed })) ?? []),
   );
   matches.sort((one, other) => (one.mask < other.mask ? -1 : 1));
   const masksOf = new Map<string, string[]>();
@@ -69,7 +69,10 @@ function typesByPreference(matches: readonly Match[]): Match[][] {
     const share = (has: (match: Match) => number) =>
       Math.round(type.reduce((sum, one) => sum + has(one), 0) / type.length);
     const isLabel = Number(!otherContent.test(words));
-    return { type, rank: [isLabel, share(({ isNamed }) => Number(isNamed)), share(({ look }) => look), type.length] };
+    return {
+      type,
+      rank: [isLabel, share(({ isNamed }) => Number(isNamed)), share(({ appearance }) => appearance), type.length],
+    };
   });
   const compare = (one: readonly number[], other: readonly number[]): number =>
     other.map((value, i) => value - (one[i] as number)).find((difference) => difference !== 0) ?? 0;

@@ -12,14 +12,14 @@ import type { PngValues } from '../png-values.ts';
 import { folderWords, hasLetter, isRoleWord, nameTokens, recurringWords, runsOf } from './path-words.ts';
 
 /** What the pixels suggest. Larger values are more typical of masks. */
-export const looks = { photo: 0, unknown: 1, colorMask: 2, grayMask: 3 } as const;
-export type Look = (typeof looks)[keyof typeof looks];
+export const appearances = { photo: 0, unknown: 1, colorMask: 2, grayMask: 3 } as const;
+export type Appearance = (typeof appearances)[keyof typeof appearances];
 
 export interface Series {
   readonly files: readonly string[];
   /** Whether the paths call the files masks. */
   readonly isNamed: boolean;
-  readonly look: Look;
+  readonly appearance: Appearance;
 }
 
 /** Number of series whose files are opened, the largest first. */
@@ -46,7 +46,7 @@ export async function findSeries(
   const inspect = async ([rank, group]: [number, string[]]): Promise<Series> => {
     const isInspected = groups.length > 1 && rank < inspectedSeriesMax;
     const sample = spread(group, isInspected ? inspectedFilesMax : 0).map((file) => path.join(root, file));
-    return { files: group, isNamed: isNamed(group[0] as string), look: await lookOfSeries(sample) };
+    return { files: group, isNamed: isNamed(group[0] as string), appearance: await appearanceOfSeries(sample) };
   };
   const series: Series[] = [];
   for await (const one of mapConcurrently(groups.entries(), inspect, masksAtOnce)) series.push(one);
@@ -58,19 +58,19 @@ function isNameWord(word: string): boolean {
   return hasLetter(word) && !/^[a-f]+$/.test(word);
 }
 
-async function lookOfSeries(files: readonly string[]): Promise<Look> {
-  const found: FileLook[] = [];
-  for (const file of files) found.push(await lookOfFile(file).catch(() => ({ look: looks.unknown })));
-  const look = found.map((one) => one.look).sort()[found.length >> 1] ?? looks.unknown;
-  if (look !== looks.colorMask) return look;
+async function appearanceOfSeries(files: readonly string[]): Promise<Appearance> {
+  const found: FileAppearance[] = [];
+  for (const file of files) found.push(await appearanceOfFile(file).catch(() => ({ appearance: appearances.unknown })));
+  const appearance = found.map((one) => one.appearance).sort()[found.length >> 1] ?? appearances.unknown;
+  if (appearance !== appearances.colorMask) return appearance;
   // The masks of a dataset have colors in common, unlike drawings.
   const colors = found.flatMap(({ values = [] }) => values);
-  if (found.length === 1) return looks.unknown;
-  return new Set(colors).size < colors.length ? look : looks.photo;
+  if (found.length === 1) return appearances.unknown;
+  return new Set(colors).size < colors.length ? appearance : appearances.photo;
 }
 
-interface FileLook {
-  readonly look: Look;
+interface FileAppearance {
+  readonly appearance: Appearance;
   /** The distinct pixel values of a mask. */
   readonly values?: readonly number[];
 }
@@ -80,18 +80,21 @@ const fewValuesMax = 4;
 /** Minimum fraction of a mask's foreground pixels that repeat their left neighbor. */
 const flatFractionMin = 0.6;
 
-async function lookOfFile(file: string): Promise<FileLook> {
-  if (!losslessFileNames.test(file)) return { look: await lookOfLossyFile(file) };
+async function appearanceOfFile(file: string): Promise<FileAppearance> {
+  if (!losslessFileNames.test(file)) return { appearance: await appearanceOfLossyFile(file) };
   const png = await decodeMask(await readFile(file), file);
   const values = distinctValues(png);
   if (values.length === 1)
-    return { look: values[0] === 0 || png.kind !== 'colour' ? looks.grayMask : looks.unknown, values };
+    return {
+      appearance: values[0] === 0 || png.kind !== 'colour' ? appearances.grayMask : appearances.unknown,
+      values,
+    };
   const isGray = values.every((value) => levelOf(value, png) >= 0);
   const { foreground, flat } = countPixels(png);
   if (values.length <= fewValuesMax || flat >= flatFractionMin * foreground)
-    return { look: isGray ? looks.grayMask : looks.colorMask, values };
+    return { appearance: isGray ? appearances.grayMask : appearances.colorMask, values };
   // Thin antialiased shapes on black resemble a medical scan.
-  return { look: isGray && 2 * foreground < png.values.length ? looks.unknown : looks.photo };
+  return { appearance: isGray && 2 * foreground < png.values.length ? appearances.unknown : appearances.photo };
 }
 
 /** Counts the pixels that are not black, and those of them that repeat their left neighbor. */
@@ -111,7 +114,7 @@ const lossyTolerance = 16;
 const bilevelFractionMin = 0.9;
 
 /** Recognizes binary masks in lossy files, so that they are rejected as masks and not read as a class of images. */
-async function lookOfLossyFile(file: string): Promise<Look> {
+async function appearanceOfLossyFile(file: string): Promise<Appearance> {
   const { default: sharp } = await import('sharp');
   const small = sharp(file).resize(thumbnailSide, thumbnailSide, { fit: 'fill', kernel: 'nearest' });
   const pixels = await small.removeAlpha().raw().toBuffer();
@@ -120,6 +123,6 @@ async function lookOfLossyFile(file: string): Promise<Look> {
   const gray = pixels.length - dark - bright;
   // A dark photograph is mostly black too, but has more gray than white.
   return dark + bright >= bilevelFractionMin * pixels.length && dark > 0 && bright >= gray
-    ? looks.grayMask
-    : looks.photo;
+    ? appearances.grayMask
+    : appearances.photo;
 }

@@ -8,7 +8,7 @@ import type { AnnotationSource } from '../../listed-image.ts';
 import { isInClassFolder } from '../../pair-files.ts';
 import { hasAspectOfImage } from '../../require-size.ts';
 import { losslessFileNames } from '../decode-mask.ts';
-import { findSeries, looks, type Series } from './file-series.ts';
+import { appearances, findSeries, type Series } from './file-series.ts';
 import { matchPaths, type PathMatches } from './match-paths.ts';
 import { folderWords, isImageWord, isRoleWord, nameTokens } from './path-words.ts';
 
@@ -27,8 +27,8 @@ interface Evidence {
 /** Returns the masks among `files` with their images; null if there are none. */
 export async function findMasks(files: readonly string[], { source, isNamed }: Evidence): Promise<FoundMasks | null> {
   const all = await findSeries(files, { root: source.root, isNamed });
-  const plainest = all.reduce((least, { look }) => Math.min(least, look), Number.POSITIVE_INFINITY);
-  const standsOut = ({ look }: Series): boolean => look > Math.max(plainest, looks.unknown);
+  const plainest = all.reduce((least, { appearance }) => Math.min(least, appearance), Number.POSITIVE_INFINITY);
+  const standsOut = ({ appearance }: Series): boolean => appearance > Math.max(plainest, appearances.unknown);
   /** Returns the matches without the series that turn out to be images. */
   const confirm = async (candidates: readonly Series[]): Promise<FoundMasks> => {
     const found = matchSeries(files, candidates);
@@ -96,8 +96,8 @@ function isNameCredible(
   found: FoundMasks,
   { source, standsOut }: { readonly source: AnnotationSource; readonly standsOut: (series: Series) => boolean },
 ): boolean {
-  const { files, look } = series;
-  if (look !== looks.photo && losslessFileNames.test(files[0] as string)) {
+  const { files, appearance } = series;
+  if (appearance !== appearances.photo && losslessFileNames.test(files[0] as string)) {
     // Such masks need no image, because the reader reports the ones that lack it.
     const classes = new Set(found.images.filter(isInClassFolder).map((image) => image.split('/')[0]));
     const areAmbiguous = files.every((file) => found.ambiguous.has(file));
