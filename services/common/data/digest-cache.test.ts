@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { digestOf } from './digest.ts';
-import { DigestCache, digestCacheFolder } from './digest-cache.ts';
+import { DigestCache } from './digest-cache.ts';
 
-test('a digest is computed once per key and scope, and again if its line is truncated', async (context) => {
+test('a digest is computed once per key and scope', async (context) => {
   const cacheDirectory = path.join(await temporaryFolder(context), 'new');
   const opened = (scope: object = {}) => new DigestCache({ cacheDirectory, name: 'a', scope });
   let made = 0;
@@ -16,9 +16,6 @@ test('a digest is computed once per key and scope, and again if its line is trun
     [find(first, 'x'), find(first, 'x'), find(first, 'y'), find(opened(), 'y'), find(opened({ engine: 1 }), 'x')],
     ['1', '1', '2', '2', '3'].map(digestOf),
   );
-  const file = path.join(cacheDirectory, digestCacheFolder, 'a');
-  await writeFile(file, (await readFile(file)).subarray(0, -2));
-  assert.deepEqual([find(opened(), 'x'), find(opened({ engine: 1 }), 'x')], ['1', '4'].map(digestOf));
 });
 
 test('a read-only cache stores entries only in memory', async (context) => {

@@ -2,15 +2,13 @@
 // build that wrote it. A cache failure only costs time.
 
 import { createHash } from 'node:crypto';
-import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { programIdentity } from '../system/program-file.ts';
 import { canonicalJson } from './digest.ts';
+import { KeyedFile } from './keyed-file.ts';
 
 /** The folder under the cache directory. */
 export const digestCacheFolder = 'proofs';
-/** Each line has a key and the cached digest. A truncated line does not match. */
-const line = /^([0-9a-f]{64}) ((?:sha256:)?[0-9a-f]{64})$/;
 
 export interface DigestCacheOptions {
   readonly cacheDirectory: string;
@@ -23,15 +21,12 @@ export interface DigestCacheOptions {
 }
 
 export class DigestCache {
-  readonly #file: string;
+  readonly #digests: KeyedFile<string>;
   readonly #scope: object;
-  readonly #keeps: boolean;
-  #known: Map<string, string> | undefined;
 
   constructor({ cacheDirectory, name, scope = {}, keeps = true }: DigestCacheOptions) {
-    this.#file = path.join(cacheDirectory, digestCacheFolder, name);
+    this.#digests = new KeyedFile(path.join(cacheDirectory, digestCacheFolder, name), { isReadOnly: !keeps });
     this.#scope = scope;
-    this.#keeps = keeps;
   }
 
   /** The cache key of an entry. `facts`: the entry's own inputs. */
@@ -42,19 +37,11 @@ export class DigestCache {
   }
 
   find(key: string): string | undefined {
-    this.#known ??= readEntries(this.#file);
-    return this.#known.get(key);
+    return this.#digests.get(key);
   }
 
   keep(key: string, found: string): void {
-    this.#known?.set(key, found);
-    if (!this.#keeps) return;
-    try {
-      mkdirSync(path.dirname(this.#file), { recursive: true });
-      appendFileSync(this.#file, `${key} ${found}\n`);
-    } catch {
-      // If the disk is full or read-only, the next process recomputes the digest.
-    }
+    this.#digests.set(key, found);
   }
 
   /** Returns the cached digest for these inputs, or computes and caches it. */
@@ -65,16 +52,5 @@ export class DigestCache {
     const found = compute();
     this.keep(key, found);
     return found;
-  }
-}
-
-function readEntries(file: string): Map<string, string> {
-  try {
-    const lines = readFileSync(file, 'latin1').split('\n');
-    return new Map(
-      lines.map((one) => line.exec(one)).flatMap((found) => (found ? [found.slice(1) as [string, string]] : [])),
-    );
-  } catch {
-    return new Map(); // nothing is cached yet
   }
 }

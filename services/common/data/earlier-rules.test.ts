@@ -1,10 +1,17 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { earlierRules } from './earlier-rules.ts';
+import { earlierRules, isReadBy } from './earlier-rules.ts';
 
 test('the table of differences covers every earlier rules version, newest first', () => {
   const source = readFileSync(new URL('earlier-rules.ts', import.meta.url), 'utf8');
   const versions = Array.from(source.matchAll(/^ \* \| (\d+) /gm), ([, version]) => Number(version));
   assert.deepEqual([...new Set(versions)], earlierRules);
+});
+
+test('a run with an earlier rules version gets the old behavior of that and all later versions', () => {
+  assert.deepEqual(
+    [isReadBy(2, 1), isReadBy(2, 2), isReadBy(2, 3), isReadBy(3, undefined)],
+    [true, true, false, false],
+  );
 });

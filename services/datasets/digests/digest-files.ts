@@ -6,7 +6,7 @@ import { utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { type Column, DigestColumn, eachOf } from '@thaw/common/data/columns.ts';
 import { digestOf } from '@thaw/common/data/digest.ts';
-import { readDigestCache, writeDigestCache } from './digest-cache.ts';
+import { readDigestCache, writeDigestCache } from './digest-index.ts';
 import { type ByteRangeAt, type FileBatch, openReaders } from './file-readers.ts';
 import { digestBytes, stampFields, stampLength } from './file-stamps.ts';
 

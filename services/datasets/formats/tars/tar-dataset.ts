@@ -48,7 +48,7 @@ export async function listTars(about: TarDataset): Promise<SampleListing> {
   const { field, root, names, ledger, without = [] } = about;
   const all = new SampleList(root);
   const sets = splitsOf(names, about);
-  const samplesOf = await tarReader(about, { root, cacheDirectory: about.cacheDirectory });
+  const samplesOf = tarReader(about, { root, cacheDirectory: about.cacheDirectory });
   const read = async (name: string): Promise<ReadTar> => ({ name, ...(await samplesOf(await about.open(name))) });
   const unused: SkippedInput[] = [];
   let first: ReadTar | undefined;

@@ -16,7 +16,7 @@ test('a tar index is cached losslessly until the stamp changes', async (context)
   const cacheDirectory = await temporaryFolder(context);
   const labelIn = async (look: string | null, label: string) => {
     const tar = opened({ 'a.jpg': '', 'a.cls': label });
-    const samplesOf = await tarReader({ of: imageModality, hasLabels: true }, { root: '/data', cacheDirectory });
+    const samplesOf = tarReader({ of: imageModality, hasLabels: true }, { root: '/data', cacheDirectory });
     return (await samplesOf({ stamp: look, use: (work) => work(tar) })).samples[0]?.[3];
   };
   assert.deepEqual([await labelIn('1', 'Löwe 猫'), await labelIn('1', 'dog')], ['Löwe 猫', 'Löwe 猫']);
@@ -30,7 +30,7 @@ test('a cached index is not used for another dataset or other read options', asy
   const cacheDirectory = await temporaryFolder(context);
   const samplesIn = async (root: string, options: Partial<TarOptions>, name: string) => {
     const tar = opened({ [name]: '' });
-    const samplesOf = await tarReader({ of: imageModality, hasLabels: true, ...options }, { root, cacheDirectory });
+    const samplesOf = tarReader({ of: imageModality, hasLabels: true, ...options }, { root, cacheDirectory });
     return (await samplesOf({ stamp: '1', use: (work) => work(tar) })).samples.map(([own]) => own);
   };
   const others = [

@@ -4,7 +4,7 @@
 import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
-import { LineCache } from '@thaw/common/data/line-cache.ts';
+import { KeyedFile } from '@thaw/common/data/keyed-file.ts';
 import type { OpenTar } from './tar-members.ts';
 import { readTarSamples, type TarOptions, type TarSamples } from './tar-samples.ts';
 
@@ -12,7 +12,7 @@ import { readTarSamples, type TarOptions, type TarSamples } from './tar-samples.
 export const tarFolder = 'tars';
 
 /** Version of the cached index format. */
-const version = 2;
+const version = 3;
 const stampDigits = 32;
 
 export interface TarSource {
@@ -30,11 +30,12 @@ interface CacheOptions {
 }
 
 /** Returns a function that indexes a tar or returns its cached index. That function throws DataInvalid. */
-export async function tarReader(
+export function tarReader(
   options: TarOptions,
   { root, cacheDirectory }: CacheOptions,
-): Promise<(tar: TarSource) => Promise<TarSamples>> {
-  if (cacheDirectory === undefined) return ({ use }) => use((tar) => readTarSamples(tar, options));
+): (tar: TarSource) => Promise<TarSamples> {
+  const index = (tar: OpenTar) => readTarSamples(tar, options);
+  if (cacheDirectory === undefined) return ({ use }) => use(index);
   const { of, columns, hasLabels, without = [], dataRules } = options;
   const source = JSON.stringify([
     version,
@@ -46,31 +47,14 @@ export async function tarReader(
     isReadBy(4, dataRules),
   ]);
   const name = `${path.posix.basename(root)}-${digestOf(source).slice(-12)}`;
-  const lines = new LineCache(path.join(cacheDirectory, tarFolder, name));
-  const known = new Map((await lines.read()).map((line) => [line.slice(0, stampDigits), line]));
+  const indexes = new KeyedFile<TarSamples>(path.join(cacheDirectory, tarFolder, name));
   return async ({ stamp, use }) => {
-    const key = digestOf(stamp ?? '').slice(-stampDigits);
-    const found = stamp === null ? null : samplesIn(known.get(key));
-    if (found) return found;
-    const samples = await use((tar) => readTarSamples(tar, options));
-    if (stamp !== null) await lines.add(`${key} ${asciiJson(samples)}`);
+    if (stamp === null) return use(index);
+    const key = digestOf(stamp).slice(-stampDigits);
+    const cached = indexes.get(key);
+    if (cached) return cached;
+    const samples = await use(index);
+    indexes.set(key, samples);
     return samples;
   };
-}
-
-/** Parses a cache line; null if it is missing or truncated. */
-function samplesIn(line: string | undefined): TarSamples | null {
-  try {
-    return line === undefined ? null : JSON.parse(line.slice(stampDigits + 1));
-  } catch {
-    return null;
-  }
-}
-
-/** Serializes a value as ASCII-only JSON, because cache lines store one byte per character. */
-function asciiJson(value: unknown): string {
-  return JSON.stringify(value).replace(
-    /[\u0080-\uffff]/g,
-    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
 }

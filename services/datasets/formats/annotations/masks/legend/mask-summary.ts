@@ -3,11 +3,10 @@
 
 import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
-import { LineCache } from '@thaw/common/data/line-cache.ts';
+import { KeyedFile } from '@thaw/common/data/keyed-file.ts';
 import { z } from 'zod';
 import { mapConcurrently } from '../../../../map-concurrently.ts';
 import { nullIfInvalid } from '../../../accounting/invalid-rows.ts';
-import { structureIn } from '../../../shared/cell-values.ts';
 import type { AnnotationSource } from '../../listed-image.ts';
 import { decodeMask, type MaskFile } from '../decode-mask.ts';
 import type { PngValues } from '../png-values.ts';
@@ -41,26 +40,22 @@ export async function summarizeMasks(
   { root, cacheDirectory }: Pick<AnnotationSource, 'root' | 'cacheDirectory'>,
 ): Promise<Map<MaskFile, MaskSummary>> {
   const name = digestOf(`${cacheVersion} ${root}`).slice(-32);
-  const cache = cacheDirectory ? new LineCache(path.join(cacheDirectory, maskSummaryFolder, name)) : undefined;
-  const lines = (await cache?.read()) ?? [];
-  const cached = new Map(lines.map((line) => [line.slice(0, 32), line.slice(33)]));
-  let written: Promise<void> | undefined;
+  const cache = cacheDirectory
+    ? new KeyedFile(path.join(cacheDirectory, maskSummaryFolder, name))
+    : new Map<string, unknown>();
   const summarize = async (mask: MaskFile): Promise<MaskSummary> => {
     const bytes = await mask.bytes();
     const key = digestOf(bytes).slice(-32);
-    const { data: known } = summarySchema.safeParse(structureIn(cached.get(key)));
+    const { data: known } = summarySchema.safeParse(cache.get(key));
     if (known) return known;
     const summary = await summaryOf((part) => decodeMask(bytes, mask.location, part));
-    const text = JSON.stringify(summary);
-    cached.set(key, text);
-    written = cache?.add(`${key} ${text}`);
+    cache.set(key, summary);
     return summary;
   };
   const summaries = new Map<MaskFile, MaskSummary>();
   const work = async (mask: MaskFile) => [mask, await summarize(mask).catch(nullIfInvalid)] as const;
   for await (const [mask, summary] of mapConcurrently(masks, work, masksAtOnce))
     if (summary) summaries.set(mask, summary);
-  await written;
   return summaries;
 }
 

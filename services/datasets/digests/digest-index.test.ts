@@ -4,7 +4,7 @@ import { appendFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { readDigestCache, writeDigestCache } from './digest-cache.ts';
+import { readDigestCache, writeDigestCache } from './digest-index.ts';
 import { digestBytes, readFiles, stampFields, stampLength } from './file-stamps.ts';
 
 test('reads the size, timestamps and digest of a file larger than the read buffer', async (context) => {
