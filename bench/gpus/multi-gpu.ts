@@ -10,7 +10,7 @@ import type { GpuScaling } from '@thaw/plan/gpu-scaling.ts';
 import { nullGpu } from '../../test/gpu/null-gpu.ts';
 import type { ThawOptions } from '../../test/support/thaw-process.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
-import { readResults, writeResults } from '../harness/result-file.ts';
+import { readResults, saveResult } from '../harness/result-file.ts';
 import { runCommand } from '../harness/thaw-run.ts';
 import { type GpuJob, gpuJobs, timedA100 } from './jobs.ts';
 import { type EpochTimes, type Placement, timedEpochs } from './timed-epochs.ts';
@@ -54,8 +54,7 @@ export async function benchMultiGpu(options: BenchmarkOptions, print: Print): Pr
   for (const [name, one] of namedCases(cases, options.cases)) {
     const measured = await inFolder((folder) => measure(one, path.join(folder, name), options, print), options.folder);
     const result = { name, title: one.job.title, gpus: one.gpus, slowdown: one.slowdown, ...measured };
-    const others = (await readResults<MultiGpuResult>('multi-gpu')).filter((other) => other.name !== name);
-    await writeResults('multi-gpu', { benchmark: 'multi-gpu', options: {}, results: [...others, result] });
+    await saveResult<MultiGpuResult>('multi-gpu', result, ['name']);
   }
   return readResults('multi-gpu');
 }

@@ -24,6 +24,16 @@ export async function writeResults(name: string, { benchmark, options, results }
   return file;
 }
 
+/** Adds a result to a benchmark's file, in place of an earlier one with the same values of `keys`. */
+export async function saveResult<Result extends object>(
+  name: string,
+  result: Result,
+  keys: readonly (keyof Result)[],
+): Promise<void> {
+  const others = (await readResults<Result>(name)).filter((other) => keys.some((key) => other[key] !== result[key]));
+  await writeResults(name, { benchmark: name, options: {}, results: [...others, result] });
+}
+
 export async function readResults<Result>(name: string): Promise<Result[]> {
   if (!existsSync(fileOf(name))) return [];
   return (JSON.parse(await readFile(fileOf(name), 'utf8')) as { results: Result[] }).results;

@@ -14,7 +14,7 @@ import { ownCache } from '../../test/support/own-cache.ts';
 import { qualityPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { requirePython } from '../harness/peer.ts';
-import { readResults, writeResults } from '../harness/result-file.ts';
+import { readResults, saveResult } from '../harness/result-file.ts';
 import { runCommand } from '../harness/thaw-run.ts';
 import { type DatasetSource, fetchDataset, largerDatasets } from './datasets.ts';
 
@@ -105,7 +105,7 @@ export async function benchLocalSteps(options: BenchmarkOptions, print: Print): 
         const measured = { frozen, everyStep: tests(everyStep), local: tests(local) };
         const result = { dataset, title: one.title, shards, steps, localSteps, ...measured };
         print(JSON.stringify(result));
-        await save(result);
+        await saveResult('local-steps', result, ['dataset', 'shards']);
       }
     }
   }, options.folder);
@@ -125,10 +125,3 @@ async function run(
 }
 
 const scoresOf = ({ loss, accuracy }: Scores): Scores => ({ loss, accuracy });
-
-async function save(result: LocalStepsResult): Promise<void> {
-  const others = (await readResults<LocalStepsResult>('local-steps')).filter(
-    ({ dataset, shards }) => dataset !== result.dataset || shards !== result.shards,
-  );
-  await writeResults('local-steps', { benchmark: 'local-steps', options: {}, results: [...others, result] });
-}

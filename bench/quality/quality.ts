@@ -15,7 +15,7 @@ import type { Python } from '../../test/support/python.ts';
 import { qualityPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, type Print, UsageError } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
-import { readResults, writeResults } from '../harness/result-file.ts';
+import { readResults, saveResult } from '../harness/result-file.ts';
 import { timedCommand } from '../harness/thaw-run.ts';
 import { type Dataset, datasets, fetchDataset, recipes } from './datasets.ts';
 
@@ -57,7 +57,10 @@ export async function benchQuality(options: BenchmarkOptions, print: Print): Pro
             ? await runDefaults(given, passes)
             : await runRecipe(given, python, method === 'recipe' ? undefined : method);
         print(`${dataset.name}, ${method}: ${JSON.stringify(measured)}`);
-        await save({ dataset: dataset.name, method, ...measured });
+        await saveResult<QualityResult>('quality', { dataset: dataset.name, method, ...measured }, [
+          'dataset',
+          'method',
+        ]);
       }
     }
   });
@@ -68,13 +71,6 @@ function datasetNamed(wanted: string): Dataset {
   const dataset = datasets.find(({ name }) => name === wanted);
   if (dataset) return dataset;
   throw new UsageError(`unknown dataset "${wanted}"; expected one of: ${datasets.map(({ name }) => name).join(', ')}`);
-}
-
-async function save(result: QualityResult): Promise<void> {
-  const others = (await readResults<QualityResult>('quality')).filter(
-    ({ dataset, method }) => dataset !== result.dataset || method !== result.method,
-  );
-  await writeResults('quality', { benchmark: 'quality', options: {}, results: [...others, result] });
 }
 
 /** Later seeds and folds reuse the first run's cached features. Folds are averaged by their number of test samples. */

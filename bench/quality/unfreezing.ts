@@ -9,7 +9,7 @@ import { ownCache } from '../../test/support/own-cache.ts';
 import { qualityPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
-import { readResults, writeResults } from '../harness/result-file.ts';
+import { readResults, saveResult } from '../harness/result-file.ts';
 import { timedCommand } from '../harness/thaw-run.ts';
 import { fetchDataset, type LargerDataset, largerDatasets } from './datasets.ts';
 
@@ -40,7 +40,7 @@ export async function benchUnfreezing(options: BenchmarkOptions, print: Print): 
           ? runPeer<Measurement>(python, 'quality/fine_tune.py', cwd, peer)
           : runThaw(data, method, cwd));
         print(`${name}, ${method}: ${JSON.stringify(measured)}`);
-        await save({ dataset: name, method, ...measured });
+        await saveResult<UnfreezingResult>('unfreezing', { dataset: name, method, ...measured }, ['dataset', 'method']);
       }
     }
   });
@@ -58,11 +58,4 @@ async function runThaw(data: string, method: string, cwd: string): Promise<Measu
     test: Number(test.accuracy),
     cpuSeconds: Math.round(processorSeconds),
   };
-}
-
-async function save(result: UnfreezingResult): Promise<void> {
-  const others = (await readResults<UnfreezingResult>('unfreezing')).filter(
-    ({ dataset, method }) => dataset !== result.dataset || method !== result.method,
-  );
-  await writeResults('unfreezing', { benchmark: 'unfreezing', options: {}, results: [...others, result] });
 }
