@@ -2,7 +2,8 @@
 
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
-import { editDistance, nearest } from '@thaw/common/text/nearest.ts';
+import { nearest } from '@thaw/common/text/nearest.ts';
+import { distance as editDistance } from 'fastest-levenshtein';
 
 /** Maximum edit distance that counts as a typo. */
 const editDistanceMax = 2;

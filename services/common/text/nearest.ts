@@ -1,4 +1,6 @@
-// "Did you mean": the candidates nearest to a misspelled name, by edit distance (Levenshtein 1966, one row at a time).
+// "Did you mean": the candidates nearest to a misspelled name, by edit distance.
+
+import { distance as editDistance } from 'fastest-levenshtein';
 
 const nameCharactersMax = 300;
 
@@ -14,17 +16,4 @@ export function nearest(name: string, candidates: readonly string[], limit = 1):
     .sort((a, b) => a.distance - b.distance)
     .slice(0, limit)
     .map(({ candidate }) => candidate);
-}
-
-export function editDistance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, i) => i);
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j++) {
-      const substitute = (row[j - 1] as number) + (a[i - 1] === b[j - 1] ? 0 : 1);
-      next.push(Math.min(substitute, (row[j] as number) + 1, (next[j - 1] as number) + 1));
-    }
-    row = next;
-  }
-  return row[b.length] as number;
 }
