@@ -9,6 +9,7 @@ import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { type ListedObject, listObjects } from '@thaw/fetching/list-objects.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
+import { pMapIterable } from 'p-map';
 import type { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { accountForFiles, withoutIgnoredFiles } from '../formats/accounting/unused-files.ts';
 import { type FolderListing, isSystemEntry } from '../formats/data-path.ts';
@@ -75,8 +76,8 @@ async function listingOf(root: BucketRoot, field: string): Promise<BucketListing
     fileStamps.push(etagStamp(object.etag));
   };
   for (const object of top.objects) add(object);
-  const listings = mapPrefetched(names, concurrency, (name) => allIn(root, `${name}/`, { field, isFlat: false }));
-  for await (const [name, { objects }] of listings) {
+  const list = async (name: string) => ({ name, ...(await allIn(root, `${name}/`, { field, isFlat: false })) });
+  for await (const { name, objects } of pMapIterable(names, list, { concurrency })) {
     folders.add(name);
     for (const object of objects) add(object);
   }
@@ -92,8 +93,9 @@ export async function siblingObjects(
   const folders = new Set<string>();
   for (const one of paths) folders.add(folderOf(one));
   const found = new Map<string, ListedObject>();
-  const listings = mapPrefetched([...folders], concurrency, (folder) => allIn(root, folder, { field, isFlat: true }));
-  for await (const [, { objects }] of listings) for (const object of objects) found.set(object.path, object);
+  const list = (folder: string) => allIn(root, folder, { field, isFlat: true });
+  for await (const { objects } of pMapIterable(folders, list, { concurrency }))
+    for (const object of objects) found.set(object.path, object);
   return found;
 }
 
@@ -124,24 +126,4 @@ async function allIn(root: BucketRoot, folder: string, how: Listing) {
     folders.push(...page.folders);
   }
   return { objects, folders };
-}
-
-/** Yields the result of `work` for each key in order, with up to `ahead` calls in flight. */
-async function* mapPrefetched<Result>(
-  keys: readonly string[],
-  ahead: number,
-  work: (key: string) => Promise<Result>,
-): AsyncGenerator<readonly [string, Result]> {
-  const inFlight = new Map<string, Promise<Result>>();
-  for (const [i, key] of keys.entries()) {
-    for (const next of keys.slice(i, i + ahead)) {
-      if (inFlight.has(next)) continue;
-      const started = work(next);
-      // An error is thrown where the result is awaited.
-      started.catch(() => undefined);
-      inFlight.set(next, started);
-    }
-    yield [key, await (inFlight.get(key) as Promise<Result>)];
-    inFlight.delete(key);
-  }
 }

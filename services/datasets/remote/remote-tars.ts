@@ -8,6 +8,7 @@ import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { ListedObject } from '@thaw/fetching/list-objects.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
 import { bucketRoot, type RemoteRoot, webRoot } from '@thaw/fetching/remote-root.ts';
+import { pMapIterable } from 'p-map';
 import { accountForFiles, withoutIgnoredFiles } from '../formats/accounting/unused-files.ts';
 import { type ClassList, classListIn, isClassList } from '../formats/annotations/classes/class-list.ts';
 import { expandPath } from '../formats/brace-expansion.ts';
@@ -17,7 +18,6 @@ import type { TarSource } from '../formats/tars/tar-index-cache.ts';
 import { compressedRemedy } from '../formats/tars/tar-members.ts';
 import { isCompressedTar, isTar } from '../formats/tars/tar-names.ts';
 import type { DataSpec } from '../list-samples.ts';
-import { mapConcurrently } from '../map-concurrently.ts';
 import { objectsInSplits, siblingObjects } from './bucket-folder.ts';
 import { digestsOf, filesOf, type RemoteListing, type RemoteOptions } from './remote-listing.ts';
 
@@ -129,7 +129,7 @@ async function tarsOfWeb({ source }: DataSpec): Promise<FoundTars | null> {
     return { path, bytes: fileBytes, etag: etag ?? '' };
   };
   const tars: ListedObject[] = [];
-  for await (const tar of mapConcurrently(files, statTar, concurrency)) tars.push(tar);
+  for await (const tar of pMapIterable(files, statTar, { concurrency })) tars.push(tar);
   return { root, tars: sorted(tars) };
 }
 

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { mapConcurrently } from '../../map-concurrently.ts';
+import { pMapIterable } from 'p-map';
 import type { Row } from '../tables/table-rows.ts';
 import { lastSecond } from './convert-segments.ts';
 import type { FoundVideo } from './find-videos.ts';
@@ -98,7 +98,7 @@ async function durationsOf(events: readonly BorisEvent[], source: SegmentSource)
     seconds: file && (await videoDuration(file, source)),
   });
   const durations = new Map<string, number>();
-  for await (const { name, seconds } of mapConcurrently(videos, measure, durationConcurrency))
+  for await (const { name, seconds } of pMapIterable(videos, measure, { concurrency: durationConcurrency }))
     if (seconds) durations.set(name, seconds);
   return durations;
 }

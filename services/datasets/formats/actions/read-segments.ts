@@ -5,7 +5,7 @@ import path from 'node:path';
 import { CountList } from '@thaw/common/data/columns.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
-import { mapConcurrently } from '../../map-concurrently.ts';
+import { pMapIterable } from 'p-map';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import { lastSecond, type MeasuredVideo, SegmentConverter } from './convert-segments.ts';
 import { type FoundVideo, findVideos } from './find-videos.ts';
@@ -64,7 +64,7 @@ async function measureVideos(
     return { ...video, seconds: headerSeconds || video.seconds };
   };
   const found: MeasuredVideo[] = [];
-  for await (const { file, seconds, ...video } of mapConcurrently(videos, measure, durationConcurrency)) {
+  for await (const { file, seconds, ...video } of pMapIterable(videos, measure, { concurrency: durationConcurrency })) {
     if (file === null) samples.missing.push(video.id);
     else if (seconds === undefined)
       samples.lacking.push({ id: video.id, column: durationColumn, line: video.line, why });

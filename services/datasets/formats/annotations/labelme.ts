@@ -3,8 +3,8 @@
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { pMapIterable } from 'p-map';
 import { z } from 'zod';
-import { mapConcurrently } from '../../map-concurrently.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
 import { FileFinder } from '../shared/find-file.ts';
 import { skipFiles } from '../shared/skip-files.ts';
@@ -12,7 +12,7 @@ import { annotationFormat } from './annotation-format.ts';
 import { type JsonScanner, openJson } from './coco/json-scanner.ts';
 import { imageList } from './image-list.ts';
 import { shapeObject } from './labelme-shape.ts';
-import type { AnnotationSource, ListedObject, ListedObjects } from './listed-image.ts';
+import { type AnnotationSource, filesAtOnce, type ListedObject, type ListedObjects } from './listed-image.ts';
 import { type Pairs, pairFiles } from './pair-files.ts';
 import { numberSchema, parseWithSchema } from './parse-labels.ts';
 import { labelmeWriter } from './write-labelme.ts';
@@ -73,8 +73,8 @@ async function pairByImagePath(
   const pairedImages = new Set(pairs.labelled.map(({ picture: image }) => image));
   const labelled = [...pairs.labelled];
   const [lost, others]: [string[], string[]] = [[], []];
-  const read = mapConcurrently(pairs.lost, async (file) => ({ file, json: await openJson(path.join(root, file)) }));
-  for await (const { file, json } of read) {
+  const read = async (file: string) => ({ file, json: await openJson(path.join(root, file)) });
+  for await (const { file, json } of pMapIterable(pairs.lost, read, { concurrency: filesAtOnce })) {
     const fields = json.fields();
     if (!fields.has('shapes')) continue;
     const written = String(fieldOf(json, 'imagePath')).replaceAll('\\', '/');

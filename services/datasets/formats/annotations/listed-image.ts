@@ -6,6 +6,9 @@ import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import type { Keypoint } from '@thaw/common/labels/label.ts';
 import type { ReaderOptions } from '../sample-format.ts';
 
+/** Number of annotation files that are read concurrently. */
+export const filesAtOnce = 32;
+
 export type AnnotationType = 'boxes' | 'points' | 'outlines' | 'masks';
 
 /** The files to search for annotations. */
@@ -41,7 +44,7 @@ export interface ListedImages {
   /** Where missing images were looked for, as a phrase to follow "searched". */
   readonly searched?: string | undefined;
   readonly warnings: readonly string[];
-  /** Limit on concurrent reads, for annotations that need much memory. */
+  /** A limit below `filesAtOnce`, for annotations that need much memory. */
   readonly atOnce?: number;
   /** The remedy to show if the dataset contains no object. */
   readonly whyEmpty?: string;

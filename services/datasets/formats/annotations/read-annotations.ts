@@ -9,14 +9,20 @@ import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
 import { hasKeypoints } from '@thaw/common/objectives/keypoints/targets.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { mapConcurrently } from '../../map-concurrently.ts';
+import { pMapIterable } from 'p-map';
 import { type SampleListing as ListedSamples, SampleList } from '../../sample-list.ts';
 import { ClassIndices } from './classes/class-indices.ts';
 import { normalizeClassName } from './classes/reserved-classes.ts';
 import { convertAnnotations } from './convert-annotations.ts';
 import { resolveSkeleton } from './keypoints/resolve-skeleton.ts';
 import { LabelMistakes } from './label-mistakes.ts';
-import type { AnnotationSource, ListedAnnotations, ListedImage, ListedImages } from './listed-image.ts';
+import {
+  type AnnotationSource,
+  filesAtOnce,
+  type ListedAnnotations,
+  type ListedImage,
+  type ListedImages,
+} from './listed-image.ts';
 import { haveSplits } from './splits/predefined-splits.ts';
 
 /** Throws DataInvalid for invalid annotations, or if no image has an object to train on. */
@@ -47,7 +53,8 @@ export async function readAnnotations(
     return { image, size: size ?? unknownSize, labels, bytes };
   };
   let hasObjects = false;
-  for await (const { image, size, labels, bytes } of mapConcurrently(listed.pictures, readLabels, listed.atOnce)) {
+  const concurrency = listed.atOnce ?? filesAtOnce;
+  for await (const { image, size, labels, bytes } of pMapIterable(listed.pictures, readLabels, { concurrency })) {
     const { id, file, set, group } = image;
     let regions: Annotations | null = null;
     try {

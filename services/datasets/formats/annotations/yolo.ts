@@ -8,11 +8,11 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import type { Keypoint } from '@thaw/common/labels/label.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { mapConcurrently } from '../../map-concurrently.ts';
+import { pMapIterable } from 'p-map';
 import { annotationFormat } from './annotation-format.ts';
 import { type ClassList, findClassList, isClassList } from './classes/class-list.ts';
 import { imageList } from './image-list.ts';
-import type { AnnotationSource, ListedObject } from './listed-image.ts';
+import { type AnnotationSource, filesAtOnce, type ListedObject } from './listed-image.ts';
 import { pairFiles } from './pair-files.ts';
 import { accountForYaml, type SplitPath, splitPathsIn } from './splits/data-yaml.ts';
 import { readImageSets } from './splits/image-sets.ts';
@@ -77,8 +77,9 @@ const openedMax = 16;
 /** Returns the text files that contain objects. Other text files, such as a README, may be among the labels. */
 async function filesWithObjects(root: string, files: readonly string[]): Promise<string[]> {
   const found: string[] = [];
-  const read = mapConcurrently(files, async (file) => ({ file, text: await textOf(path.join(root, file)) }));
-  for await (const { file, text } of read) if (/^\s*\d+(\.0+)?([ \t]+[-+.\de]+){4,}\s*$/im.test(text)) found.push(file);
+  const read = async (file: string) => ({ file, text: await textOf(path.join(root, file)) });
+  for await (const { file, text } of pMapIterable(files, read, { concurrency: filesAtOnce }))
+    if (/^\s*\d+(\.0+)?([ \t]+[-+.\de]+){4,}\s*$/im.test(text)) found.push(file);
   return found;
 }
 

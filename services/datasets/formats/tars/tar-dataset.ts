@@ -4,7 +4,7 @@ import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
-import { mapConcurrently } from '../../map-concurrently.ts';
+import { pMapIterable } from 'p-map';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import type { SkippedInput } from '../accounting/input-ledger.ts';
 import { shardGapWarnings } from '../accounting/shard-gaps.ts';
@@ -52,7 +52,7 @@ export async function listTars(about: TarDataset): Promise<SampleListing> {
   const read = async (name: string): Promise<ReadTar> => ({ name, ...(await samplesOf(await about.open(name))) });
   const unused: SkippedInput[] = [];
   let first: ReadTar | undefined;
-  for await (const tar of mapConcurrently(names, read, about.concurrency)) {
+  for await (const tar of pMapIterable(names, read, { concurrency: about.concurrency })) {
     const { name, labelledBy } = tar;
     // All tars need the same label source, so the listing restarts if a source turns out to be unsuitable.
     const excluded = tar.labelNames.filter((one) => tar.hasCaptions || ledger.ignore.hasName(one));

@@ -4,8 +4,8 @@
 import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { KeyedFile } from '@thaw/common/data/keyed-file.ts';
+import { pMapIterable } from 'p-map';
 import { z } from 'zod';
-import { mapConcurrently } from '../../../../map-concurrently.ts';
 import { nullIfInvalid } from '../../../accounting/invalid-rows.ts';
 import type { AnnotationSource } from '../../listed-image.ts';
 import { decodeMask, type MaskFile } from '../decode-mask.ts';
@@ -54,7 +54,7 @@ export async function summarizeMasks(
   };
   const summaries = new Map<MaskFile, MaskSummary>();
   const work = async (mask: MaskFile) => [mask, await summarize(mask).catch(nullIfInvalid)] as const;
-  for await (const [mask, summary] of mapConcurrently(masks, work, masksAtOnce))
+  for await (const [mask, summary] of pMapIterable(masks, work, { concurrency: masksAtOnce }))
     if (summary) summaries.set(mask, summary);
   return summaries;
 }

@@ -4,7 +4,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { groupBy } from '@thaw/common/data/group-by.ts';
-import { mapConcurrently } from '../../../../map-concurrently.ts';
+import { pMapIterable } from 'p-map';
 import { spread } from '../../../shared/typical.ts';
 import { decodeMask, losslessFileNames } from '../decode-mask.ts';
 import { distinctValues, levelOf, masksAtOnce } from '../legend/mask-summary.ts';
@@ -49,7 +49,7 @@ export async function findSeries(
     return { files: group, isNamed: isNamed(group[0] as string), look: await lookOfSeries(sample) };
   };
   const series: Series[] = [];
-  for await (const one of mapConcurrently(groups.entries(), inspect, masksAtOnce)) series.push(one);
+  for await (const one of pMapIterable(groups.entries(), inspect, { concurrency: masksAtOnce })) series.push(one);
   return series;
 }
 
