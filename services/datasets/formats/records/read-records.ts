@@ -3,6 +3,7 @@
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import type { ReaderOptions } from '../sample-format.ts';
 import { readRows } from '../tables/csv-rows.ts';
+import type { CsvRows } from '../tables/table-rows.ts';
 import { findDatasetCard, withClassNames } from './dataset-card.ts';
 import type { ListedObject } from './json-objects.ts';
 import { jsonFileNames, objectsOf } from './json-objects.ts';
@@ -28,10 +29,12 @@ export interface RecordOptions extends Pick<ReaderOptions, 'of' | 'encoding' | '
  * DataInvalid, as can the iteration.
  */
 export async function readRecords(file: string, options: RecordOptions): Promise<Iterable<ListedObject>> {
+  if (csvFileNames.test(file)) return csvRecords(await readRows({ ...options, file, encoding: options.encoding }));
   const { ledger } = options;
-  const all = await recordsOf(file, options);
-  // readRows() names the classes of a CSV file.
-  const card = csvFileNames.test(file) ? null : await findDatasetCard(file);
+  const all = parquetFileNames.test(file)
+    ? (await readParquet(file)).records.map((object, row) => ({ object, line: row + 1 }))
+    : objectsOf(options.text ?? (await textOf(file, options)), file, options);
+  const card = await findDatasetCard(file);
   if (ledger.ignore.isEmpty && !card) return all;
   return (function* () {
     for (const one of all) {
@@ -41,14 +44,9 @@ export async function readRecords(file: string, options: RecordOptions): Promise
   })();
 }
 
-async function recordsOf(file: string, options: RecordOptions): Promise<Iterable<ListedObject>> {
-  if (parquetFileNames.test(file))
-    return (await readParquet(file)).records.map((object, row) => ({ object, line: row + 1 }));
-  if (!csvFileNames.test(file)) return objectsOf(options.text ?? (await textOf(file, options)), file, options);
-  const { header, rows } = await readRows({ ...options, file, encoding: options.encoding });
-  return (function* () {
-    for (const { values, structures, line } of rows) {
-      yield { object: Object.fromEntries(header.map((name, i) => [name, structures?.get(i) ?? values[i]])), line };
-    }
-  })();
+/** readRows() has already applied the dataset card and `data.ignore`. */
+function* csvRecords({ header, rows }: CsvRows): Generator<ListedObject> {
+  for (const { values, structures, line } of rows) {
+    yield { object: Object.fromEntries(header.map((name, i) => [name, structures?.get(i) ?? values[i]])), line };
+  }
 }
