@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { digestOf } from '@thaw/common/data/digest.ts';
 import { ffmpegProgram } from '@thaw/common/environment/ffmpeg-program.ts';
-import { cameraMove, type MoveName, seededUniform } from './camera-move.ts';
+import { cameraMove, type MoveName, moveNames } from './camera-move.ts';
 
 const frames = 5;
 const side = 32;
@@ -41,13 +41,12 @@ for (const [move, index, size] of changes) {
 }
 
 /** The middle of the window in a frame and the angle of its upper edge, clockwise, by the formulas of the filter. */
-function windowIn(move: MoveName, frame: number, footage = ramp) {
-  const formulas = cameraMove(footage, move, { frames, number: 0 }).match(/(?<=[=:]')[^']+/g) ?? [];
+function windowIn(move: MoveName, frame: number) {
+  const formulas = cameraMove(ramp, move, { frames, number: 0 }).match(/(?<=[=:]')[^']+/g) ?? [];
   const [left, top, right, topRight, , , farX, farY] = formulas.map((formula) =>
     Function(`const { min, pow, sin, cos, PI } = Math; return ${formula.replace(/\bin\b/g, String(frame))}`)(),
   );
-  const width = Math.hypot(topRight - top, right - left);
-  return { width, x: (left + farX) / 2, y: (top + farY) / 2, angle: Math.atan2(topRight - top, right - left) };
+  return { x: (left + farX) / 2, y: (top + farY) / 2, angle: Math.atan2(topRight - top, right - left) };
 }
 
 test('a tilt moves the window up or down, and a roll rotates it in place', () => {
@@ -67,36 +66,8 @@ test('a tilt moves the window up or down, and a roll rotates it in place', () =>
   }
 });
 
-test('a window is a part of the shorter side, and moves by 0.4 to 0.8 of its width or of 70 degrees', () => {
-  const wide = { ...ramp, width: 720 };
-  for (const move of ['tilt-up', 'tilt-down', 'roll-left', 'roll-right'] as const) {
-    const [first, last] = [windowIn(move, 0, wide), windowIn(move, frames - 1, wide)];
-    assert.ok(first.width >= 0.34 * 360 && first.width <= 0.44 * 360, `${move}: ${first.width} pixels`);
-    const speed = Math.abs((last.y - first.y) / first.width + ((last.angle - first.angle) * 180) / Math.PI / 70);
-    assert.ok(speed >= 0.4 && speed <= 0.8, `${move}: ${speed}`);
-  }
-});
-
-test('random numbers depend only on the seed and the number of calls', () => {
-  const shareOf = (text: string): number => createHash('sha256').update(text).digest().readUInt32BE() / 2 ** 32;
-  const draw = seededUniform('cat', 7);
-  assert.deepEqual([draw(0, 1), draw(2, 6)], [shareOf('cat/7/0'), 2 + 4 * shareOf('cat/7/1')]);
-});
-
-test('a window has its sampled size, tilt and position mid-clip, and pans at its sampled speed', () => {
+test('the filters are those of camera-moves v1 and v2; other filters need a new version of the example', () => {
   const footage = { ...ramp, width: 720, height: 400 };
-  const draw = seededUniform(footage.name, 'pan-right', 0);
-  const [width, degrees, speed] = [400 * draw(0.34, 0.44), draw(-10, 10), draw(0.4, 0.8)];
-  // No move reaches further than 0.44 of the shorter side, which is 176 pixels.
-  const [x, y] = [draw(176, 720 - 176), draw(176, 400 - 176)];
-  for (const [frame, time] of [
-    [0, -0.5],
-    [2, 0],
-    [4, 0.5],
-    [9, 0.5],
-  ] as const) {
-    const expected = { width, x: x + time * speed * width, y, angle: (degrees * Math.PI) / 180 };
-    const rounded = (window: object) => Object.values(window).map((value) => value.toFixed(4));
-    assert.deepEqual(rounded(windowIn('pan-right', frame, footage)), rounded(expected));
-  }
+  const filters = moveNames.map((move, number) => cameraMove(footage, move, { frames, number }));
+  assert.equal(digestOf(filters.join()), 'sha256:cef8b890f832f0c1e0866adbed771be21c99befe615fb95234d822b0766c2a46');
 });

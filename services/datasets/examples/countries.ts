@@ -11,7 +11,7 @@ import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import { countriesPackage } from '@thaw/fetching/packages/package-pins.ts';
 
-export interface Country {
+interface Country {
   readonly name: string;
   readonly capital: string;
   readonly language: string;
@@ -72,7 +72,7 @@ type Listed = Readonly<
 >;
 
 /** The countries whose facts are all known. */
-export function countriesIn(all: unknown, { languages, currencies, continents }: Names): Country[] {
+function countriesIn(all: unknown, { languages, currencies, continents }: Names): Country[] {
   return Object.values(all as Listed).flatMap(({ name, capital, languages: spoken, currency, continent: code }) => {
     const [language, money, continent] = [languages[spoken[0] ?? ''], currencies[currency[0] ?? ''], continents[code]];
     if (!capital || !language || !money || !continent) return [];
@@ -99,7 +99,7 @@ export function factAsked(question: string): { readonly country: string; readonl
 }
 
 /** Pairs the countries and generates four questions per pair, deterministically. */
-export function questionsAbout(countries: readonly Country[]): CountryQuestion[] {
+function questionsAbout(countries: readonly Country[]): CountryQuestion[] {
   const shuffled = countries.toSorted((a, b) => hashBelow(a.name, 2 ** 32) - hashBelow(b.name, 2 ** 32));
   return Array.from({ length: shuffled.length >> 1 }, (_, i) => shuffled.slice(2 * i, 2 * i + 2)).flatMap(
     questionsForPair,

@@ -18,7 +18,7 @@ export async function exampleCountryChat(cacheDirectory: string, fetching?: Down
 }
 
 /** Converts a question to a conversation. The user message contains the context, followed by the question. */
-export function conversationAbout({ question, context, answers }: CountryQuestion): object {
+function conversationAbout({ question, context, answers }: CountryQuestion): object {
   const { country, fact } = factAsked(question);
   return {
     messages: [

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { digestOf } from '@thaw/common/data/digest.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { cocoPerson } from '../formats/annotations/keypoints/coco-person.ts';
 import { drawDoll } from './doll.ts';
@@ -36,25 +37,7 @@ test('a doll stands upright and faces the viewer, so that its left side is on th
   }
 });
 
-test('limbs are as long as those of a body in every pose', () => {
-  const lengths = [
-    ['left_shoulder', 'right_shoulder', 45.5, 45.6],
-    ['left_hip', 'right_hip', 25.9, 26.1],
-    ['left_ear', 'right_ear', 37.9, 38.1],
-    ['left_shoulder', 'left_elbow', 34, 40],
-    ['right_elbow', 'right_wrist', 30, 36],
-    ['right_hip', 'right_knee', 46, 52],
-    ['left_knee', 'left_ankle', 42, 48],
-  ] as const;
-  for (const { at } of dolls) {
-    for (const [from, to, least, most] of lengths) {
-      const length = Math.hypot(at(from).x - at(to).x, at(from).y - at(to).y);
-      assert.ok(length >= least && length <= most, `${length} from ${from} to ${to}`);
-    }
-  }
-});
-
-test('a doll is painted at its keypoints and along its limbs, and its hand has the color of skin', () => {
+test('a doll is painted at its keypoints and along its limbs', () => {
   for (const { points, at, pixelAt } of dolls) {
     assert.deepEqual(
       points.map(([x, y, confidence]) => [pixelAt(x, y)[3], confidence]),
@@ -65,29 +48,16 @@ test('a doll is painted at its keypoints and along its limbs, and its hand has t
       [at('left_elbow'), at('left_wrist')],
     ] as const)
       assert.equal(pixelAt((from.x + to.x) / 2, (from.y + to.y) / 2)[3], 255);
-    const { x, y } = at('right_wrist');
-    const hand = pixelAt(x, y);
-    const [red = 0, green = 0, blue = 0] = hand;
-    assert.ok(Math.abs(green - (red * 205) / 255) <= 1 && Math.abs(blue - (red * 165) / 255) <= 1, `${hand}`);
-    assert.deepEqual([pixelAt(x - 5, y), pixelAt(x + 5, y), pixelAt(x, y - 5), pixelAt(x, y + 5)], Array(4).fill(hand));
   }
 });
 
-test('a soft dark line is around a doll, and most of its image is transparent', () => {
-  for (const { pixels } of dolls) {
-    const soft = new Set<string>();
-    let painted = 0;
-    for (let at = 0; at < pixels.length; at += 4) {
-      if (pixels[at + 3] === 0) continue;
-      painted += 1;
-      if (pixels[at + 3] !== 255) soft.add(pixels.subarray(at, at + 3).join());
-    }
-    assert.deepEqual([...soft], ['30,25,25']);
-    assert.ok(painted > 0.1 * 256 ** 2 && painted < 0.2 * 256 ** 2, `${painted} pixels`);
-  }
-});
-
-test('the same stream draws the same doll', () => {
-  assert.deepEqual(dollOf(0).pixels, dolls[0]?.pixels);
-  assert.notDeepEqual(dolls[1]?.points, dolls[0]?.points);
+test('the dolls are those of dolls-v1; other dolls need a new version of the example', () => {
+  const coordinates = dolls.flatMap(({ points }) => points.flat()).map((value) => value.toFixed(3));
+  assert.deepEqual(
+    [digestOf(Buffer.concat(dolls.map(({ pixels }) => pixels))), digestOf(coordinates.join())],
+    [
+      'sha256:3f697f62096f434230772cce5212fac1893a7ab2fb723d2ebf7907e4c6cd781d',
+      'sha256:ad4b9e6b32a91533ca98e9e3541409598756a76e823fa24314c53fce134e67ce',
+    ],
+  );
 });

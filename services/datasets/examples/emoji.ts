@@ -56,7 +56,7 @@ async function writeImages(source: string, target: string): Promise<void> {
 }
 
 /** Selects emoji of a category, evenly spaced in sort order for variety. */
-export function selectEmoji(list: readonly Emoji[], category: string): Emoji[] {
+function selectEmoji(list: readonly Emoji[], category: string): Emoji[] {
   const all = list.filter((emoji) => emoji.category === category && emoji.has_img_google);
   invariant(all.length >= imagesPerCategory, `${category} has ${all.length} images`);
   all.sort((a, b) => a.sort_order - b.sort_order);

@@ -3,7 +3,11 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { exampleData } from './example-data.ts';
-import { forbidDownloads } from './testing/forbid-downloads.ts';
+
+/** Throws before a download starts. The error message describes the download. */
+const forbidDownloads = (what: string): never => {
+  throw new Error(what);
+};
 
 test('each example announces its downloads, including those of the example that it derives from', async (context) => {
   const place = { cacheDirectory: await temporaryFolder(context), fetching: forbidDownloads };

@@ -27,7 +27,7 @@ export async function exampleLicences(cacheDirectory: string, fetching?: Downloa
   return path.join(folder, 'licences.csv');
 }
 
-export async function writeTexts(source: string, target: string): Promise<void> {
+async function writeTexts(source: string, target: string): Promise<void> {
   const licences = JSON.parse(await readFile(source, 'utf8')) as Readonly<Record<string, { licenseText: string }>>;
   await mkdir(path.join(target, 'texts'));
   const rows = ['path,family'];

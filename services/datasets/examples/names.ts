@@ -51,7 +51,7 @@ export async function taggedDefinitions(perKind: number, use: PackageUse): Promi
  * Samples `perKind` texts of each entity type, shuffled deterministically by hash. `parts` contains WordNet data files
  * (wndb(5WN)), nouns first.
  */
-export function labeledTexts(parts: readonly string[], perKind: number): TaggedText[] {
+function labeledTexts(parts: readonly string[], perKind: number): TaggedText[] {
   const names = entityTypesIn(parts[0] as string);
   const found = [...new Set(parts.flatMap(textsIn))].flatMap((text) => tagged(text, names) ?? []);
   const digestOf = ({ tokens }: TaggedText): string => createHash('sha256').update(tokens.join(' ')).digest('hex');

@@ -30,7 +30,7 @@ export async function exampleRatedSentences(cacheDirectory: string, fetching?: D
  * Returns the sentences of every second review, except long sentences and duplicates. Each input line has three
  * tab-separated fields: `REVIEW_SENTENCE`, the mean rating and the text.
  */
-export function readRatings(listed: string): object[] {
+function readRatings(listed: string): object[] {
   const texts = new Set<string>();
   return listed.split(/\r?\n/).flatMap((line) => {
     const [id = '', rating = '', text = ''] = line.split('\t');

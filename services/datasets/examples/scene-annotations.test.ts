@@ -13,6 +13,7 @@ test('boxes are left, top, width and height, and RLE is column-major', () => {
     owners: Int8Array.from({ length: 12 }, () => 0),
     sources: [],
   });
+  list.add('3.png', { picture: image as never, labels: [], owners: new Int8Array(12).fill(-1), sources: [] });
   const { images, annotations, categories } = list.coco;
   assert.deepEqual(
     categories.map(({ id, name }) => [id, name]),
@@ -26,14 +27,15 @@ test('boxes are left, top, width and height, and RLE is column-major', () => {
     [
       [1, '1.png', 4, 3],
       [2, '2.png', 4, 3],
+      [3, '3.png', 4, 3],
     ],
   );
   assert.deepEqual(
-    annotations.map((one) => [one.id, one.image_id, one.category_id, one.area, one.bbox]),
+    annotations.map((one) => [one.id, one.image_id, one.category_id, one.iscrowd, one.area, one.bbox]),
     [
-      [1, 1, 2, 3, [1, 0, 2, 2]],
-      [2, 1, 1, 3, [2, 1, 2, 2]],
-      [3, 2, 1, 12, [0, 0, 4, 3]],
+      [1, 1, 2, 0, 3, [1, 0, 2, 2]],
+      [2, 1, 1, 0, 3, [2, 1, 2, 2]],
+      [3, 2, 1, 0, 12, [0, 0, 4, 3]],
     ],
   );
   assert.deepEqual(

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import { drawScene, type RgbaImage, type Scene, visiblePixels } from './scene.ts';
-import { sceneAnnotations } from './scene-annotations.ts';
+import { drawScene, type RgbaImage, visiblePixels } from './scene.ts';
 
 const size = { width: 96, height: 72 };
 
@@ -52,48 +51,6 @@ test('at least half of each object is visible, despite overlaps and image border
 test('the same stream draws the same scene', () => {
   assert.deepEqual(drawScene(parts, keyedStream(1, 'example', 'test', 3)), scenes[3]);
   assert.notDeepEqual(scenes[4], scenes[3]);
-});
-
-test('the annotations have the box and column-major RLE of every object', () => {
-  const owners = Int8Array.from([
-    ...[-1, 1, -1],
-    ...[0, 1, -1], //
-  ]);
-  const scene: Scene = {
-    picture: { width: 3, height: 2, pixels: new Uint8Array(24) },
-    labels: ['b', 'a'],
-    owners,
-    sources: [],
-  };
-  const list = sceneAnnotations(['a', 'b']);
-  list.add('one.jpg', scene);
-  list.add('two.jpg', { ...scene, labels: [], owners: new Int8Array(6).fill(-1) });
-  assert.deepEqual(
-    list.coco.images.map((image) => [image.id, image.file_name, image.width, image.height]),
-    [
-      [1, 'one.jpg', 3, 2],
-      [2, 'two.jpg', 3, 2],
-    ],
-  );
-  const common = { image_id: 1, iscrowd: 0 };
-  assert.deepEqual(list.coco.annotations, [
-    {
-      ...common,
-      id: 1,
-      category_id: 2,
-      bbox: [0, 1, 1, 1],
-      area: 1,
-      segmentation: { size: [2, 3], counts: [1, 1, 4] },
-    },
-    {
-      ...common,
-      id: 2,
-      category_id: 1,
-      bbox: [1, 0, 1, 2],
-      area: 2,
-      segmentation: { size: [2, 3], counts: [2, 2, 2] },
-    },
-  ]);
 });
 
 test("an object's transform maps source coordinates to scene coordinates", () => {
