@@ -52,7 +52,7 @@ export function epochCharts(run: ChartedRun): EpochCharts {
     lossChart(loss, frame),
     ...(main
       ? [
-          figure(capitalized(main.title), {
+          chartMarkup(capitalized(main.title), {
             id: `chart-${main.name}`,
             series: [...trainingSeries, validation(({ validation }) => metricOf(validation))],
             yText: main.shown === 'percent' ? percentTick : shortText,
@@ -60,7 +60,7 @@ export function epochCharts(run: ChartedRun): EpochCharts {
           }),
         ]
       : []),
-    figure("Learning rate at each epoch's end", { id: 'chart-rate', series: rate, yText: shortText, ...frame }),
+    chartMarkup("Learning rate at each epoch's end", { id: 'chart-rate', series: rate, yText: shortText, ...frame }),
   ];
   const legendMarkup = legend([
     { name: 'training', swatch: { kind: 'line', style: 1 } },
@@ -85,7 +85,7 @@ function lossChart(all: readonly Series[], frame: ChartsFrame): Markup {
   const omitted = all.filter(isOffScale).map(({ name, points }) => `${name} ${shortText(points[0]?.y ?? 0)}`);
   const series = all.map((one) => (isOffScale(one) ? { ...one, points: one.points.slice(1) } : one));
   const title = omitted.length === 0 ? 'Loss' : `Loss (epoch 1 is off the scale: ${omitted.join(', ')})`;
-  return figure(title, { id: 'chart-loss', series, yText: shortText, ...frame });
+  return chartMarkup(title, { id: 'chart-loss', series, yText: shortText, ...frame });
 }
 
 /** Chart of the accuracy on the previous task, beginning before training. */
@@ -94,7 +94,7 @@ export function previousTaskChart(run: ChartedRun, before: ClassifierMetrics): M
     retention ? [{ x: epoch + 1, y: retention.accuracy }] : [],
   );
   const all = [{ x: 0, y: before.accuracy }, ...points];
-  return figure('Accuracy on the previous task', {
+  return chartMarkup('Accuracy on the previous task', {
     id: 'chart-forgetting',
     series: [{ name: 'previous task', style: 2, points: all, highlights: [] }],
     yText: percentTick,
@@ -114,7 +114,7 @@ export function chartsFrame({ epochs, stages, chosenEpoch }: ChartedRun): Charts
   return { bands, mark: { x, label: `epoch ${x}: its weights were tested and exported` } };
 }
 
-export function figure(title: string, chart: Omit<LineChart, 'title' | 'description'>): Markup {
+export function chartMarkup(title: string, chart: Omit<LineChart, 'title' | 'description'>): Markup {
   const description = chart.series.map((series) => described(series, chart.yText)).join(' ');
   return markup`<figure><figcaption>${title}</figcaption>${lineChart({ ...chart, title, description })}</figure>`;
 }

@@ -22,14 +22,42 @@ const terms: readonly (readonly [nonstandard: RegExp, standard: string])[] = [
 ];
 
 const answers = [/\banswer(?:s|ed)?\b/, 'output, prediction or reply'] as const;
-/** Files about question answering and chat, where an answer is an answer. */
-const aboutAnswers = /question|answer|chat|conversation|texts\/|text-generation|export-check|labels\/|countries/;
+/** Files that deal with question answering or chat, where an answer is an answer. */
+const aboutAnswers = [
+  /question|answer|chat|conversation|text-generation|export-check|countries/,
+  /common\/(?:labels\/|modalities\/(?:texts\/|modality))|datasets\/guessing\/|formats\/(?:formats|tables\/missing)/,
+  /trainer\/inference\/|commands\/generate|page\/thumbnails|tokenizer-files/,
+];
 
-/**
- * Names in released output and stored files, with the files that read or write them. All other code uses the
- * standard term.
- */
-const releasedNames: Readonly<Record<string, RegExp>> = {};
+/** Names in released output, stored files and other programs' formats, each with the only files that may use it. */
+const releasedNames: readonly (readonly [name: RegExp, files: RegExp])[] = [
+  // Job states and manifests
+  [/./, /core\/state\/migrate/],
+  [/^(?:hasLooks|looksDigest)$/, /manifest-file/],
+  // Model graphs and layer paths
+  [/^(?:alike|places?|places_norm)$/, /^services\/(?:models|common\/(?:layers|model))\//],
+  // Digests and records in output folders
+  [/^oldGraph$/, /stage-key/],
+  [/^place$/, /embeddings\/embedder|mlflow-run/],
+  [/^picture$/, /find-queries/],
+  [/^outlines$/, /label-kinds|formats\/formats|guessing\//],
+  // Reports, events and --json
+  [/^oldTask$/, /common\/results\/|plan-summary|commands\/plan|core\/reports|build-report|section\/forgetting/],
+  [/^figures$/, /comparing\/|test-details|language-modeling|section\/mistakes/],
+  [/^proved$/, /results\/report|feature-gain|section\/feature-cache/],
+  [/^place$/, /export-check/],
+  // The status of jobs and sweeps
+  [/^trainersAsked$/, /operator\/|autoscaler|advice-text|stages\/progress/],
+  [/^asked$/, /fine-tune-job|repeats\//],
+  [/^(?:figure|_?places)$/, /sweep|job-facts|status-lines/],
+  // The public API, an environment variable and a program's name
+  [/^Answer$/, /^services\/api\//],
+  [/^THAW_TRAINER_PLACES$/, /local-run|environment/],
+  [/^lookalikes$/, /program-list/],
+  // ONNX and Prodigy
+  [/^stretch$/, /operations\/resize/],
+  [/^answer$/, /read-entities/],
+];
 
 function wordsOf(identifier: string): string {
   return identifier
@@ -43,7 +71,7 @@ export function nonstandardIdentifiers(sources: readonly Source[]): string[] {
   for (const source of sources) {
     const { name } = source;
     if (!/^(?:services|grafana)\//.test(name) || /\.test\.ts$|\/testing\//.test(name)) continue;
-    const applying = aboutAnswers.test(name) ? terms : [...terms, answers];
+    const applying = aboutAnswers.some((files) => files.test(name)) ? terms : [...terms, answers];
     const seen = new Set<string>();
     visit(source.tree, (node) => {
       if (node.kind !== SyntaxKind.Identifier || !('text' in node)) return;
@@ -52,7 +80,7 @@ export function nonstandardIdentifiers(sources: readonly Source[]): string[] {
       seen.add(identifier);
       const words = wordsOf(identifier);
       const [, standard] = applying.find(([nonstandard]) => nonstandard.test(words)) ?? [];
-      if (standard && !releasedNames[identifier]?.test(name))
+      if (standard && !releasedNames.some(([released, files]) => released.test(identifier) && files.test(name)))
         found.push(`${lineOfNode(source, node)}: ${identifier}; write ${standard}`);
     });
   }

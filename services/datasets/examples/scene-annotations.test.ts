@@ -13,7 +13,7 @@ test('boxes are left, top, width and height, and RLE is column-major', () => {
     owners: Int8Array.from({ length: 12 }, () => 0),
     sources: [],
   });
-  list.add('3.png', { picture: image as never, labels: [], owners: new Int8Array(12).fill(-1), sources: [] });
+  list.add('3.png', { image: image as never, labels: [], owners: new Int8Array(12).fill(-1), sources: [] });
   const { images, annotations, categories } = list.coco;
   assert.deepEqual(
     categories.map(({ id, name }) => [id, name]),

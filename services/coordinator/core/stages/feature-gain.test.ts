@@ -11,7 +11,7 @@ const work: FeatureWork__Output = {
   memoryBytes: 100,
   writtenBytes: 50,
   savedSeconds: 0.5,
-  proved: 32,
+  verified: 32,
   choices: [],
   memoryHits: 8,
   diskHits: 4,

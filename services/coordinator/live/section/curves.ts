@@ -4,11 +4,11 @@ import { secondsText, shortText } from '@thaw/common/text/number-text.ts';
 import { lineChart } from '@thaw/pages/chart/line-chart.ts';
 import {
   type ChartedRun,
+  chartMarkup,
   chartsFrame,
   chartsMarkup,
   type EpochCharts,
   epochCharts,
-  figure,
   previousTaskChart,
   seriesOf,
 } from '@thaw/pages/epoch-charts.ts';
@@ -33,7 +33,7 @@ export function drawEpochs(
   const times = [seriesOf('time', 3, epochs, [])(({ seconds }) => seconds)];
   const time = { id: 'chart-seconds', series: times, yText: secondsText, ...chartsFrame(run) };
   const retentionCharts = previousTask ? [previousTaskChart(run, previousTask)] : [];
-  return { charts: [...charts, ...retentionCharts, figure('Time per epoch', time)], legend };
+  return { charts: [...charts, ...retentionCharts, chartMarkup('Time per epoch', time)], legend };
 }
 
 export function curvesSection({ epochCharts: charts, losses }: LiveData): Section {

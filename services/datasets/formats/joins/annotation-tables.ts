@@ -105,13 +105,13 @@ export function filesOfRows(
 }
 
 /** Returns the other tables that may have the labels of a test table, such as test-answers.csv for test.json. */
-export function answerTables(joined: readonly AnnotationTable[], test: SplitFile): SplitFile[] {
-  const isAnswer = ({ name }: SplitFile): boolean =>
+export function labelTables(joined: readonly AnnotationTable[], test: SplitFile): SplitFile[] {
+  const hasLabels = ({ name }: SplitFile): boolean =>
     name !== test.name &&
     path.dirname(name) === path.dirname(test.name) &&
     splitInName(path.basename(name)) === 'test' &&
     /answer|label|solution|truth|gt/i.test(path.basename(name));
-  return joined.filter(isAnswer).map(({ name, file }) => ({ name, file, set: 'test' }));
+  return joined.filter(hasLabels).map(({ name, file }) => ({ name, file, set: 'test' }));
 }
 
 function hasLabelColumn({ table, files }: AnnotationTable): boolean {

@@ -8,7 +8,7 @@ import type { SampleList, SampleListing } from '../../sample-list.ts';
 import { nullIfInvalid } from '../accounting/invalid-rows.ts';
 import { type DataPath, isSampleFile } from '../data-path.ts';
 import { accountForAlternatives } from '../joins/alternative-splits.ts';
-import { answerTables, filesOfRows } from '../joins/annotation-tables.ts';
+import { filesOfRows, labelTables } from '../joins/annotation-tables.ts';
 import { nameClasses, withoutBrackets } from '../joins/class-list.ts';
 import { anyMedia, DatasetFiles } from '../joins/dataset-files.ts';
 import { type FoundTables, findTables, mainTable } from '../joins/find-tables.ts';
@@ -109,8 +109,8 @@ async function labeledTables(found: FoundTables, field: string, options: FolderO
     ledger.useFile(file);
     // The answers have their own column names, or none.
     const own = { ...options, mayLackNamed: true };
-    const [answers] = answerTables(found.joined, table);
-    if (answers && (await tryTable(answers.file, field, own))) labeled.set(answers.name, { ...answers, options: own });
+    const [labels] = labelTables(found.joined, table);
+    if (labels && (await tryTable(labels.file, field, own))) labeled.set(labels.name, { ...labels, options: own });
     else skipTestSet(table, found, options);
   }
   // The first table provides the summary of the dataset, for which the answers are least typical.
