@@ -2,12 +2,16 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
+import { latestDefaults } from '@thaw/common/job/defaults-version.ts';
+import { numericsVersion } from '@thaw/common/job/settings-digests.ts';
+import { protocolVersion } from '@thaw/proto/protocol-version.ts';
 import { repositoryRoot } from '../services/setup/locations.mjs';
 import { fragmentComments } from './tidy/comment-rules.ts';
 import { brokenLinks, misnumbered, variablesInCode, variablesInDocs } from './tidy/documented.ts';
 import { circularFolders, circularImports } from './tidy/import-cycles.ts';
 import { filesWithoutPurpose, forbiddenSyntax, importsWithoutExtension } from './tidy/language-rules.ts';
 import { parseRepository, parseTexts, type Source } from './tidy/parse-sources.ts';
+import { changesSinceRelease, lastRelease, longChangelogSections } from './tidy/release-rules.ts';
 import {
   deadFiles,
   environmentReaders,
@@ -259,6 +263,25 @@ test('ADR numbers are unique', () => {
   const records = files.filter(({ name }) => name.startsWith('docs/adr/'));
   assert.ok(records.length > 10, `${records.length} records`);
   assert.deepEqual(misnumbered(records), []);
+});
+
+test("a release's version names one protocol, one set of defaults and one version of the numerics", async () => {
+  const released = { version: '1.9.0', protocolVersion: 5, latestDefaults: 2, numericsVersion: 1 };
+  const found = (change: object): string => changesSinceRelease({ ...released, ...change }, released).join('\n');
+  assert.equal(found({}), '');
+  for (const name of ['protocolVersion', 'latestDefaults', 'numericsVersion']) {
+    assert.match(found({ [name]: 7 }), new RegExp(`^${name} is 7, .*npm version 1\\.10\\.0-dev `));
+    assert.equal(found({ [name]: 7, version: '1.10.0-dev' }), '');
+  }
+  for (const version of ['1.10.0', '1.9.0-dev', '1.8.0-dev']) assert.match(found({ version }), /^package\.json has/);
+  const { version } = JSON.parse(await read('package.json'));
+  assert.deepEqual(changesSinceRelease({ version, protocolVersion, latestDefaults, numericsVersion }, lastRelease), []);
+});
+
+test('the changelog has at most 60 lines per release', async () => {
+  const text = `# Changelog\n\n## 2.0.0${lines(60)}x\n\n## 1.0.0${lines(59)}x\n`;
+  assert.deepEqual(longChangelogSections(text), ['2.0.0: 61 lines, at most 60']);
+  assert.deepEqual(longChangelogSections(await read('CHANGELOG.md')), []);
 });
 
 test('package-lock.json names no registry', async () => {

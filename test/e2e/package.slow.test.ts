@@ -90,6 +90,11 @@ describe('the npm package', { skip: await skipWithoutEngine() }, () => {
     const cache = await ownCache(path.join(folder, 'cache'));
     const trained = await run('thaw', ['run', 'job.yaml'], { cwd: work, env: { ...env, THAW_CACHE: cache } });
     assert.match(trained.stdout, /\nnext: thaw predict out FILE/);
+    const { thawVersion } = JSON.parse(await readFile(path.join(work, 'out', 'report.json'), 'utf8'));
+    assert.match(thawVersion, /^\d+\.\d+\.\d+(-dev)?\+[0-9a-f]{10}$/);
+    for (const command of ['thaw', path.join(repositoryRoot, 'thaw')]) {
+      assert.equal((await run(command, ['--version'], { env })).stdout, `${thawVersion}\n`);
+    }
     await writeFile(path.join(folder, 'node'), '#!/bin/sh\necho "nohup $THAW_NOHUP"\n', { mode: 0o755 });
     const withNohup = await run('/bin/sh', ['-c', "trap '' HUP; exec thaw"], {
       env: { PATH: `${folder}:${env.PATH}` },

@@ -6,10 +6,10 @@ import { constants } from 'node:fs';
 import { open, readdir, realpath } from 'node:fs/promises';
 import path from 'node:path';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { versions } from '@thaw/common/system/version.ts';
 import { checkAll } from '../commands/doctor.ts';
 import { readStoppedRun } from '../inference/stopped-run.ts';
 import { connectToRun, type FoundRun, readLiveness } from '../job-control/running-job.ts';
-import { versions } from '../version.ts';
 import type { World } from '../world.ts';
 import { type Redact, secretValues, withoutSecrets } from './without-secrets.ts';
 

@@ -45,6 +45,7 @@ function aBuilder(context: TestContext) {
     name: 'podman',
     idOf: async (name) => (built.some(({ tag }) => tag === name) ? 'sha256:1' : null),
     pull: async (name) => `id of ${name}`,
+    tag: () => assert.fail('nothing gets a second name'),
     push: () => assert.fail('nothing is pushed'),
     async build(folder, names) {
       assert.equal((await stat(path.join(folder, 'Containerfile'))).mtimeMs, 0);

@@ -16,6 +16,8 @@ export interface Builder {
   build(context: string, names: { readonly base: string; readonly tag: string }): Promise<void>;
   /** Returns the id of a local image, or null if it is missing. */
   idOf(image: string): Promise<string | null>;
+  /** Gives a local image a second name. */
+  tag(image: string, alias: string): Promise<void>;
   /** Pulls an image and returns its id. Throws SourceNotFound. */
   pull(image: string): Promise<string>;
   /** Pushes an image to `target` (HOST/PATH/NAME:TAG) and returns its registry digest. Throws SourceNotFound. */
@@ -65,6 +67,9 @@ function builder(name: BuilderName, env: NodeJS.ProcessEnv): Builder {
   return {
     name,
     idOf,
+    async tag(image, alias) {
+      await run(name, ['tag', image, alias], { env });
+    },
     async pull(image) {
       await run(name, ['pull', image], { env }).catch((cause: Error) => {
         const found = `the base image ${image} is not available locally and could not be pulled: ${lastLine(cause)}`;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { version } from '@thaw/common/system/version.ts';
 import type { Command } from 'commander';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { version } from '../version.ts';
 import { allCommands } from './all-commands.ts';
 
 const world = { ...capturedWorld({ cwd: '/nowhere', cacheDirectory: '/nowhere' }), command: './thaw' };

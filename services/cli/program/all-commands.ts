@@ -1,5 +1,6 @@
 // Registers the commands of `thaw`, grouped by purpose for `thaw --help`.
 
+import { version } from '@thaw/common/system/version.ts';
 import { Command, Help, type Option } from 'commander';
 import { cacheCommand } from '../commands/cache.ts';
 import { certsCommand } from '../commands/certs.ts';
@@ -30,7 +31,6 @@ import { statusCommand } from '../commands/status.ts';
 import { uploadCommand } from '../commands/upload.ts';
 import { validateCommand } from '../commands/validate.ts';
 import { workspaceCommand } from '../commands/workspace.ts';
-import { version } from '../version.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 

@@ -70,7 +70,9 @@ export const errorCatalogue = {
   VersionUnknown: {
     retryable: false,
     summary: 'A file or network message has a format version that this version of Thaw does not support.',
-    remedy: 'Use the version of Thaw that wrote it, or a newer one.',
+    remedy:
+      'For a file, use the version of Thaw that wrote it, or a newer one. Trainers need the release of their ' +
+      'coordinator; see upgrading.md.',
   },
   EngineUnavailable: {
     retryable: false,
@@ -156,7 +158,7 @@ export const errorCatalogue = {
   ProtocolViolation: {
     retryable: false,
     summary: 'A peer sent something that the protocol does not allow.',
-    remedy: 'Use one version of Thaw for all processes.',
+    remedy: 'Use one version of Thaw for all processes; see upgrading.md.',
   },
   AccessDenied: {
     retryable: false,

@@ -1,5 +1,5 @@
 // Versions of the default settings. A resumed run keeps the version that it started with, and `spec.defaults` pins one.
-// The CHANGELOG lists the differences.
+// docs/upgrading.md lists the differences.
 
 export const latestDefaults = 3;
 

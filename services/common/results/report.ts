@@ -30,6 +30,8 @@ import type { ActivitySeconds } from './activities.ts';
 export interface Report {
   /** The version of this format. */
   readonly version: 1;
+  /** The `thaw --version` of the build that finished the run; absent before 0.3.0. */
+  readonly thawVersion?: string;
   /** The job's task; absent in the oldest reports, which are all of image classification. */
   readonly task?: TaskName;
   /** The job's name. */

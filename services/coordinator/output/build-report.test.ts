@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import { version } from '@thaw/common/system/version.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import { noFeatureGain } from '../core/stages/feature-gain.ts';
 import { aHello, aPlan, aReady, aStage, JobDriver } from '../testing/builders.ts';
@@ -107,6 +108,7 @@ test('the report reports what was trained on what, and has no field of what the 
   const { seconds: _seconds, stages, test: tested, ...others } = report;
   const { engineClass, probeDigest } = aReady();
   assert.deepEqual(others, {
+    thawVersion: version,
     ...{ version: 1, task: 'imageClassification', name: 'digits', uid: '01TEST', jobDigest: state.plan.jobDigest },
     ...{ weightsDigest: 'w', dataDigest: 'd', modelDigest: 'm', seed: 7, loss: plainCrossEntropy },
     ...{ engineClass, probeDigest, trainers: ['trainer-0', 'trainer-1'], shards: 8, generations: 1 },

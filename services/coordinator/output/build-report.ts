@@ -19,6 +19,7 @@ import type {
   TestReport,
 } from '@thaw/common/results/report.ts';
 import { type TestedFold, testedFoldVersion } from '@thaw/common/results/tested-fold.ts';
+import { version } from '@thaw/common/system/version.ts';
 import { evaluatedModel } from '../core/stages/evaluated-model.ts';
 import { noFeatureGain } from '../core/stages/feature-gain.ts';
 import { servingOf } from '../core/state/accepted-stages.ts';
@@ -63,6 +64,7 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
   const [ranking, serving] = [rankingOf(state), servingOf(state)];
   return {
     version: 1,
+    thawVersion: version,
     task: plan.task ?? 'imageClassification',
     name: plan.name,
     uid: state.uid,

@@ -1,6 +1,7 @@
 // Workspace client: sends requests to `thaw workspace serve` in a pod over a single `kubectl exec`.
 
 import { setTimeout as delay } from 'node:timers/promises';
+import { manualPage } from '@thaw/common/environment/manual-page.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Kubectl } from '../kubectl.ts';
 import { openChannel } from './channel.ts';
@@ -24,11 +25,11 @@ export interface Workspace {
 export type UploadedSource = Omit<Extract<WorkspaceRequest, { readonly do: 'receive' }>, 'do'>;
 
 const exitWaitMilliseconds = 1000;
+const upgradeAdvice = `install this version of the operator (${manualPage('upgrading.md')}), or pass a matching --image`;
 
 function explainOldImage(error: ThawError): ThawError {
   if (!error.message.includes("unknown command 'workspace'")) return error;
-  const expected = 'install this version of the operator, or pass a matching --image';
-  return new ThawError('VersionUnknown', `the workspace's image is older than this command; ${expected}`);
+  return new ThawError('VersionUnknown', `the workspace's image is older than this command; ${upgradeAdvice}`);
 }
 
 /**
@@ -47,7 +48,7 @@ export async function openWorkspace(kubectl: Kubectl, namespace: string, exec: r
   const ask = (request: WorkspaceRequest): Promise<void> => channel.send(request);
   const { version } = await withKubectlError(channel.receive<{ readonly version: number }>());
   if (version !== workspaceVersion) {
-    const expected = `this command uses ${workspaceVersion}; install this version of the operator, or pass a matching --image`;
+    const expected = `this command uses ${workspaceVersion}; ${upgradeAdvice}`;
     throw new ThawError('VersionUnknown', `the workspace's image uses protocol version ${version}, but ${expected}`);
   }
   return {

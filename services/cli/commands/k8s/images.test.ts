@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import { chmod, readFile, truncate } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
+import { version } from '@thaw/common/system/version.ts';
 import { parse } from 'yaml';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { engineUnavailableReason } from '../../../setup/engine.mjs';
@@ -12,8 +13,14 @@ import { capturedWorld } from '../../testing/captured-world.ts';
 import { replace } from '../../testing/scripted-processes.ts';
 import { imagesCommand } from './images.ts';
 
-/** It has every image and pushes nowhere. The digest of an image is the last part of its name. */
+const versionTag = version.replace('+', '_');
+
+/**
+ * It has every image and pushes nowhere. The digest of an image is the last part of its name. Only the trainer image's
+ * tag dev names an image of another build.
+ */
 const podman = `#!/bin/sh
+[ "$5" != localhost/thaw-trainer:dev ] || echo other
 [ "$1" = push ] || exit 0
 echo "$4 $5" >> "\${0%/*}/pushed"
 echo "sha256:\${4##*/}" > "$3"
@@ -53,6 +60,12 @@ it('reports the same as JSON, of the tag dev where none is given', async (contex
   });
 });
 
+it('also pushes the tag dev under the version, unless another build made that image', async (context) => {
+  const world = await images(context, ...pushing);
+  const pushed = await readFile(path.join(world.cwd, 'pushed'), 'utf8');
+  assert.deepEqual(pushed.match(/(?<=team\/).+/g), ['thaw:dev', `thaw:${versionTag}`, 'thaw-trainer:dev']);
+});
+
 for (const [what, args, message] of [
   ['a registry with a scheme', pushing.with(1, 'https://registry.test'), /expected HOST, HOST:PORT or HOST\/PATH/],
   ['a registry that ends in a slash', pushing.with(1, 'registry.test/'), /expected HOST, HOST:PORT or HOST\/PATH/],
@@ -80,6 +93,7 @@ it('builds both images on the base and under the tag that are given, and names t
     called.flatMap((call) => /^podman build .* --tag (\S+)/.exec(call)?.[1] ?? []),
     names,
   );
+  assert.ok(!called.some((call) => call.startsWith('podman tag')));
   assert.ok(called.includes('podman image inspect --format {{.Id}} node:24'));
   assert.match(world.stderrText(), /^building thaw with podman …\nbuilt localhost\/thaw:v1 in \d{1,3}\.\d s\n/);
 });
@@ -93,7 +107,7 @@ for (const [flags, installed, expected] of [
   [[], '1', 'CUDA'],
 ] as const) {
   it(`builds a ${expected} image with [${flags}] and THAW_TENSORFLOW_GPU=${installed}`, { skip }, async (context) => {
-    const { folder } = await shellPrograms(context, { podman: '', 'nats-server': 'echo v2.15.1' });
+    const { folder, calls } = await shellPrograms(context, { podman: '', 'nats-server': 'echo v2.15.1' });
     const env = { PATH: folder, THAW_CACHE: folder, THAW_TENSORFLOW_GPU: installed };
     await writeFiles('/', { [cachedFfmpeg(env)]: '' });
     for (const gpu of ['0', '1']) await writeSparseEngine({ ...env, THAW_TENSORFLOW_GPU: gpu });
@@ -101,6 +115,7 @@ for (const [flags, installed, expected] of [
     const world = { ...capturedWorld({ cwd: folder, cacheDirectory: folder }), env };
     await imagesCommand(world).parseAsync(['build', ...flags], { from: 'user' });
     assert.equal(/building thaw-trainer \((\w+)/.exec(world.stderrText())?.[1], expected);
+    assert.ok((await calls()).includes(`podman tag localhost/thaw-trainer:dev localhost/thaw-trainer:${versionTag}`));
   });
 }
 

@@ -3,12 +3,13 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { version } from '@thaw/common/system/version.ts';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { engineUnavailableReason } from '../../../setup/engine.mjs';
 import { repositoryRoot } from '../../../setup/locations.mjs';
 import { typedPath } from '../../arguments/paths.ts';
 import { buildImage } from '../../images/build-image.ts';
-import { type BuilderName, builderNames, findBuilder } from '../../images/builder.ts';
+import { type Builder, type BuilderName, builderNames, findBuilder } from '../../images/builder.ts';
 import { type ImageName, images } from '../../images/image-list.ts';
 import { hasCuda } from '../../images/image-parts.ts';
 import { type PushedImage, writeOverlay } from '../../images/registry-overlay.ts';
@@ -18,7 +19,10 @@ import type { World } from '../../world.ts';
 
 /** The default base image: the newest Node.js release line that Thaw supports, with glibc and libstdc++. */
 const baseDefault = 'node:22-bookworm-slim';
+/** Names the latest build. overlays/dev refers to it. */
 const tagDefault = 'dev';
+/** The second tag of images with the default tag, which names one build. A tag cannot contain `+`. */
+const versionTag = version.replace('+', '_');
 const manifests = path.join(repositoryRoot, 'deploy', 'k8s');
 
 interface ImageOptions {
@@ -38,7 +42,7 @@ export function imagesCommand(world: World): Command {
   const add = (name: string, description: string): Command => {
     const added = new Command(name)
       .description(description)
-      .option('--tag <tag>', 'tag of both images', tagOf, tagDefault)
+      .option('--tag <tag>', `tag of both images; "${tagDefault}" also adds the version as a tag`, tagOf, tagDefault)
       .addOption(
         new Option('--with <program>', 'container tool to use, instead of the first one found').choices(builderNames),
       )
@@ -77,6 +81,11 @@ async function build(world: World, options: BuildOptions): Promise<void> {
     writeText(stderr, `building ${image.name}${image.hasTensorflow ? variant : ''} with ${builder.name} …\n`);
     const name = await buildImage(image, builder, { base, tag, env });
     writeText(stderr, `built ${name} in ${((performance.now() - started) / 1000).toFixed(1)} s\n`);
+    if (tag === tagDefault) {
+      const alias = `localhost/${image.name}:${versionTag}`;
+      await builder.tag(name, alias);
+      writeText(stderr, `tagged it ${alias}\n`);
+    }
     built.push(name);
   }
   writeText(stdout, json ? `${JSON.stringify({ images: built }, null, 2)}\n` : `${built.join('\n')}\n`);
@@ -101,8 +110,12 @@ async function push(
   const pushed: [ImageName, PushedImage][] = [];
   for (const { name } of images) {
     const repository = `${registry}/${name}`;
-    writeText(world.stderr, `pushing ${repository}:${tag} with ${builder.name} …\n`);
-    pushed.push([name, { repository, digest: await builder.push(`localhost/${name}:${tag}`, `${repository}:${tag}`) }]);
+    const pushTag = (one: string): Promise<string> => {
+      writeText(world.stderr, `pushing ${repository}:${one} with ${builder.name} …\n`);
+      return builder.push(`localhost/${name}:${one}`, `${repository}:${one}`);
+    };
+    pushed.push([name, { repository, digest: await pushTag(tag) }]);
+    if (tag === tagDefault && (await isOfThisBuild(builder, name))) await pushTag(versionTag);
   }
   const named = Object.fromEntries(pushed) as Record<ImageName, PushedImage>;
   const folder =
@@ -112,6 +125,12 @@ async function push(
   const chosen = overlay === undefined ? '' : ` --overlay ${typedPath(world, folder)}`;
   const text = `${[...names, '', `next: ${world.command} k8s install${chosen}`].join('\n')}\n`;
   writeText(world.stdout, json ? `${JSON.stringify({ images: names, overlay: file }, null, 2)}\n` : text);
+}
+
+/** Whether the image with the default tag was built by this build of Thaw, rather than before an update. */
+async function isOfThisBuild(builder: Builder, name: ImageName): Promise<boolean> {
+  const idOf = (tag: string): Promise<string | null> => builder.idOf(`localhost/${name}:${tag}`);
+  return (await idOf(versionTag)) === (await idOf(tagDefault));
 }
 
 function tagOf(text: string): string {

@@ -22,6 +22,7 @@ export function reproduceSection({ report, job, origin }: PageData): Section {
     ['trainers', report.trainers.join(', ')],
     ['run', markup`<code>${report.uid}</code>`],
   ];
+  if (report.thawVersion) facts.push(['Thaw version', report.thawVersion]);
   const method = engineChange
     ? markup`<p class="note">This run is not reproducible from step ${engineChange.step}, where it was resumed on another engine: ${engineChange.reason}.</p>`
     : markup`<p>Training is deterministic: the same job file and data give bitwise identical weights on any number of trainers of the same engine class. <code>thaw plan JOB.yaml</code> prints the job digest, which must match the one below. Then</p>

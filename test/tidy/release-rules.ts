@@ -1,0 +1,39 @@
+// Rules for releases: a release's version names one protocol, one set of defaults and one version of the numerics, and
+// its changelog section is short. CONTRIBUTING.md describes the release procedure.
+
+export interface Release {
+  readonly version: string;
+  readonly protocolVersion: number;
+  readonly latestDefaults: number;
+  readonly numericsVersion: number;
+}
+
+/** Edit this only when you make a release. */
+export const lastRelease: Release = { version: '0.3.0', protocolVersion: 18, latestDefaults: 3, numericsVersion: 2 };
+
+const sectionLinesMax = 60;
+
+/** Compares the checkout with the last release. Only a later `-dev` version may differ from it. */
+export function changesSinceRelease(current: Release, released: Release): string[] {
+  const [major, minor] = released.version.split('.').map(Number);
+  const next = `${major}.${Number(minor) + 1}.0-dev`;
+  const remedy =
+    `run \`npm version ${next} --no-git-tag-version && npm run generate\`, ` +
+    'or, to make a release, update lastRelease in test/tidy/release-rules.ts';
+  if (current.version === released.version) {
+    return (['protocolVersion', 'latestDefaults', 'numericsVersion'] as const)
+      .filter((name) => current[name] !== released[name])
+      .map((name) => `${name} is ${current[name]}, but release ${released.version} has ${released[name]}; ${remedy}`);
+  }
+  const upcoming = /^(\d+\.\d+\.\d+)-dev$/.exec(current.version)?.[1];
+  if (upcoming && upcoming.localeCompare(released.version, 'en', { numeric: true }) > 0) return [];
+  return [`package.json has version ${current.version}, but the last release is ${released.version}; ${remedy}`];
+}
+
+/** Finds the sections of the changelog that are longer than two screens. */
+export function longChangelogSections(changelog: string): string[] {
+  const sections = changelog.split(/^## /m).map((section) => section.trim().split('\n'));
+  return sections
+    .filter((lines) => lines.length > sectionLinesMax)
+    .map((lines) => `${lines[0]}: ${lines.length} lines, at most ${sectionLinesMax}`);
+}
