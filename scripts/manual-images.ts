@@ -16,8 +16,8 @@ const images = path.join(repositoryRoot, 'docs', 'images');
 /** Test samples, whose emoji and photographs the model has not seen. */
 const samples = ['0003', '0007', '0012'];
 const [width, height] = [320, 240];
-/** The report down to its first curves. */
-const reportHeight = 985;
+/** The report down to its first example predictions. */
+const reportHeight = 900;
 
 const [out = 'out/find-objects'] = process.argv.slice(2);
 await drawReport(resultFiles(path.resolve(out)).page);
@@ -27,12 +27,12 @@ async function drawReport(page: string): Promise<void> {
   const browser = chromiumFile();
   if (!browser) return;
   const image = await withPage(browser, page, async (shown) => {
-    await shown.show({ width: 1000, height: reportHeight });
+    await shown.show({ width: 1280, height: reportHeight });
     return shown.picture();
   });
   const { width = 0 } = await sharp(image).metadata();
   const top = sharp(image).extract({ left: 0, top: 0, width, height: reportHeight });
-  await top.png({ palette: true, colours: 64 }).toFile(path.join(images, 'report.png'));
+  await top.png({ palette: true, colours: 128 }).toFile(path.join(images, 'report.png'));
 }
 
 /** Draws the model's detections on some samples, side by side. */
