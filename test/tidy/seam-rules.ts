@@ -42,7 +42,7 @@ const outsideToo = new Set(['queueMicrotask', 'fetch', 'structuredClone', 'Atomi
 const packagesBelow: Readonly<Record<string, readonly string[]>> = {
   proto: [],
   'services/setup': [],
-  'services/common': ['proto', 'services/setup'],
+  'services/common': ['package.json', 'proto', 'services/setup'],
   'services/fetching': ['services/setup', 'services/common'],
   'services/models': ['services/common', 'services/fetching'],
   'services/datasets': ['services/common', 'services/fetching'],
