@@ -1,14 +1,12 @@
 // A shell script replaces `thaw serve` and prints the URL of the test's own server.
 
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { serveHttp } from '../../test/support/loopback-server.ts';
 import { withoutPauses } from '../cli/testing/scripted-processes.ts';
 import { shellPrograms } from '../setup/testing/shell-programs.ts';
 import { load, predict } from './model.ts';
@@ -19,15 +17,13 @@ type Reply = readonly [number, object] | null;
 const version = '[ "$1" != --version ] || { echo v20.19.0; exit; }';
 
 async function aServer(context: TestContext, reply: (body: string, type: string) => Reply) {
-  const server = createServer(async (request, response) => {
+  const host = await serveHttp(context, async (request, response) => {
     const isUnlabeled = request.method === 'POST' && request.url === '/predict';
     const answer = isUnlabeled ? reply(await text(request), request.headers['content-type'] ?? '') : null;
     if (answer) response.writeHead(answer[0]).end(JSON.stringify(answer[1]));
     else request.socket.destroy();
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  context.after(() => server.close().closeAllConnections());
-  const first = JSON.stringify({ url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, task: 'any' });
+  const first = JSON.stringify({ url: `http://${host}/`, task: 'any' });
   const node = `${version}\ntrap ': > ended; exit 0' INT\necho '${first}'\nread -r _`;
   const { folder, PATH, calls } = await shellPrograms(context, { node });
   return { options: { cwd: folder, env: { PATH } }, calls, isEnded: () => existsSync(path.join(folder, 'ended')) };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { openPretrained } from '@thaw/plan/open-pretrained.ts';
-import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { chatChanges, writeTinyChat } from '../../test/support/fixtures/tiny-texts.ts';
 import { checkData } from './check-data.ts';
@@ -165,8 +165,7 @@ async function checkedAs(
   files: Parameters<typeof writeFiles>[1],
   s3?: { endpoint: string },
 ) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   const directories = { baseDirectory: folder, cacheDirectory: `${folder}/cache`, s3 };
   return checkData(parseJobFile(aTinyJob({ spec }), 'job.yaml').job.spec, directories, () => {});
 }

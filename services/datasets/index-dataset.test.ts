@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { cp, rename, symlink, utimes } from 'node:fs/promises';
 import path from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { tarFile } from '../../test/support/fixtures/tar-file.ts';
-import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { findSamples, type IndexedDataset, indexDataset, readLabels } from './index-dataset.ts';
 import type { DataSpec } from './list-samples.ts';
 import { assertMessages } from './testing/assert-messages.ts';
@@ -26,12 +26,6 @@ function classFolders(root: string, classes: readonly string[], perClass = 10): 
       Array.from({ length: perClass }, (_, i) => [`${root}/${label}/${i}.png`, `${label} ${i}`]),
     ),
   );
-}
-
-async function folderWith(context: TestContext, files: Readonly<Record<string, string>>): Promise<string> {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
-  return folder;
 }
 
 const countsOf = ({ sets }: DataManifest): number[] => splitNames.map((name) => sets[name].ids.length);

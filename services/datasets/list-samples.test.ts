@@ -5,7 +5,7 @@ import { classesIn } from '@thaw/common/labels/annotations.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
-import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { photograph } from './formats/annotations/testing/load-images.ts';
 import { type DataSpec, listSamples } from './list-samples.ts';
 
@@ -15,8 +15,11 @@ const image = await photograph({ width: 4, height: 4 });
 
 /** Lists the samples of three tables, one per split, next to three images and three videos. */
 async function listed(context: TestContext, ending: string, [train, validation, test]: Lists, spec: Partial<DataSpec>) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { [`a.${ending}`]: train, [`b.${ending}`]: validation, [`c.${ending}`]: test });
+  const folder = await folderWith(context, {
+    [`a.${ending}`]: train,
+    [`b.${ending}`]: validation,
+    [`c.${ending}`]: test,
+  });
   await writeFiles(folder, {
     '1.jpg': image,
     '2.jpg': image,

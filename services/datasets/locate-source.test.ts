@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../test/support/fixtures/temporary-folder.ts';
 import { locate } from './locate-source.ts';
 
 test('a source is relative to the job file, unless its path is absolute', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'data/a.csv': '', 'jobs/b.csv': '' });
+  const folder = await folderWith(context, { 'data/a.csv': '', 'jobs/b.csv': '' });
   const directories = { baseDirectory: path.join(folder, 'jobs'), cacheDirectory: folder };
   assert.equal(await locate('file:b.csv', 'x', directories), path.join(folder, 'jobs/b.csv'));
   assert.equal(await locate('file:../data/a.csv', 'x', directories), path.join(folder, 'data/a.csv'));

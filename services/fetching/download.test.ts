@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { createServer, type OutgoingHttpHeaders } from 'node:http';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../test/support/fixtures/temporary-folder.ts';
 import { listeningPort } from '../../test/support/loopback-proxy.ts';
 import { type DownloadOptions, download } from './download.ts';
 import { parseSourceUrl } from './source-url.ts';
@@ -25,8 +25,7 @@ async function continued(
     response.writeHead(status, headers).end(body);
   });
   const address = parseSourceUrl(`http://127.0.0.1:${await listeningPort(context, server)}/net.h5`);
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { part: begun, 'part.etag': '"a"' });
+  const folder = await folderWith(context, { part: begun, 'part.etag': '"a"' });
   const part = path.join(folder, 'part');
   await download(address, { part, known: null, limits: { bytesMax: 7, pauseMilliseconds: 0 }, ...options });
   return [await readFile(part, 'utf8'), ...ranges];

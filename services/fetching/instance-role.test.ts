@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { limitInstanceRole, mayQueryMetadata } from './instance-role.ts';
 
 test("a machine is asked for a role where its firmware is Amazon's, or the environment says so", async (context) => {
@@ -18,8 +18,7 @@ test("a machine is asked for a role where its firmware is Amazon's, or the envir
 
 test("Amazon's name as the vendor or on the chassis is enough", async (context) => {
   for (const file of ['sys_vendor', 'chassis_asset_tag']) {
-    const firmware = await temporaryFolder(context);
-    await writeFiles(firmware, { [file]: 'Amazon EC2\n' });
+    const firmware = await folderWith(context, { [file]: 'Amazon EC2\n' });
     assert.equal(await mayQueryMetadata({}, firmware), true, file);
   }
 });

@@ -2,15 +2,14 @@
 // metadata is switched off but where it is a server on loopback.
 
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { createServer, type IncomingMessage } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import type { IncomingMessage } from 'node:http';
 import path from 'node:path';
 import { afterEach, beforeEach, it, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { serveHttp } from '../../test/support/loopback-server.ts';
 import { limitInstanceRole, mayQueryMetadata } from './instance-role.ts';
 import { type FoundKeys, keyFinder } from './s3-keys.ts';
 import { s3Bucket } from './s3-server.ts';
@@ -72,18 +71,12 @@ it('uses a credential_process, and hides its command and output if it fails', as
 /** Answers every GET of a path that ends with a key of `answers`. */
 async function metadata(context: TestContext, answers: Readonly<Record<string, string>>) {
   const asked: string[] = [];
-  const server = createServer(({ method, url = '' }: IncomingMessage, response) => {
+  const host = await serveHttp(context, ({ method, url = '' }: IncomingMessage, response) => {
     asked.push(`${method} ${url}`);
     const [, answer] = Object.entries(answers).find(([end]) => url.endsWith(end)) ?? [];
     response.writeHead(answer === undefined ? 404 : 200, { 'content-type': 'application/json' }).end(answer);
   });
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  context.after(() => {
-    server.closeAllConnections();
-    server.close();
-  });
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
+  return { url: `http://${host}`, asked };
 }
 
 const expiring = (AccessKeyId: string): string =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { compressionOf, isBusy, refusalOf } from './file-server.ts';
 import { hubAccount, openHub } from './hub/hub-server.ts';
 import { bucketRoot, webRoot } from './remote-root.ts';
@@ -48,8 +48,7 @@ test('a source is being uploaded until the upload is whole', async (context) => 
 });
 
 test('the account of the environment comes before the one that is logged in', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { token: ' hf_login\n', empty: '\n', torn: 'a\nb' });
+  const folder = await folderWith(context, { token: ' hf_login\n', empty: '\n', torn: 'a\nb' });
   const tokenFile = `${folder}/token`;
   assert.deepEqual(await hubAccount({ token: 'hf_own', tokenFile }), {
     token: 'hf_own',

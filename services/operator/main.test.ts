@@ -3,12 +3,12 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { it } from 'node:test';
 import { makeAuthority, makeCertificate } from '@thaw/common/certificates/make-certificates.ts';
 import { compiledProgram } from '../../test/support/compiled-program.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { listenOnLoopback } from '../../test/support/loopback-server.ts';
 
 const settings = { data: { image: 'thaw', trainerImage: 'thaw-trainer' } };
 const secret = { data: { key: Buffer.alloc(32).toString('base64') } };
@@ -31,11 +31,9 @@ it('an operator that waits for another one ends at once when it is asked to', as
     response.writeHead(found ? 200 : 404).end(JSON.stringify(found || { reason: 'NotFound', message: url }));
     if (found === lease) server.emit('leaseRead');
   });
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  context.after(() => void server.close().closeAllConnections());
+  const host = await listenOnLoopback(context, server);
   const kubeconfig = path.join(await temporaryFolder(context), 'kubeconfig');
-  const address = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const address = `https://${host}`;
   const config = {
     clusters: [{ name: 'test', cluster: { server: address, 'insecure-skip-tls-verify': true } }],
     users: [{ name: 'test', user: { token: 'a-token' } }],

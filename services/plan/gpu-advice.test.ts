@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
+import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { gpuBatches, gpuReserveBytes } from './gpu-batches.ts';
 import { gpuFeeding, loaderBytes, requestedCoresMax } from './gpu-feeding.ts';
@@ -12,12 +11,10 @@ import { prepareJob } from './prepare-job.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { stageBytes, trainerNeeds } from './trainer-needs.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-gpu-advice-'));
   await writeTinyJob(folder, { images: { perClass: 12 } });
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 const head = { name: 'head', trainable: ['head/**'], steps: 1 };
 const all = { name: 'all', trainable: ['**'], steps: 1 };

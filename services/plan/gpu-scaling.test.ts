@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { defaultTopology } from '@thaw/common/schedule/scale-estimate.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
+import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { gpuBatches, gpuReserveBytes } from './gpu-batches.ts';
 import { gpuMemoryBytes } from './gpu-memory.ts';
@@ -16,12 +14,10 @@ import { exchangeSize } from './stage-exchange.ts';
 import { aLargeGpuJob, type JobSize } from './testing/large-gpu-job.ts';
 import { stageBytes } from './trainer-needs.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-gpu-scaling-'));
   await writeTinyJob(folder, { images: { perClass: 12 } });
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 const hardware: Hardware = {
   topology: { ...defaultTopology, linkBitsPerSecond: 25e9 },

@@ -12,15 +12,10 @@ import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures
 import { prepareJob } from './prepare-job.ts';
 import type { PreparedJob } from './prepared-job.ts';
 
-let folder: string;
-const endings: (() => Promise<void>)[] = [];
+const folder = await temporaryFolder({ after });
 
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
   await writeTinyJob(folder, { images: { perClass: 20 } });
-});
-after(async () => {
-  for (const ending of endings) await ending();
 });
 
 function prepare(

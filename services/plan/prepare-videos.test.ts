@@ -9,10 +9,8 @@ import { writeTinyModel } from '../../test/support/fixtures/tiny-model.ts';
 import { prepareJob } from './prepare-job.ts';
 import { estimateForwardSeconds } from './time-estimates.ts';
 
-let folder = '';
-const endings: (() => Promise<void>)[] = [];
+const folder = await temporaryFolder({ after });
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
   await writeTinyModel(path.join(folder, 'model'));
   const rows = ['path,start,end,label,split'];
   for (const [set, seconds] of Object.entries({ train: 8, validation: 4, test: 6 })) {
@@ -21,7 +19,6 @@ before(async () => {
   }
   await writeFiles(folder, { 'moments.csv': rows.join('\n') });
 });
-after(() => Promise.all(endings.map((ending) => ending())));
 
 /** A window lasts two seconds, and a sample has two of them. */
 function prepare(stage: Fields = {}) {

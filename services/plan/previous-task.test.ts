@@ -6,7 +6,7 @@ import { digestOf } from '@thaw/common/data/digest.ts';
 import { contentDigits } from '@thaw/common/data/manifest.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
-import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../test/support/fixtures/temporary-folder.ts';
 import { tinyGraph, tinyWeights } from '../../test/support/fixtures/tiny-graph.ts';
 import { openPreviousTask, withPreviousTask } from './previous-task.ts';
 
@@ -15,8 +15,7 @@ const weights = tinyWeights(graph);
 
 /** The previous task of a classifier for cats, dogs and emus. Its files are listed but never decoded. */
 async function opened(context: TestContext, list: string, changes: Partial<ModelSource> = {}) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'old.csv': list, 'a.png': 'a', 'b.png': 'bb' });
+  const folder = await folderWith(context, { 'old.csv': list, 'a.png': 'a', 'b.png': 'bb' });
   const job = resolvedTinyJob({ spec: { retention: { source: 'file:old.csv' } } });
   const source = { graph, weights, labels: ['cat', 'dog', 'emu'], ...changes } as ModelSource;
   return openPreviousTask(job, source, { baseDirectory: folder, cacheDirectory: folder, keepsDigests: false });
@@ -42,8 +41,7 @@ for (const [what, given, changes, code, message] of [
 
 test('of labels that the classifier does not know the first five are named', async (context) => {
   const labels = [...'gfedcba'];
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, Object.fromEntries(labels.map((_, i) => [`${i}.png`, 'a'])));
+  const folder = await folderWith(context, Object.fromEntries(labels.map((_, i) => [`${i}.png`, 'a'])));
   const rows = labels.map((label, i) => `${path.join(folder, `${i}.png`)},${label}`);
   await assert.rejects(opened(context, ['path,label', ...rows].join('\n')), {
     message: /found the labels a, b, c, d, e and 2 more; expected classes of the source's classifier: cat, dog, emu$/,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { compiledProgram } from '../../test/support/compiled-program.ts';
-import { webServer } from './testing/loopback-servers.ts';
+import { serveHttp } from '../../test/support/loopback-server.ts';
 
 const program = await compiledProgram('trainer');
 
@@ -20,7 +20,7 @@ test('a trainer does not start with an invalid environment', () => {
 });
 
 test('a trainer does not start if its metrics port is busy', async (context) => {
-  const busy = await webServer(context, (_, response) => response.end());
+  const busy = await serveHttp(context, (_, response) => response.end());
   const { status, stderr } = startWith({ THAW_COORDINATOR: busy, THAW_METRICS_LISTEN: busy });
   assert.equal(status, 1, stderr);
   assert.match(stderr, new RegExp(`error \\[SettingInvalid\\] .*metrics .*${busy}`));

@@ -12,8 +12,7 @@ import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { assertReportMatchesPredictions } from '../support/operating-point.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
-const cleanups: (() => Promise<void>)[] = [];
-let folder = '';
+const folder = await temporaryFolder({ after });
 
 const videos = 10;
 const seconds = 30;
@@ -48,7 +47,6 @@ const lightsOf = (video: number): Light[] =>
   });
 
 before(async () => {
-  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   await writeTinyModel(path.join(folder, 'model'));
   const rows = ['path,start,end,label'];
   for (let video = 0; video < videos; video++) {
@@ -62,9 +60,6 @@ before(async () => {
   }
   await writeFile(path.join(folder, 'lights.csv'), rows.join('\n'));
   await writeFile(path.join(folder, 'job.yaml'), job());
-});
-after(async () => {
-  for (const cleanup of cleanups) await cleanup();
 });
 
 it('detects when lights are on, with bitwise identical weights for 1 and 3 trainers', async () => {

@@ -2,13 +2,13 @@
 // trained model has the architecture of the pretrained one.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { tinyGraph } from '../support/fixtures/tiny-graph.ts';
 import { type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
@@ -31,13 +31,12 @@ const job: Fields = {
   },
 };
 
+const folder = await temporaryFolder({ after });
+
 describe('adapters', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-adapters-'));
     await writeTinyJob(folder, { changes: job });
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   const reportIn = async (out: string): Promise<Report> =>
     JSON.parse(await readFile(resultFiles(path.join(folder, out)).report, 'utf8')) as Report;

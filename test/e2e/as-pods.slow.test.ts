@@ -4,8 +4,7 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { access, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { access } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -13,6 +12,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { compiledProgram } from '../support/compiled-program.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { freePorts } from '../support/free-ports.ts';
 import { natsServerFile, startNatsServer } from '../support/nats-server.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
@@ -27,13 +27,13 @@ const mains = {
   trainer: await compiledProgram('trainer'),
 };
 
+const folder = await temporaryFolder({ after });
+
 describe('processes started like pods', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
   let address = '';
   let nats: Awaited<ReturnType<typeof startNatsServer>>;
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-pods-'));
     await ownCache(path.join(folder, 'cache'));
     await writeChaosJob(folder, { epochs: 3 });
     nats = await startNatsServer(natsServerFile() ?? '', ['-js', '-sd', path.join(folder, 'nats')]);
@@ -42,7 +42,6 @@ describe('processes started like pods', { skip: await skipWithoutEngine() }, () 
   after(async () => {
     await killMarked(folder);
     await nats.stop();
-    await rm(folder, { recursive: true, force: true });
   });
 
   function start(role: keyof typeof mains, env: NodeJS.ProcessEnv): ChildProcess & { readonly exit: Promise<unknown> } {

@@ -2,12 +2,12 @@
 // trainers, and a later run reuses it.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
@@ -15,15 +15,14 @@ import { eventsOf, runThaw } from '../support/thaw-process.ts';
 
 const schedule = { preset: 'auto', epochs: 1, stages: undefined };
 
+const folder = await temporaryFolder({ after });
+
 describe('a job that ranks the blocks to unfreeze', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
   let cache = '';
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-auto-'));
     await writeTinyJob(folder, { images: { perClass: 24 }, changes: { spec: { train: { schedule } } } });
     cache = await ownCache(path.join(folder, 'cache'));
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   async function run(out: string, args: readonly string[], env: NodeJS.ProcessEnv = {}) {
     const ended = await runThaw(['run', 'job.yaml', '--json', '--out', out, ...args], { cwd: folder, env });

@@ -1,12 +1,12 @@
 // User errors that are detected only during a run, and their messages.
 
 import assert from 'node:assert/strict';
-import { access, chmod, mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { access, chmod, readFile, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, describe, it } from 'node:test';
+import { after, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { mountSmallDisk } from '../support/small-disk.ts';
@@ -14,16 +14,12 @@ import { eventsOf, runThaw, startThaw, until } from '../support/thaw-process.ts'
 
 const endless = { name: 'head', trainable: ['head/**'], epochs: 100_000 };
 
+const root = await temporaryFolder({ after });
+
 describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine() }, () => {
-  let root = '';
   let folders = 0;
   /** Contains the finished run of the first test. */
   let finishedFolder = '';
-
-  before(async () => {
-    root = await mkdtemp(path.join(tmpdir(), 'thaw-bad-runs-'));
-  });
-  after(() => rm(root, { recursive: true, force: true }));
 
   async function aFolder(changes: Fields): Promise<string> {
     folders += 1;

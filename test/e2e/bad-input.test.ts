@@ -3,12 +3,13 @@
 
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, rm, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { runCommand } from '@thaw/cli/commands/run.ts';
 import { capturedWorld } from '@thaw/cli/testing/captured-world.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
@@ -121,16 +122,15 @@ const cases: readonly Case[] = [
 
 const needsEngine = await skipWithoutEngine();
 
+const template = await temporaryFolder({ after });
+
 describe('thaw run reports bad input', { skip: needsEngine }, () => {
-  let template = '';
   let folders = 0;
 
   before(async () => {
-    template = await mkdtemp(path.join(tmpdir(), 'thaw-bad-'));
     await writeTinyJob(path.join(template, 'whole'));
     await ownCache(path.join(template, 'cache'));
   });
-  after(() => rm(template, { recursive: true, force: true }));
 
   async function aFolder(job: Fields | string): Promise<string> {
     folders += 1;

@@ -14,14 +14,12 @@ import { forgetWriters, ownCache } from '../support/own-cache.ts';
 import { runThaw } from '../support/thaw-process.ts';
 import { trainedTwice } from '../support/trained-twice.ts';
 
-const cleanups: (() => Promise<void>)[] = [];
-let folder = '';
+const folder = await temporaryFolder({ after });
 
 const videos = 12;
 const broken = 5;
 
 before(async () => {
-  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   await writeTinyModel(path.join(folder, 'model'));
   const rows = ['path,start,end,label'];
   for (let i = 0; i < videos; i++) {
@@ -45,9 +43,6 @@ before(async () => {
     },
   });
   await writeFile(path.join(folder, 'job.yaml'), job);
-});
-after(async () => {
-  for (const cleanup of cleanups) await cleanup();
 });
 
 it('classifies early and late segments, with bitwise identical weights for 1 and 3 trainers', async () => {

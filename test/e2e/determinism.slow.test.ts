@@ -1,12 +1,11 @@
 // Extends determinism.test.ts to more trainers, lower gradient precision and all regularization options.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { trainedBy } from '../support/determinism.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 
@@ -41,16 +40,15 @@ const regularized = {
   },
 };
 
+const folder = await temporaryFolder({ after });
+
 describe('bitwise identical weights', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
   let plain: Report;
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-more-bits-'));
     await writeTinyJob(folder, { changes: augmented });
     await writeTinyJob(path.join(folder, 'regularized'), { changes: regularized });
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   it('with 1, 2 and 4 trainers', async () => {
     plain = await trainedBy([1, 2, 4], folder);

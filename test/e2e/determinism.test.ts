@@ -2,13 +2,13 @@
 // transition. determinism.slow.test.ts covers more trainers and more job options.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { assertBitwiseIdentical, reportIn, trainedBy } from '../support/determinism.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { eventsOf, startThaw } from '../support/thaw-process.ts';
@@ -59,19 +59,18 @@ const normalizing = {
   },
 };
 
+const folder = await temporaryFolder({ after });
+
 describe('bitwise identical weights for any number of trainers', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
   let first: Report | null = null;
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-bits-'));
     await writeTinyJob(folder, { changes: variedSchedule });
     // Corrupts three images. A sample's id determines its split.
     for (const name of ['007', '019', '031'])
       await writeFile(path.join(folder, 'images', 'square', `${name}.png`), 'bad');
     await writeTinyJob(path.join(folder, 'normalizing'), { changes: normalizing });
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   for (const [trainers, memory, bytes] of [
     [1, 'all features', undefined],

@@ -3,8 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { copyFile, mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { copyFile, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
@@ -15,6 +14,7 @@ import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
 import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { cacheDirectory, repositoryRoot } from '../../services/setup/locations.mjs';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
 
@@ -22,21 +22,20 @@ const run = promisify(execFile);
 const thaw = path.join(repositoryRoot, 'thaw');
 const job = path.join(repositoryRoot, 'examples', 'digits.yaml');
 
+const folder = await temporaryFolder({ after });
+
 describe('examples/digits.yaml', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
   let env: NodeJS.ProcessEnv = {};
   let out = '';
   let stdout = '';
   let report: Report;
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-digits-'));
     env = { ...process.env, THAW_CACHE: await ownCache(path.join(folder, 'cache')) };
     ({ stdout } = await run(thaw, ['run', job], { cwd: folder, maxBuffer: 1 << 26, env }));
     out = path.join(folder, 'out', 'digits');
     report = JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   it('reaches the documented accuracy, with a third fewer errors than the head alone', (context) => {
     const { accuracy, headAccuracy } = accuraciesIn(report);

@@ -4,27 +4,25 @@
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { pathWithBroker } from '../support/broker-on-path.ts';
 import { aRunUnderWay, assertNothingLeft, markOf, writeEndlessJob } from '../support/endless-run.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { type Ended, eventsOf, type Relative, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 
 /** Detects a hang, with enough slack for a busy machine. The actual shutdown time is only reported. */
 const endedMilliseconds = 120_000;
 
-describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
+const folder = await temporaryFolder({ after });
 
+describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-faults-'));
     await writeEndlessJob(folder);
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   /** Waits for a run that was just signaled to exit, and checks the shutdown time. */
   async function endedSoon(thaw: ThawProcess, context: TestContext): Promise<Ended> {

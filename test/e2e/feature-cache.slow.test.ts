@@ -12,6 +12,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { bytesOfFile, indexPack } from '@thaw/trainer/cache/disk/pack-file.ts';
 import { pathWithBroker } from '../support/broker-on-path.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine, skipWithoutNatsServer } from '../support/needed-parts.ts';
 import { forgetWriters, ownCache } from '../support/own-cache.ts';
@@ -121,22 +122,18 @@ describe('the frozen prefix of a three-stage job', { skip: await skipWithoutEngi
     ['in memory', { ...plenty, disk: '0' }],
     ['on disk', { ...plenty, memory: '0' }],
   ] as const) {
-    it(`runs once per sample, and its features are then cached ${where}`, async () => {
-      const folder = await mkdtemp(path.join(tmpdir(), 'thaw-once-'));
-      try {
-        const spec = { train: { schedule: { stages } }, trainers: { replicas: 2, cache } };
-        await writeTinyJob(folder, { changes: { spec }, images: { perClass } });
-        const { computed, fromMemory, fromDisk, weightsDigest } = await finished(folder, 'out', {});
-        first ??= weightsDigest;
-        assert.equal(weightsDigest, first);
-        assert.equal(computed, samples);
-        // Each stage has two epochs, which train on 80% of the samples and validate on 10%. The remaining 10% are
-        // tested once.
-        const read = where === 'in memory' ? fromMemory : fromDisk;
-        assert.equal(read, 3 * 2 * (samples - samples / 10) + samples / 10);
-      } finally {
-        await rm(folder, { recursive: true, force: true });
-      }
+    it(`runs once per sample, and its features are then cached ${where}`, async (context) => {
+      const folder = await temporaryFolder(context);
+      const spec = { train: { schedule: { stages } }, trainers: { replicas: 2, cache } };
+      await writeTinyJob(folder, { changes: { spec }, images: { perClass } });
+      const { computed, fromMemory, fromDisk, weightsDigest } = await finished(folder, 'out', {});
+      first ??= weightsDigest;
+      assert.equal(weightsDigest, first);
+      assert.equal(computed, samples);
+      // Each stage has two epochs, which train on 80% of the samples and validate on 10%. The remaining 10% are
+      // tested once.
+      const read = where === 'in memory' ? fromMemory : fromDisk;
+      assert.equal(read, 3 * 2 * (samples - samples / 10) + samples / 10);
     });
   }
 });
@@ -172,46 +169,38 @@ describe('a job that was killed while it filled its cache', { skip: skipWithoutN
 });
 
 describe('features that another job needs', { skip: skipWithoutNatsServer() }, () => {
-  it('are cached in the first pass if alsoFor lists the trainable layers of that job', async () => {
-    const folder = await mkdtemp(path.join(tmpdir(), 'thaw-also-for-'));
-    try {
-      const env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')), THAW_STAGE_BYTES: '0' };
-      const lastBlock = ['head/**', 'last(1)'];
-      const train = (trainable: readonly string[], cache: object): Promise<string> => {
-        const stages = [{ name: 'only', trainable, epochs: 1 }];
-        const spec = { train: { schedule: { stages } }, trainers: { engine: 'cpu', cache: { ...plenty, ...cache } } };
-        return writeTinyJob(folder, { changes: { spec }, images: { perClass } });
-      };
-      await train(['head/**'], { alsoFor: [lastBlock] });
-      const first = await finished(folder, 'head', env);
-      await train(lastBlock, {});
-      const next = await finished(folder, 'blocks', env);
-      assert.deepEqual([first.computed, next.computed, next.fromDisk], [samples, 0, samples]);
-    } finally {
-      await rm(folder, { recursive: true, force: true });
-    }
+  it('are cached in the first pass if alsoFor lists the trainable layers of that job', async (context) => {
+    const folder = await temporaryFolder(context);
+    const env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')), THAW_STAGE_BYTES: '0' };
+    const lastBlock = ['head/**', 'last(1)'];
+    const train = (trainable: readonly string[], cache: object): Promise<string> => {
+      const stages = [{ name: 'only', trainable, epochs: 1 }];
+      const spec = { train: { schedule: { stages } }, trainers: { engine: 'cpu', cache: { ...plenty, ...cache } } };
+      return writeTinyJob(folder, { changes: { spec }, images: { perClass } });
+    };
+    await train(['head/**'], { alsoFor: [lastBlock] });
+    const first = await finished(folder, 'head', env);
+    await train(lastBlock, {});
+    const next = await finished(folder, 'blocks', env);
+    assert.deepEqual([first.computed, next.computed, next.fromDisk], [samples, 0, samples]);
   });
 });
 
 describe('a lost trainer', { skip: skipWithoutNatsServer() }, () => {
-  it('leaves its cached features to the remaining trainers', async () => {
-    const folder = await mkdtemp(path.join(tmpdir(), 'thaw-left-features-'));
-    try {
-      const stages = [{ name: 'head', trainable: ['head/**'], epochs: 5 }];
-      const spec = { train: { schedule: { stages } }, trainers: { replicas: 2, engine: 'cpu', cache: plenty } };
-      await writeTinyJob(folder, { changes: { spec }, images: { perClass } });
-      const { env, release } = await holdAfterStep(folder, 4);
-      const thaw = await startThaw(['run', 'job.yaml', '--out', 'out', '--json'], { cwd: folder, env });
-      await until(thaw, async () => eventsOf(thaw.stdout()).some(({ kind }) => kind === 'epochEvaluated'));
-      const trainer = (await thaw.family()).find(({ role }) => role === 'trainer');
-      process.kill(trainer?.pid as number, 'SIGKILL');
-      await release();
-      const { status, said } = await thaw.ended;
-      assert.equal(status, 0, said);
-      assert.equal((await reported(folder, 'out')).computed, samples);
-    } finally {
-      await rm(folder, { recursive: true, force: true });
-    }
+  it('leaves its cached features to the remaining trainers', async (context) => {
+    const folder = await temporaryFolder(context);
+    const stages = [{ name: 'head', trainable: ['head/**'], epochs: 5 }];
+    const spec = { train: { schedule: { stages } }, trainers: { replicas: 2, engine: 'cpu', cache: plenty } };
+    await writeTinyJob(folder, { changes: { spec }, images: { perClass } });
+    const { env, release } = await holdAfterStep(folder, 4);
+    const thaw = await startThaw(['run', 'job.yaml', '--out', 'out', '--json'], { cwd: folder, env });
+    await until(thaw, async () => eventsOf(thaw.stdout()).some(({ kind }) => kind === 'epochEvaluated'));
+    const trainer = (await thaw.family()).find(({ role }) => role === 'trainer');
+    process.kill(trainer?.pid as number, 'SIGKILL');
+    await release();
+    const { status, said } = await thaw.ended;
+    assert.equal(status, 0, said);
+    assert.equal((await reported(folder, 'out')).computed, samples);
   });
 });
 

@@ -2,30 +2,28 @@
 // with local data, even if the coordinator is killed during training.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { oneOf } from '../support/endless-run.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { holdAfterStep } from '../support/pacing.ts';
 import { eventsOf, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
-describe('trainers without the data', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
+const folder = await temporaryFolder({ after });
 
+describe('trainers without the data', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-fetched-'));
     const data = { augment: [{ flip: { axis: 'horizontal' } }], views: 2, maxBadSamples: 0.2 };
     await writeTinyJob(folder, { changes: { spec: { data } } });
     // Corrupts three images. A sample's id determines its split.
     for (const name of ['007', '019', '031'])
       await writeFile(path.join(folder, 'images', 'square', `${name}.png`), 'bad');
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   it('produce the same weights and bad samples, even across a coordinator restart', async () => {
     const local = runThaw(['run', 'job.yaml', '--out', 'local'], { cwd: folder });

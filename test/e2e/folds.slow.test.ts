@@ -12,20 +12,15 @@ import { ownCache } from '../support/own-cache.ts';
 import { holdAfterOutput } from '../support/pacing.ts';
 import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
-const cleanups: (() => Promise<void>)[] = [];
-let folder = '';
+const folder = await temporaryFolder({ after });
 let env: Readonly<Record<string, string>> = {};
 const perClass = 20;
 const stages = [{ name: 'head', trainable: ['head/**'], epochs: 2 }];
 
 before(async () => {
-  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')) };
   const changes = { spec: { train: { microBatch: 2, schedule: { stages } }, output: { uri: undefined } } };
   await writeTinyJob(folder, { images: { perClass }, changes });
-});
-after(async () => {
-  for (const cleanup of cleanups) await cleanup();
 });
 
 const reportIn = async (out: string): Promise<Report> =>

@@ -2,25 +2,23 @@
 // has its own cache folder, as on separate machines.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { slowSteps } from '../support/pacing.ts';
 import { eventsOf, runThaw, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 import { writeChaosJob } from './chaos/chaos-job.ts';
 
-describe('a run that other trainers join', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
+const folder = await temporaryFolder({ after });
 
+describe('a run that other trainers join', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-join-'));
     await writeChaosJob(folder, { epochs: 8 });
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   it('has bitwise identical weights; a joined trainer leaves on request or when the run ends', async () => {
     const baseline = runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'baseline'], { cwd: folder });

@@ -15,9 +15,9 @@ import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 import { trainedTwice } from '../support/trained-twice.ts';
 
+const folder = await temporaryFolder({ after });
+
 describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, () => {
-  const cleanups: (() => Promise<void>)[] = [];
-  let folder = '';
   const thaw = async (...args: string[]): Promise<string> => {
     const { status, stdout, said } = await runThaw(args, { cwd: folder });
     assert.equal(status, 0, said);
@@ -32,12 +32,8 @@ describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, ()
   };
 
   before(async () => {
-    folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
     await writeTinyModel(path.join(folder, 'model'));
     await writeShapes(folder);
-  });
-  after(async () => {
-    for (const cleanup of cleanups) await cleanup();
   });
 
   it('learns keypoints on flipped images, with bitwise identical weights after a trainer is killed', async () => {

@@ -1,28 +1,25 @@
 // Kills the processes of a run one after another. The run continues, and the launcher replaces them.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { aRunUnderWay, assertNothingLeft, markOf, oneOf, writeEndlessJob } from '../support/endless-run.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { eventsOf, type ThawProcess, until } from '../support/thaw-process.ts';
 
+const folder = await temporaryFolder({ after });
+
 describe('a run', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
   let thaw: ThawProcess;
   let out = '';
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-killed-'));
     await writeEndlessJob(folder);
     ({ thaw, out } = await aRunUnderWay(folder, 'out'));
   });
   after(async () => {
     thaw.kill('SIGINT');
     await thaw.ended;
-    await rm(folder, { recursive: true, force: true });
   });
 
   const events = (kind: string) => eventsOf(thaw.stdout()).filter((event) => event.kind === kind);

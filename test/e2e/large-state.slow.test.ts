@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { transferPartBytes } from '@thaw/plan/plan-job.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { slowSteps } from '../support/pacing.ts';
@@ -17,11 +17,10 @@ import { eventsOf, runThaw, startThaw, until } from '../support/thaw-process.ts'
 /** A million weights with two optimizer slots each: 12 MB. */
 const dense = { dense: { units: 1000, activation: 'relu' } };
 
-describe('a run with a large state', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
+const folder = await temporaryFolder({ after });
 
+describe('a run with a large state', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-large-'));
     await writeTinyJob(folder, {
       images: { perClass: 100 },
       changes: {
@@ -39,7 +38,6 @@ describe('a run with a large state', { skip: await skipWithoutEngine() }, () => 
       },
     });
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   it('adds trainers during training, with bitwise identical weights', async (test) => {
     const { env, release } = await slowSteps(folder, { from: 3, milliseconds: 2000 });

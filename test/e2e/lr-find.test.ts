@@ -2,10 +2,10 @@
 // no files.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { runThaw, startThaw, until } from '../support/thaw-process.ts';
 
@@ -15,17 +15,16 @@ interface Found {
   readonly points: readonly { readonly learningRate: number; readonly loss: number; readonly smoothedLoss: number }[];
 }
 
+const folder = await temporaryFolder({ after });
+
 describe('thaw lr-find', () => {
-  let folder = '';
   let env: NodeJS.ProcessEnv = {};
   let found: Found | null = null;
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-lr-find-'));
     env = { THAW_CACHE: path.join(folder, 'cache') };
     await writeTinyJob(folder, { changes: { spec: { trainers: { engine: 'wasm' } } } });
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   it('shows a loss that falls and then diverges, and suggests a rate before that', async () => {
     const { status, stdout, stderr } = await runThaw(['lr-find', 'job.yaml', '--to', '1e4', '--json'], {

@@ -1,12 +1,12 @@
 // Over 2,000 steps, no process's memory grows, and the engine has the same number of tensors after every epoch.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { eventsOf, startThaw, until } from '../support/thaw-process.ts';
@@ -24,10 +24,10 @@ interface Reading {
   readonly tensors: number;
 }
 
+const folder = await temporaryFolder({ after });
+
 describe('2,000 steps', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-memory-'));
     const stages = [{ name: 'long', trainable: ['head/**', 'last(2)'], steps }];
     await writeTinyJob(folder, {
       images: { perClass: 50 },
@@ -40,7 +40,6 @@ describe('2,000 steps', { skip: await skipWithoutEngine() }, () => {
       },
     });
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   it('leave memory flat and the number of tensors constant', async (context) => {
     const out = path.join(folder, 'out');

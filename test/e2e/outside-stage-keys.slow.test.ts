@@ -3,12 +3,12 @@
 // services/common/job/every-field.test.ts checks the list of these fields against the schema.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeImages } from '../support/fixtures/tiny-images.ts';
 import { aTinyJob, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
@@ -33,12 +33,12 @@ const changes = {
   },
 };
 
+const folder = await temporaryFolder({ after });
+
 describe('a job that changes every field outside the stage keys', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
   let first: Run;
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-outside-'));
     await writeTinyJob(folder, { changes: { spec: { train: { schedule: { stages } } } } });
     await writeTinyModel(path.join(folder, 'elsewhere', 'model'));
     await writeImages(path.join(folder, 'elsewhere', 'images'));
@@ -49,7 +49,6 @@ describe('a job that changes every field outside the stage keys', { skip: await 
     await ownCache(path.join(folder, 'cache'));
     first = await finished('job.yaml', path.join(folder, 'cache'));
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   interface Run {
     readonly report: Report;

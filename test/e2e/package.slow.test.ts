@@ -3,13 +3,13 @@
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdir, mkdtemp, readdir, readFile, readlink, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, readFile, readlink, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, describe, it } from 'node:test';
+import { after, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
@@ -64,13 +64,9 @@ async function servingIn(folder: string): Promise<string[]> {
   return left;
 }
 
-describe('the npm package', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
-  before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-package-'));
-  });
-  after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
+describe('the npm package', { skip: await skipWithoutEngine() }, () => {
   it('installs one command, which trains from an empty folder', async () => {
     const { stdout } = await run('npm', ['pack', '--silent', '--pack-destination', folder], { cwd: repositoryRoot });
     const archive = path.join(folder, stdout.trim().split('\n').at(-1) ?? '');

@@ -11,8 +11,7 @@ import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
-const cleanups: (() => Promise<void>)[] = [];
-let folder = '';
+const folder = await temporaryFolder({ after });
 
 const job = (train: Fields = {}): string =>
   aTinyJob({
@@ -25,13 +24,9 @@ const job = (train: Fields = {}): string =>
   });
 
 before(async () => {
-  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   await writeTinyModel(path.join(folder, 'model'));
   await writeDiscs(folder);
   await writeFile(path.join(folder, 'job.yaml'), job());
-});
-after(async () => {
-  for (const cleanup of cleanups) await cleanup();
 });
 
 it('learns the area that a disc covers, with bitwise identical weights for 1 and 3 trainers', async () => {

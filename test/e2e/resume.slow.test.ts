@@ -2,14 +2,14 @@
 // bitwise identical to an uninterrupted run's, with no repeated epoch and no lost step. SEED=n changes the timing.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { type Curves, curvesIn } from '@thaw/coordinator/testing/curves-in.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { slowSteps } from '../support/pacing.ts';
@@ -41,17 +41,16 @@ const job: Fields = {
 
 type Event = ReturnType<typeof eventsOf>[number];
 
+const folder = await temporaryFolder({ after });
+
 describe('a resumed run', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
   let out = '';
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-resume-'));
     out = path.join(folder, 'out');
     await writeTinyJob(folder, { images: { perClass: 60 }, changes: job });
     await writeFile(path.join(folder, 'images', 'square', '007.png'), 'bad');
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   const start = (...args: string[]): Promise<ThawProcess> => startThaw(['run', ...args, '--json'], { cwd: folder });
   /** Starts a run that will be interrupted, and so must not finish first. */

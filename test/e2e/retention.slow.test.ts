@@ -1,12 +1,12 @@
 // Retention: a model trained by Thaw learns a new task, and is evaluated on its previous task in every epoch.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeImages } from '../support/fixtures/tiny-images.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
@@ -15,14 +15,14 @@ import { eventsOf, runThaw } from '../support/thaw-process.ts';
 
 const images = { perClass: 24 };
 
+const folder = await temporaryFolder({ after });
+
 describe('a job that monitors its previous task', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
   /** The source model's accuracy on the previous task, according to `thaw evaluate`. */
   let sourceAccuracy = 0;
   let watched: Report | null = null;
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-retention-'));
     await writeTinyJob(folder, { images, changes: { spec: { output: { uri: 'file:source' } } } });
     await thaw(['run', 'job.yaml']);
     await writeImages(path.join(folder, 'new'), { ...images, classes: ['no', 'yes'], seed: 2 });
@@ -30,7 +30,6 @@ describe('a job that monitors its previous task', { skip: await skipWithoutEngin
     sourceAccuracy = (JSON.parse(evaluated) as { accuracy: number }).accuracy;
     assert.ok(sourceAccuracy > 0.6, `accuracy of the source model: ${sourceAccuracy}`);
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   async function thaw(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<string> {
     const { status, stdout, stderr } = await runThaw(args, { cwd: folder, env });

@@ -26,9 +26,9 @@ interface FoundObject {
   readonly box: readonly [number, number, number, number];
 }
 
+const folder = await temporaryFolder({ after });
+
 describe('spatial labels', { skip: await skipWithoutEngine() }, () => {
-  const cleanups: (() => Promise<void>)[] = [];
-  let folder = '';
   const thaw = async (...args: string[]): Promise<string> => {
     const { status, stdout, said } = await runThaw(args, { cwd: folder });
     assert.equal(status, 0, said);
@@ -38,14 +38,10 @@ describe('spatial labels', { skip: await skipWithoutEngine() }, () => {
     JSON.parse(await readFile(path.join(folder, out, 'report.json'), 'utf8'));
 
   before(async () => {
-    folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
     await writeTinyModel(path.join(folder, 'model'));
     await writeShapes(folder);
     for (const task of ['objectDetection', 'semanticSegmentation'] as const)
       await writeFile(path.join(folder, `${task}.yaml`), aTinyJob({ spec: narrowShapeChanges(task) }));
-  });
-  after(async () => {
-    for (const cleanup of cleanups) await cleanup();
   });
 
   it('detects objects, with bitwise identical weights for 1 and 3 trainers', async () => {

@@ -1,12 +1,12 @@
 // Features computed on one machine are read by all others. Separate cache folders simulate the machines.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutNatsServer } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
@@ -18,12 +18,12 @@ const samples = 3 * perClass;
 /** The number of samples that a machine recomputes to verify the shared features. */
 const blockSize = 32;
 
+const folder = await temporaryFolder({ after });
+
 describe('shared features', { skip: skipWithoutNatsServer() }, () => {
-  let folder = '';
   let job = '';
   let variables: NodeJS.ProcessEnv = {};
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-shared-'));
     const stages = [{ name: 'head', trainable: ['head/**'], epochs: 2 }];
     // With the plain JavaScript engine, computing a sample's features is much slower than reading them.
     const trainers = { replicas: 1, engine: 'cpu', cache: { shared: 'file:features' } };
@@ -33,7 +33,6 @@ describe('shared features', { skip: skipWithoutNatsServer() }, () => {
     });
     job = await readFile(path.join(folder, 'job.yaml'), 'utf8');
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   const onMachine = async (name: string, ...more: string[]) => {
     const cache = await ownCache(path.join(folder, `cache-of-${name}`));

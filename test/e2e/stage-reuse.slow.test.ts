@@ -2,12 +2,12 @@
 // bitwise identical to a run that reuses nothing.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { forgetWriters, ownCache } from '../support/own-cache.ts';
@@ -46,19 +46,18 @@ function stages(lastRate: number, { model, train, lastBlock }: Variant): Fields 
   };
 }
 
+const folder = await temporaryFolder({ after });
+
 describe('a job with cached stages', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
   let runs = 0;
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-reuse-'));
     await writeTinyJob(folder, { changes: stages(0.01, everything) });
     await writeFile(path.join(folder, 'fork.yaml'), aTinyJob(stages(0.03, everything)));
     await writeFile(path.join(folder, 'plain.yaml'), aTinyJob(stages(0.03, plain)));
     await writeFile(path.join(folder, 'endless.yaml'), aTinyJob(stages(0.03, endless)));
     await writeFile(path.join(folder, 'images', 'square', '007.png'), 'bad');
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   function start(job: string, cache: string, ...more: string[]): Promise<ThawProcess & { readonly out: string }> {
     runs += 1;

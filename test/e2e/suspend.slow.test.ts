@@ -2,25 +2,23 @@
 // all trainers are asked to leave. The weights are bitwise identical to an undisturbed run's, and no trainer is lost.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { slowSteps } from '../support/pacing.ts';
 import { stepLog } from '../support/step-log.ts';
 import { type Ended, eventsOf, runThaw, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 import { stepsPerEpoch, writeChaosJob } from './chaos/chaos-job.ts';
 
-describe('an active run', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
+const folder = await temporaryFolder({ after });
 
+describe('an active run', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-suspend-'));
     await writeChaosJob(folder, { epochs: 6 });
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   it('has bitwise identical weights after suspend, resume and the departure of its trainers', async () => {
     const baseline = runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'baseline', '--json'], { cwd: folder });

@@ -14,8 +14,7 @@ import { ownCache } from '../support/own-cache.ts';
 import { holdAfterOutput } from '../support/pacing.ts';
 import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
-const cleanups: (() => Promise<void>)[] = [];
-let folder = '';
+const folder = await temporaryFolder({ after });
 
 const sweep = `
 kind: FineTuneSweep
@@ -43,12 +42,8 @@ const job = {
 };
 
 before(async () => {
-  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   await writeTinyJob(folder, { images: { perClass: 20 }, changes: job });
   await writeFile(path.join(folder, 'rates.yaml'), sweep);
-});
-after(async () => {
-  for (const cleanup of cleanups) await cleanup();
 });
 
 interface Compared {

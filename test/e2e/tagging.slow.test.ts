@@ -14,8 +14,7 @@ import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { textClassChanges, writeTinyTexts } from '../support/fixtures/tiny-texts.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
-const cleanups: (() => Promise<void>)[] = [];
-let folder = '';
+const folder = await temporaryFolder({ after });
 
 const job = (changes: Fields = {}): string =>
   aTinyJob({
@@ -32,13 +31,9 @@ const job = (changes: Fields = {}): string =>
   });
 
 before(async () => {
-  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   await writeTinyModel(path.join(folder, 'model'));
   await writeSpots(folder);
   await writeFile(path.join(folder, 'job.yaml'), job());
-});
-after(async () => {
-  for (const cleanup of cleanups) await cleanup();
 });
 
 async function readJson<T>(...names: readonly string[]): Promise<T> {

@@ -13,8 +13,7 @@ import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { ownCache } from '../support/own-cache.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
-const cleanups: (() => Promise<void>)[] = [];
-let folder = '';
+const folder = await temporaryFolder({ after });
 /** The cache shared by single-trainer runs. Every other command starts with an empty cache. */
 let cache = '';
 
@@ -35,7 +34,6 @@ const job = (task: string, output: Fields): string =>
   });
 
 before(async () => {
-  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   cache = await ownCache(path.join(folder, 'cache'));
   await writeTinyModel(path.join(folder, 'model'));
   const rows: string[] = [];
@@ -53,9 +51,6 @@ before(async () => {
   await writeFile(path.join(folder, 'test.csv'), ['path,label', ...tested].join('\n'));
   await writeFile(path.join(folder, 'job.yaml'), job('videoClassification', { calibrate: 'temperature' }));
   await writeFile(path.join(folder, 'tags.yaml'), job('videoTagging', { metric: 'averagePrecision' }));
-});
-after(async () => {
-  for (const cleanup of cleanups) await cleanup();
 });
 
 async function thaw(...args: readonly string[]): Promise<string> {

@@ -20,15 +20,10 @@ import { pythonWith } from '../support/python.ts';
 import { runThaw, startThaw, until } from '../support/thaw-process.ts';
 import { trainedTwice } from '../support/trained-twice.ts';
 
-const cleanups: (() => Promise<void>)[] = [];
-let folder = '';
+const folder = await temporaryFolder({ after });
 
 before(async () => {
-  folder = await temporaryFolder({ after: (cleanup) => cleanups.push(cleanup) });
   await writeTinyTexts(folder);
-});
-after(async () => {
-  for (const cleanup of cleanups) await cleanup();
 });
 
 it('finds named entities, with bitwise identical weights for 1 and 3 trainers', async () => {

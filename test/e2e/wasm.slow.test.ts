@@ -2,25 +2,24 @@
 // are also bitwise identical for any number of trainers.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutNatsServer } from '../support/needed-parts.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
+const folder = await temporaryFolder({ after });
+
 describe('a job on wasm', { skip: skipWithoutNatsServer() }, () => {
-  let folder = '';
   let first: Report | null = null;
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-wasm-'));
     await writeTinyJob(folder, { changes: { spec: { trainers: { engine: 'wasm' } } } });
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   for (const trainers of [1, 3]) {
     it(`warns, and has bitwise identical weights with ${trainers} trainers`, async () => {

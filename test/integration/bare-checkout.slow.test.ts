@@ -2,20 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { chmod, cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, cp, mkdir, mkdtemp, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, describe, it } from 'node:test';
+import { after, describe, it } from 'node:test';
 import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
 const skip = await skipWithoutTensorflow();
-let folder = '';
-
-before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-bare-checkout-'));
-});
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
 describe('./thaw doctor', () => {
   /** The script in a checkout where nothing is installed, with only these programs. */

@@ -1,8 +1,7 @@
 // The job's key in a real JetStream KV: compare-and-set, terms, takeover, and writes whose acknowledgment was lost.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -12,25 +11,25 @@ import { openEventStream } from '@thaw/coordinator/adapters/event-stream.ts';
 import { openJobKey } from '@thaw/coordinator/adapters/job-key.ts';
 import { initialState } from '@thaw/coordinator/core/state/initial-state.ts';
 import { aPlan } from '@thaw/coordinator/testing/builders.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { type NatsServer, natsServerFile, startNatsServer } from '../support/nats-server.ts';
 
 const natsFile = natsServerFile();
 const monotonic = (): number => performance.now();
 
+const folder = await temporaryFolder({ after });
+
 describe('the job key', { skip: natsFile ? false : 'nats-server is missing: run ./thaw doctor' }, () => {
-  let folder = '';
   let nats: NatsServer;
   let broker: NatsConnection;
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-key-'));
     nats = await startNatsServer(natsFile as string, ['-js', '-sd', folder]);
     broker = await connectBroker({ url: nats.url, name: 'test', certificates: null });
   });
   after(async () => {
     await broker?.close();
     await nats?.stop();
-    await rm(folder, { recursive: true, force: true });
   });
 
   const stateOf = (uid: string, coordinatorId = 'a'.repeat(16)) =>

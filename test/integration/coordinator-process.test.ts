@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, describe, it } from 'node:test';
@@ -11,6 +10,7 @@ import { promisify } from 'node:util';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { compiledProgram } from '../support/compiled-program.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 
 const run = promisify(execFile);
@@ -24,17 +24,16 @@ interface Coordinator {
   readonly status: Promise<number | null>;
 }
 
+const folder = await temporaryFolder({ after });
+
 describe('a coordinator that waits for its broker', () => {
-  let folder = '';
   const started: ChildProcess[] = [];
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-coordinator-process-'));
     await writeTinyJob(folder);
   });
   after(async () => {
     for (const child of started) child.kill('SIGKILL');
-    await rm(folder, { recursive: true, force: true });
   });
 
   async function aClaimedFolder(name: string): Promise<Coordinator> {

@@ -2,8 +2,7 @@
 // trained model against `thaw predict`.
 
 import assert from 'node:assert/strict';
-import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
@@ -23,6 +22,7 @@ import { lastName } from '@thaw/models/keras/stored-layer.ts';
 import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';
 import { writeKerasH5 } from '@thaw/models/keras/write-h5.ts';
 import { clipCases } from '../support/clip-cases.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { type TinyResult, writeTinyResult } from '../support/fixtures/tiny-result.ts';
 import { kerasPython } from '../support/keras.ts';
 import { frozenCases, type LayerCase, layerCases } from '../support/layer-cases.ts';
@@ -67,22 +67,21 @@ const inflated: LayerCase = {
 };
 const cases = [...everyKind, everyClipKind, network, inflated];
 
+const folder = await temporaryFolder({ after });
+
 describe('a model exported for Keras', { skip }, () => {
-  let folder = '';
   let result: TinyResult;
   let outputs: Readonly<Record<string, readonly number[]>> = {};
   /** The concatenated predictions of `thaw predict`. */
   let predicted: number[] = [];
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-exported-keras-'));
     for (const layerCase of cases) await exportCase(path.join(folder, layerCase.name), layerCase);
     result = await writeTinyResult(path.join(folder, 'tiny'), { formats: ['h5', 'keras'] });
     predicted = await predictTiny(result, folder);
     assert.ok(typeof python !== 'string');
     outputs = JSON.parse(await python.run(path.join(import.meta.dirname, 'exported_keras.py'), [folder]));
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   for (const extension of extensions) {
     for (const layerCase of cases) {

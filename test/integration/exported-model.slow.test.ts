@@ -3,8 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
@@ -17,6 +16,7 @@ import type { Graph } from '@thaw/common/model/graph.ts';
 import { headInput } from '@thaw/common/model/head.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';
 import { type TinyResult, writeTinyResult } from '../support/fixtures/tiny-result.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
@@ -28,7 +28,7 @@ const imagesPerClass = 3;
 const engine = (await skipWithoutEngine()) ? 'cpu' : 'tensorflow';
 const python = await pythonWith(['numpy>=1.24,<3', 'safetensors>=0.4,<1']);
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 let result: TinyResult;
 /** Relative to the folder. */
 let files: string[] = [];
@@ -38,7 +38,6 @@ let expected: number[][] = [];
 let pixels = new Uint8Array();
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-exported-'));
   result = await writeTinyResult(folder, { formats: ['tfjs', 'safetensors', 'h5', 'keras'] });
   const all = await readdir(path.join(folder, 'images'), { recursive: true });
   files = all.filter((name) => /\/00[0-2]\.png$/.test(name)).map((name) => path.join('images', name));
@@ -62,7 +61,6 @@ before(async () => {
   for (const row of expected)
     assert.ok(Math.max(...row) - Math.min(...row) > 0.1, `nearly equal, so little is shown: ${row}`);
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 it('gives the same probabilities in stock TensorFlow.js, to 1e-5', async () => {
   const model = await loadLayersModel({ load: () => layersModel(path.join(folder, 'out', 'model')) });

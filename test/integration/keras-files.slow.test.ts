@@ -2,8 +2,7 @@
 // its outputs differ from image to image, so that a weight in the wrong place would show.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
@@ -15,6 +14,7 @@ import { readLayersModel } from '@thaw/models/keras/layers-model.ts';
 import { matchLayers } from '@thaw/models/keras/match-layers.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { kerasPython } from '../support/keras.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
@@ -33,16 +33,15 @@ const weightsAlone = ['weights.h5', 'published.h5'] as const;
 const python = await kerasPython();
 const skip = (await skipWithoutTensorflow()) || (typeof python === 'string' && python);
 
+const folder = await temporaryFolder({ after });
+
 describe('Keras files', { skip }, () => {
-  let folder = '';
   let made: Readonly<Record<string, Made>> = {};
 
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-keras-'));
     assert.ok(typeof python !== 'string');
     made = JSON.parse(await python.run(path.join(import.meta.dirname, 'keras_files.py'), [folder]));
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   const topologyOf = async (name: string): Promise<Graph> =>
     readLayersModel((await readKerasModel(`${name}.keras`, folder)).topology, { prefix: 'backbone' }).graph;

@@ -2,10 +2,7 @@
 // reported and restored, and the outcome is shown last.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
-import { after, before, it } from 'node:test';
+import { after, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
@@ -14,15 +11,12 @@ import { serveLivePage } from '@thaw/coordinator/live/serve-live-page.ts';
 import { showRun } from '@thaw/coordinator/live/testing/shown-run.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { chromiumFile, type Page, withPage } from '../support/chromium.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 
 const browser = chromiumFile();
 const hangMilliseconds = 120_000;
 
-let out = '';
-before(async () => {
-  out = await mkdtemp(path.join(tmpdir(), 'thaw-live-page-'));
-});
-after(() => rm(out, { recursive: true, force: true }));
+const out = await temporaryFolder({ after });
 
 /** Waits for a text on the page. */
 async function shows(page: Page, expected: RegExp): Promise<void> {

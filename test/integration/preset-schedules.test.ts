@@ -43,15 +43,10 @@ import { aTinyJob, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 
 const presets: readonly Preset[] = ['linear-probe', 'lp-ft', 'ulmfit', 'fastai', 'full', 'auto'];
 const golden = path.join(import.meta.dirname, 'preset-schedules.golden.txt');
-const endings: (() => Promise<void>)[] = [];
-let folder = '';
+const folder = await temporaryFolder({ after });
 
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
   await writeTinyJob(folder, { images: { perClass: 12, size: 8 } });
-});
-after(async () => {
-  for (const ending of endings) await ending();
 });
 
 /**

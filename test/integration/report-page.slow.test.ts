@@ -2,8 +2,7 @@
 // and file names are deliberately hostile, and the images are real.
 
 import assert from 'node:assert/strict';
-import { cp, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
@@ -11,6 +10,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { makeReportPage } from '@thaw/pages/report/page/make-report-page.ts';
 import { chromiumFile, type Page, withPage } from '../support/chromium.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { type TinyResult, writeTinyResult } from '../support/fixtures/tiny-result.ts';
 
 const browser = chromiumFile();
@@ -19,14 +19,13 @@ const noBrowser = browser ? false : 'no chromium on PATH';
 /** Names that a folder may have: no slash. */
 const classes = ['<img src=x onerror=alert(1)>', '"><svg onload=alert(2)>', "it's & <b>bold<b>"];
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 let result: TinyResult;
 let report: Report;
 /** The exported page, and one of the same run with mistakes: its images are there, but for the last one's. */
 let pages: { readonly exported: string; readonly withMistakes: string };
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-report-page-'));
   result = await writeTinyResult(folder, { images: { classes, perClass: 10 } });
   const files = resultFiles(result.out);
   report = JSON.parse(await readFile(files.report, 'utf8')) as Report;
@@ -49,7 +48,6 @@ before(async () => {
   await cp(files.page, path.join(folder, 'exported.html'));
   pages = { exported: path.join(folder, 'exported.html'), withMistakes };
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 it('is written beside the report, and carries images of mistakes', async () => {
   const [exported, withMistakes] = [await readFile(pages.exported, 'utf8'), await readFile(pages.withMistakes, 'utf8')];

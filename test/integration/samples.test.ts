@@ -16,13 +16,12 @@ import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 import { fetchedSamples } from '@thaw/trainer/data/fetched-samples.ts';
 import { localSamples, type SampleReader } from '@thaw/trainer/data/sample-reader.ts';
-import { temporaryFolder, writeFiles } from '../support/fixtures/temporary-folder.ts';
+import { folderWith, writeFiles } from '../support/fixtures/temporary-folder.ts';
 
 const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [], contents: [] };
 
 async function served(context: TestContext, files: Readonly<Record<string, Uint8Array>>) {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, files);
+  const root = await folderWith(context, files);
   const names = Object.keys(files);
   const train = {
     ids: names,

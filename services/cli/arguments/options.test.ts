@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { Command } from 'commander';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import {
   addFieldOptions,
   asSource,
@@ -45,8 +45,10 @@ test('the number of epochs comes after other fields, and so wins', () => {
 });
 
 test('reports a job file that is a folder, is missing, or has another encoding', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'job.yaml': 'kind: é', 'latin.yaml': Buffer.from('a: 1\nb: \xe9', 'latin1') });
+  const folder = await folderWith(context, {
+    'job.yaml': 'kind: é',
+    'latin.yaml': Buffer.from('a: 1\nb: \xe9', 'latin1'),
+  });
   const read = (name: string) => readJobText(path.join(folder, name));
   assert.equal(await read('job.yaml'), 'kind: é');
   await assert.rejects(read('.'), { code: 'SourceNotFound', message: /a folder; .*thaw init FOLDER/ });
@@ -72,8 +74,7 @@ test('origins are collected as browsers name them', () => {
 });
 
 test('a job file that is an archive is named without a line, and with a remedy', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'job.zip': 'PK\x03\x04' });
+  const folder = await folderWith(context, { 'job.zip': 'PK\x03\x04' });
   const message = /job\.zip: .*ZIP.*UTF-8; extract/;
   await assert.rejects(readJobText(path.join(folder, 'job.zip')), { code: 'JobInvalid', message });
 });

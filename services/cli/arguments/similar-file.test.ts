@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { openTrainedModel } from '../inference/open-trained-model.ts';
 import { readJobText } from './options.ts';
 import { suggestSimilarFile } from './similar-file.ts';
 
 test('suggests the existing file for a path with a typo', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'my-digits.yaml': '', 'cats.yaml': '' });
+  const folder = await folderWith(context, { 'my-digits.yaml': '', 'cats.yaml': '' });
   const at = (name: string): string => path.join(folder, name);
   assert.equal(await suggestSimilarFile(at('my-digits.yml')), '; did you mean my-digits.yaml?');
   assert.equal(await suggestSimilarFile(at('birds.yaml')), '', 'another name is no slip');

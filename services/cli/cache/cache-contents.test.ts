@@ -4,7 +4,7 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { cutFolder } from '@thaw/datasets/chunking/chunk-cache.ts';
 import { writtenFolder } from '@thaw/datasets/extracted-samples.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { ownedEntries, readCache, toRemove } from './cache-contents.ts';
 
 it('keeps texts for a day after their last use, because trainers may still read them', async (context) => {
@@ -24,8 +24,7 @@ it('keeps texts for a day after their last use, because trainers may still read 
 });
 
 it('never removes the marker of an interrupted upload or an unrelated folder', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'uploads/a.begun': '', 'uploads/b': 'abc', 'theirs/c': '' });
+  const folder = await folderWith(context, { 'uploads/a.begun': '', 'uploads/b': 'abc', 'theirs/c': '' });
   assert.deepEqual(
     ownedEntries(await readCache(folder, 0)).map(({ kind, name, bytes }) => [kind, name, bytes]),
     [['uploads', 'b', 3]],

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, it } from 'node:test';
+import { after, it } from 'node:test';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import { cachedNatsServer } from '../../setup/locations.mjs';
 import type { Check } from '../doctor/check.ts';
@@ -11,12 +11,7 @@ import { scriptedModels } from '../testing/scripted-processes.ts';
 import { doctorCommand } from './doctor.ts';
 
 const skip = await skipWithoutTensorflow();
-let folder = '';
-
-before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-doctor-'));
-});
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
 interface Findings {
   readonly ok: boolean;

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { cp, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, readFile, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { packAnnotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
@@ -12,10 +11,9 @@ import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
 import { evaluateCommand, videoParts } from './evaluate.ts';
 import { predictCommand } from './predict.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-evaluate-'));
   await writeTinyResult(path.join(folder, 'job'), { images: { perClass: 24 } });
   await cp(path.join(folder, 'job', 'images'), path.join(folder, 'torn'), { recursive: true });
   await writeFile(path.join(folder, 'torn', 'square', '100.png'), 'no picture');
@@ -27,7 +25,6 @@ before(async () => {
     await cp(path.join(folder, 'torn', 'square', '100.png'), path.join(folder, 'all-torn', label, '0.png'));
   }
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 async function run(command: typeof evaluateCommand, ...args: string[]): Promise<CapturedWorld> {
   const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });

@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
-import { type AddressInfo, createServer } from 'node:net';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -13,6 +11,7 @@ import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { hangingUpServer } from '../../../test/support/loopback-server.ts';
 import type { Child, Exit } from '../processes/child.ts';
 import type { LocalRun } from '../processes/local-run.ts';
 import { withoutPauses } from '../testing/scripted-processes.ts';
@@ -90,14 +89,6 @@ async function follow(
   return { coordinator, shown: () => shown.join(''), followed: followJob(local, options) };
 }
 
-/** An address at which every connection is cut. */
-async function nobody(context: TestContext): Promise<string> {
-  const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
-  context.after(() => server.close());
-  await once(server, 'listening');
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
-}
-
 /** The address of a coordinator whose job keeps running. */
 async function aCoordinator(context: TestContext, view: Partial<JobView> = {}): Promise<string> {
   const server = await startGrpcServer('127.0.0.1:0', quietServices(view), openAccess);
@@ -106,7 +97,7 @@ async function aCoordinator(context: TestContext, view: Partial<JobView> = {}): 
 }
 
 it('recovers the outcome and all events if the coordinator exits before streaming them', async (context) => {
-  const { coordinator, shown, followed } = await follow(context, await nobody(context));
+  const { coordinator, shown, followed } = await follow(context, await hangingUpServer(context));
   coordinator.exit();
   assert.deepEqual(await followed, { jobEnd: succeeded, lost: null });
   assert.equal(shown(), eventText(lines));
@@ -181,7 +172,7 @@ const undecided = { jobEnd: () => null };
 
 it('reports a coordinator as lost if it exits silently and cannot be restarted', async (context) => {
   withoutPauses(context);
-  const { coordinator, followed } = await follow(context, await nobody(context), {}, undecided);
+  const { coordinator, followed } = await follow(context, await hangingUpServer(context), {}, undecided);
   coordinator.exit();
   const { jobEnd, lost } = await followed;
   assert.deepEqual([jobEnd, lost?.child, lost?.code], [null, coordinator.child, 'CoordinatorLost']);

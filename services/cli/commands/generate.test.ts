@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { textChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
@@ -14,15 +14,13 @@ import { generateCommand } from './generate.ts';
 import { labelCommand } from './label.ts';
 import { predictCommand } from './predict.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-generate-'));
   const formats = ['safetensors'] as const;
   await writeTinyResult(folder, { formats, changes: { spec: textChanges }, write: writeTinyTexts });
   await writeTextResult(path.join(folder, 'chat'), 'chat');
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 /** Runs `thaw generate` on the plain engine. */
 async function generate(args: readonly string[], stdin?: string): Promise<CapturedWorld> {

@@ -7,15 +7,14 @@ import { writeSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { parse } from 'yaml';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { hasExplicitReplicas, jobFileFor, parsedJob } from './job-to-run.ts';
 import type { RunOptions } from './run-options.ts';
 
 async function worldWith(context: TestContext, files: Readonly<Record<string, string>>) {
-  const cwd = await temporaryFolder(context);
-  await writeFiles(cwd, files);
+  const cwd = await folderWith(context, files);
   return capturedWorld({ cwd, cacheDirectory: cwd });
 }
 

@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
-import { type AddressInfo, createServer } from 'node:net';
 import os from 'node:os';
 import type { TestContext } from 'node:test';
 import { it } from 'node:test';
@@ -12,15 +10,15 @@ import type { JobView } from '@thaw/coordinator/adapters/jobs-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { hangingUpServer } from '../../../test/support/loopback-server.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedPrograms, withoutPauses } from '../testing/scripted-processes.ts';
 import { joinCommand } from './join.ts';
 
 for (const data of ['nowhere', 'list.csv']) {
   it(`refuses --data ${data}, which is no folder, before it asks anybody`, async (context) => {
-    const cwd = await temporaryFolder(context);
-    await writeFiles(cwd, { 'list.csv': 'path,label\n' });
+    const cwd = await folderWith(context, { 'list.csv': 'path,label\n' });
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
     const joining = joinCommand(world).parseAsync(['127.0.0.1:9', '--data', data], { from: 'user' });
     await assert.rejects(joining, {
@@ -41,8 +39,7 @@ async function aRun(context: TestContext, view: Partial<JobView> = {}, jobs: Par
     { ...openAccess, token: 'sesame' },
   );
   context.after(() => server.close());
-  const cwd = await temporaryFolder(context);
-  await writeFiles(cwd, { token: 'sesame\n', 'copy/list.csv': '' });
+  const cwd = await folderWith(context, { token: 'sesame\n', 'copy/list.csv': '' });
   await writeFile(`${cwd}/nats-server`, '#!/bin/sh\necho v2.99.0\n', { mode: 0o755 });
   const env: NodeJS.ProcessEnv = { PATH: cwd, THAW_WITHOUT_TENSORFLOW: '1', THAW_TOKEN: ' sesame\n' };
   const world = { ...capturedWorld({ cwd, cacheDirectory: `${cwd}/cache` }), env };
@@ -135,10 +132,7 @@ it('starts no trainer for a run that is over, or without its token', async (cont
 
 it('reports when no coordinator answers', async (context) => {
   const cwd = await temporaryFolder(context);
-  const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
-  context.after(() => server.close());
-  await once(server, 'listening');
-  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const address = await hangingUpServer(context);
   const joining = joinCommand(capturedWorld({ cwd, cacheDirectory: cwd })).parseAsync([address], { from: 'user' });
   await assert.rejects(joining, { code: 'NotRunning', message: /^127\S+: no coordinator/ });
 });

@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { readdir, readFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { serveHttp } from '../../../test/support/loopback-server.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
 import { lrFindCommand } from './lr-find.ts';
@@ -37,14 +35,12 @@ describe('thaw lr-find refuses before it reads the job', () => {
 it('thaw lr-find refuses data that is not on this machine', async (context) => {
   const folder = await temporaryFolder(context);
   const images = path.join(folder, 'images');
-  const server = createServer(async ({ url = '' }, response) => {
+  const host = await serveHttp(context, async ({ url = '' }, response) => {
     const files = (await readdir(images, { recursive: true })).filter((name) => name.endsWith('.png'));
     const list = `path,label\n${files.map((name) => `${name},${path.dirname(name)}\n`).join('')}`;
     response.end(url === '/list.csv' ? list : await readFile(path.join(images, url)));
-  }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  context.after(() => server.close());
-  const source = `http://127.0.0.1:${(server.address() as AddressInfo).port}/list.csv`;
+  });
+  const source = `http://${host}/list.csv`;
   await writeTinyJob(folder, { changes: { spec: { data: { source } } } });
   const command = lrFindCommand(capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') }));
   const refused = { code: 'NotSupported', message: /spec\.data\.source: found http.*; .*local files/ };

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { chmod, mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -14,14 +13,12 @@ import { checkCommand, withExportChecks } from './model-check.ts';
 import { exportCommand } from './model-export.ts';
 import { successOf } from './run-ending.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-check-'));
   await writeSyntheticOutput(folder, syntheticDecoders.Qwen3, ['gguf']);
   await writeFiles(folder, { 'broken/llama-server': '#!/bin/sh\necho "error loading model: too old" >&2\nexit 1\n' });
   await chmod(path.join(folder, 'broken/llama-server'), 0o755);
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 /** A world whose PATH has only this folder. */
 function worldWith(programs: string): CapturedWorld {

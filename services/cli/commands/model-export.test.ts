@@ -1,22 +1,20 @@
 import assert from 'node:assert/strict';
-import { access, mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { access, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { textClassChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { openTrainedModel } from '../inference/open-trained-model.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { exportCommand } from './model-export.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-export-'));
   await writeTinyResult(path.join(folder, 'pictures'), { formats: ['safetensors'] });
   const texts = { changes: { spec: textClassChanges }, write: writeTinyTexts };
   await writeTinyResult(path.join(folder, 'texts'), { formats: ['safetensors'], ...texts });
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 async function exported(...args: string[]): Promise<string[]> {
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });

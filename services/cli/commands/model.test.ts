@@ -1,9 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
@@ -13,18 +10,18 @@ import { readLayersModelFile } from '@thaw/models/keras/layers-model-file.ts';
 import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';
 import type { ModelSummary } from '@thaw/plan/model-summary.ts';
 import { functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
+import { serveHttp } from '../../../test/support/loopback-server.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { displayWidth } from '../view/display-width.ts';
 import { modelCommand } from './model.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-inspect-'));
   await writeTinyModel(path.join(folder, 'tiny'));
   await writeOpenModel('open.json');
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 async function inspect(...args: string[]): Promise<string> {
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
@@ -101,29 +98,24 @@ describe('thaw model inspect', () => {
     });
   }
 
-  it('downloads a model with a notice, and caches it by content', async () => {
+  it('downloads a model with a notice, and caches it by content', async (context) => {
     const source = (await readLayersModelFile('tiny', folder)).topology;
     const graph = readLayersModel(source, { prefix: 'backbone' }).graph;
     const file = path.join(folder, 'served.keras');
     await writeKerasArchive(file, { graph, weights: initialWeights(graph.layers, 1), metadata: {} }, new Date(0));
     const bytes = await readFile(file);
-    const server = createServer((_, response) => void response.writeHead(200, { etag: '"1"' }).end(bytes));
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/served.keras`;
-    try {
-      const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
-      await modelCommand(world).parseAsync(['inspect', address, '--json'], { from: 'user' });
-      const { origin, blocks } = JSON.parse(world.stdoutText()) as ModelSummary;
-      assert.equal(origin, `the Keras model served.keras, from ${address}`);
-      assert.deepEqual(blocks, (await inspected('tiny')).blocks);
-      const sha256 = createHash('sha256').update(bytes).digest('hex');
-      assert.match(
-        world.stderrText(),
-        new RegExp(`^downloading ${address}\nwarning: ${address} .*ETag is "1".*#sha256=${sha256} .*\n$`),
-      );
-    } finally {
-      server.close();
-    }
+    const host = await serveHttp(context, (_, response) => void response.writeHead(200, { etag: '"1"' }).end(bytes));
+    const address = `http://${host}/served.keras`;
+    const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
+    await modelCommand(world).parseAsync(['inspect', address, '--json'], { from: 'user' });
+    const { origin, blocks } = JSON.parse(world.stdoutText()) as ModelSummary;
+    assert.equal(origin, `the Keras model served.keras, from ${address}`);
+    assert.deepEqual(blocks, (await inspected('tiny')).blocks);
+    const sha256 = createHash('sha256').update(bytes).digest('hex');
+    assert.match(
+      world.stderrText(),
+      new RegExp(`^downloading ${address}\nwarning: ${address} .*ETag is "1".*#sha256=${sha256} .*\n$`),
+    );
   });
 
   it('lists layers only when asked', async () => {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { trainersToCompare } from '@thaw/common/schedule/scale-estimate.ts';
 import type { PlanSummary, StageSummary } from '@thaw/coordinator/plan-summary.ts';
 import type { GpuScaling } from '@thaw/plan/gpu-scaling.ts';
 import { parse, stringify } from 'yaml';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeImages } from '../../../test/support/fixtures/tiny-images.ts';
 import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
@@ -18,13 +18,11 @@ import { planCommand, printedPlan } from './plan.ts';
 
 const golden = goldenFile(import.meta.url);
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-plan-'));
   await writeTinyJob(folder, { images: { perClass: 12 } });
   await writeImages(path.join(folder, 'old'), { perClass: 2, classes: ['0', '1', '2', '3', '4'] });
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 async function plan(spec: object, ...flags: string[]): Promise<string> {
   await writeFile(path.join(folder, 'job.yaml'), aTinyJob({ spec: { ...spec } }));

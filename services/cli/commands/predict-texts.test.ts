@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { textClassChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
@@ -10,14 +10,12 @@ import { scriptedModels } from '../testing/scripted-processes.ts';
 import { evaluateCommand } from './evaluate.ts';
 import { predictCommand } from './predict.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-predict-texts-'));
   const formats = ['safetensors'] as const;
   await writeTinyResult(folder, { formats, changes: { spec: textClassChanges }, write: writeTinyTexts });
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 async function predict(args: readonly string[], stdin = ''): Promise<CapturedWorld> {
   const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache'), stdin });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { shapeChanges, writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
@@ -10,15 +10,13 @@ import { watchScratch } from '../testing/scratch-folders.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { predictCommand } from './predict.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-predict-'));
   await writeTinyResult(path.join(folder, 'job'), { images: { perClass: 40 } });
   await writeFile(path.join(folder, 'torn.png'), 'no picture');
   await mkdir(path.join(folder, 'empty'));
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 /** Runs `thaw predict` on the plain engine in a folder that is none of the job's. */
 async function predict(...args: string[]): Promise<CapturedWorld> {

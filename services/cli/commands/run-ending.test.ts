@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { startChild } from '../processes/child.ts';
 import type { FollowOutcome } from './follow-job.ts';
 import { endingOf, endingOfError } from './run-ending.ts';
@@ -61,8 +60,8 @@ const nextTimes = [
 ] as const;
 
 for (const { what, events, said } of nextTimes) {
-  test(`${said} where ${what}`, async () => {
-    const folder = await mkdtemp(path.join(tmpdir(), 'thaw-ending-'));
+  test(`${said} where ${what}`, async (context) => {
+    const folder = await temporaryFolder(context);
     const out = path.join(folder, 'out');
     await mkdir(path.join(out, 'logs'), { recursive: true });
     if (events !== null) await writeFile(path.join(out, 'events.jsonl'), events);
@@ -73,7 +72,6 @@ for (const { what, events, said } of nextTimes) {
       world: { cwd: folder, command: 'thaw' },
     } as unknown as Run;
     const ending = endingOfError(run, new ThawError('BrokerLost', 'gone'));
-    await rm(folder, { recursive: true });
     assert.ok(ending.kind === 'failed');
     assert.match(ending.kept, /logs in out\/logs\. /);
     assert.ok(ending.kept.endsWith(` ${said}.`), ending.kept);
@@ -192,8 +190,7 @@ test('a failure names only the files that are there, and commands as they are ty
     ['events.jsonl', /: events in events\.jsonl\. .*`\.\/thaw run --resume \.`/],
     ['logs/a.jsonl', /: logs in logs\. .*start again\.$/],
   ] as const) {
-    const cwd = await temporaryFolder(context);
-    await writeFiles(cwd, { [file]: '' });
+    const cwd = await folderWith(context, { [file]: '' });
     const run = { out: cwd, stopping: {}, children: [aChild('nats-server')], world: { cwd, command: './thaw' } };
     const ending = endingOfError(run as unknown as Run, new ThawError('BrokerLost', 'see `thaw doctor`'));
     assert.ok(ending.kind === 'failed');

@@ -2,27 +2,21 @@
 
 import assert from 'node:assert/strict';
 import { writeSync } from 'node:fs';
-import { access, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { access } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, it } from 'node:test';
+import { after, it } from 'node:test';
 import { writeSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { h100, scriptGpus } from '../../../test/support/fixtures/scripted-gpus.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { aSweepFile } from '../sweep/testing/stored-sweep.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedPrograms } from '../testing/scripted-processes.ts';
 import { runCommand } from './run.ts';
 
-let folder = '';
-
-before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-run-'));
-});
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
 for (const { args, message } of [
   { args: ['job.yaml', '--finish'], message: /--finish requires --resume/ },
@@ -65,8 +59,7 @@ it('starts no run with more trainers than GPUs', async () => {
 });
 
 it('shows how to follow a detached run, or why it did not start', async (context) => {
-  const cwd = await temporaryFolder(context);
-  await writeFiles(cwd, { 'job.yaml': aTinyJob() });
+  const cwd = await folderWith(context, { 'job.yaml': aTinyJob() });
   const started = scriptedPrograms(context, ({ child, stdio }) => {
     if (started.length === 1) return setImmediate(() => child.emit('message', 'underWay'));
     writeSync((stdio as number[])[2] as number, 'no room\n');

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { readJobText } from '../arguments/options.ts';
 
@@ -28,8 +28,7 @@ const forms: readonly (readonly [what: string, saved: string | Buffer, refused?:
 
 for (const [what, saved, refused] of forms) {
   test(`a job file ${what}`, async (context) => {
-    const folder = await temporaryFolder(context);
-    await writeFiles(folder, { 'job.yaml': saved });
+    const folder = await folderWith(context, { 'job.yaml': saved });
     const read = async () => parseJobFile(await readJobText(path.join(folder, 'job.yaml')), 'job.yaml').job;
     if (refused) await assert.rejects(read, { code: 'JobInvalid', message: refused });
     else assert.deepEqual(await read(), parseJobFile(plain, 'job.yaml').job);

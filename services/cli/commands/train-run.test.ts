@@ -11,7 +11,7 @@ import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { type FakeRunProcess, fakeRunProcesses } from '../processes/testing/run-processes.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
@@ -23,8 +23,7 @@ async function refuse({ send: say }: FakeRunProcess): Promise<void> {
 
 async function aMachine(context: TestContext, spec: object = {}, coordinate = refuse) {
   const { env, started, stopped } = await fakeRunProcesses(context, coordinate);
-  const cwd = await temporaryFolder(context);
-  await writeFiles(cwd, { 'job.yaml': aTinyJob({ spec }) });
+  const cwd = await folderWith(context, { 'job.yaml': aTinyJob({ spec }) });
   const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), env };
   /** Resolves with the environment of the newest coordinator. */
   const run = async (...args: readonly string[]): Promise<NodeJS.ProcessEnv> => {

@@ -1,17 +1,16 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { ownCache } from '../../../test/support/own-cache.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { validateCommand } from './validate.ts';
 
-const folder = await mkdtemp(path.join(tmpdir(), 'thaw-validate-'));
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 const cacheDirectory = await ownCache(path.join(folder, 'cache'));
 const example = await readFile(fileURLToPath(new URL('../../../examples/digits.yaml', import.meta.url)), 'utf8');
 /** The example with a local model, which avoids a warning about the Hub. */

@@ -6,7 +6,7 @@ import { it } from 'node:test';
 import { parquetWriteFile } from 'hyparquet-writer';
 import { fc } from '../../../test/support/fast-check.ts';
 import { filesOpenIn } from '../../../test/support/files-open-in.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { replace } from '../testing/scripted-processes.ts';
 import { embeddingWriter, openEmbeddingSet, requireOutputPath } from './embedding-files.ts';
 import { type Entry, parseMetadata } from './embedding-set.ts';
@@ -109,8 +109,12 @@ it('writes the header of NumPy, and refuses ids or embeddings of another run', a
 });
 
 it('reports an unexpected file in place of the embeddings or their folder', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'set.csv': '', 'folder.npy/a': '', 'torn.npy': '', 'torn.about.json': '{' });
+  const folder = await folderWith(context, {
+    'set.csv': '',
+    'folder.npy/a': '',
+    'torn.npy': '',
+    'torn.about.json': '{',
+  });
   await writeFiles(folder, { 'bare.npy': '', 'folder.parquet/a': '', 'bare.about.json': JSON.stringify(about) });
   for (const [name, code, message] of [
     ['barr.npy', 'SourceNotFound', /^barr\.npy: does not exist; .*bare\.npy/],
@@ -128,8 +132,7 @@ it('reports an unexpected file in place of the embeddings or their folder', asyn
 });
 
 it('never overwrites an unrelated file with a sidecar, and Parquet needs no sidecars', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'a.ids.jsonl': '', 'b.about.json': '{}', 'c.par.about.json': '{}' });
+  const folder = await folderWith(context, { 'a.ids.jsonl': '', 'b.about.json': '{}', 'c.par.about.json': '{}' });
   await assert.rejects(requireOutputPath(folder, 'a.npy'), {
     code: 'OutputConflict',
     message: /^--out: a\.ids\.jsonl /,

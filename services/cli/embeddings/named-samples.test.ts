@@ -4,13 +4,12 @@ import path from 'node:path';
 import { it } from 'node:test';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { areClips, entryFields, entryOf, listSamples, withScratch } from './named-samples.ts';
 
 it('takes samples for clips where there are videos and no images', async (context) => {
-  const cwd = await temporaryFolder(context);
-  await writeFiles(cwd, { 'a.mp4': '', 'b.png': '' });
+  const cwd = await folderWith(context, { 'a.mp4': '', 'b.png': '' });
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd }), async (work) => {
     const given = [['a.mp4', '-'], ['a.mp4', 'b.png'], ['b.png'], ['-']];
     assert.deepEqual(await Promise.all(given.map((names) => areClips(work, names))), [true, false, false, false]);
@@ -43,8 +42,7 @@ it('ends its work at Ctrl-C, with the status for that', async () => {
 });
 
 it('stores texts from tables in a temporary folder and does not consume stdin early', async (context) => {
-  const cwd = await temporaryFolder(context);
-  await writeFiles(cwd, { 'my-example:a.jsonl': '{"id": "a", "text": "Listed."}\n' });
+  const cwd = await folderWith(context, { 'my-example:a.jsonl': '{"id": "a", "text": "Listed."}\n' });
   let folder = '';
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'Piped.' }), async (work) => {
     folder = work.scratch;
@@ -60,8 +58,7 @@ it('stores texts from tables in a temporary folder and does not consume stdin ea
 });
 
 it('knows an image by its id alone where that is its path, or where it came by a pipe', async (context) => {
-  const cwd = await temporaryFolder(context);
-  await writeFiles(cwd, { 'photos/a.png': '' });
+  const cwd = await folderWith(context, { 'photos/a.png': '' });
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'GIF89a' }), async (work) => {
     const { files } = await listSamples(work, ['photos/a.png', '-'], { of: imageModality });
     const entries = await Promise.all(files.map((file) => entryOf(work, file, imageModality)));

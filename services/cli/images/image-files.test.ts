@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { chmod, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { findBuilder } from './builder.ts';
 import { imageContainerfile, partsContainerfile } from './containerfile.ts';
 import { copyRuntimeFiles, linkOrCopy, normalizeMetadata } from './copy-files.ts';
@@ -31,8 +31,7 @@ test('of a package only what programs load is copied, and its license', async (c
 });
 
 test('the same files get the same modes and times, whoever made them', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'a/data': '1', 'a/run': '2' });
+  const folder = await folderWith(context, { 'a/data': '1', 'a/run': '2' });
   await chmod(path.join(folder, 'a/data'), 0o600);
   await chmod(path.join(folder, 'a/run'), 0o700);
   await chmod(path.join(folder, 'a'), 0o700);

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
 import { readLabeledData } from './labeled-data.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 const options = (labels: readonly string[]) => ({
   cwd: folder,
   cacheDirectory: path.join(folder, 'cache'),
@@ -17,7 +17,6 @@ const options = (labels: readonly string[]) => ({
 });
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-data-'));
   for (const file of ['images/dog/b.png', 'images/cat/a.png', 'images/cat/sub/c.JPG', 'images/cat/notes.txt']) {
     await mkdir(path.dirname(path.join(folder, file)), { recursive: true });
     await writeFile(path.join(folder, file), '');
@@ -27,7 +26,6 @@ before(async () => {
     'path,label,split\nimages/dog/b.png,dog,train\nimages/cat/a.png,cat,test\n',
   );
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 const inFolder = [
   ['cat/a.png', 0],

@@ -1,21 +1,19 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
-import { writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { listFiles } from './list-files.ts';
 
 const golden = goldenFile(import.meta.url);
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-list-'));
   for (const file of [
     'a/2.png',
     'a/10.JPEG',
@@ -29,7 +27,6 @@ before(async () => {
     await writeFile(path.join(folder, file), '');
   }
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 it('takes files as they are named and the images of folders, in the order of the arguments', async () => {
   const { files, unreadable } = await listFiles(

@@ -1,28 +1,26 @@
 import assert from 'node:assert/strict';
 import { cp, mkdir, mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type TinyResult, writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { openForExport } from './open-for-export.ts';
 import { openTrainedModel } from './open-trained-model.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 let result: TinyResult;
 let tfjsOnly: TinyResult;
 let kerasOnly: TinyResult;
 let h5Only: TinyResult;
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-result-'));
   result = await writeTinyResult(path.join(folder, 'both'), { formats: ['safetensors'] });
   tfjsOnly = await writeTinyResult(path.join(folder, 'tfjs'), { formats: ['tfjs'] });
   kerasOnly = await writeTinyResult(path.join(folder, 'keras'), { formats: ['keras'] });
   h5Only = await writeTinyResult(path.join(folder, 'h5'), { formats: ['h5'] });
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 describe('a trained model', () => {
   for (const [format, given] of [

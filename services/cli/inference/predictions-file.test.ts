@@ -2,13 +2,15 @@ import assert from 'node:assert/strict';
 import { link, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { mockMachine } from '../processes/testing/mock-machine.ts';
 import { predictionsFile } from './predictions-file.ts';
 
 test('the output path is checked before predicting', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'old.csv': 'what was there before, and is longer than the answers', 'file/x': '' });
+  const folder = await folderWith(context, {
+    'old.csv': 'what was there before, and is longer than the answers',
+    'file/x': '',
+  });
   await assert.rejects(predictionsFile(path.join(folder, 'file')), { code: 'StorageFailed' });
   await assert.rejects(predictionsFile(path.join(folder, 'old.csv', 'new.csv')), { code: 'StorageFailed' });
   await symlink('old.csv', path.join(folder, 'link.csv'));
@@ -36,8 +38,7 @@ for (const [what, readOnly, name] of [
   ['a new file in a folder', '', 'new.csv'],
 ] as const) {
   test(`${what} that is not writable is rejected before predicting`, async (context) => {
-    const folder = await temporaryFolder(context);
-    await writeFiles(folder, { 'old.csv': '' });
+    const folder = await folderWith(context, { 'old.csv': '' });
     mockMachine(context, { readOnly: path.join(folder, readOnly) });
     await assert.rejects(predictionsFile(path.join(folder, name)), { code: 'StorageFailed' });
   });

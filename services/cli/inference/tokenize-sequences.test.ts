@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { graphVersion } from '@thaw/common/model/graph.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { byteTokenizer, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { requireSequences, tokenizeSequences } from './tokenize-sequences.ts';
 
@@ -45,8 +45,7 @@ test('rejects texts that fill no sequence, naming the first unreadable one', () 
 });
 
 test('reports progress before each text and skips unreadable ones', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, {
+  const folder = await folderWith(context, {
     a: Uint8Array.of(0xff, 0, 1, 0xfe, 2),
     b: 'ten signs.',
     'a.json': JSON.stringify(byteTokenizer()),

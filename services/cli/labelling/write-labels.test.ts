@@ -3,15 +3,14 @@ import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { chosenWriter } from '../commands/label.ts';
 import type { TrainedModel } from '../inference/open-trained-model.ts';
 import { type SuggestedFile, writeLabels } from './write-labels.ts';
 
 /** Labels the middle of a file of texts as a cat, in a form. */
 async function labelling(context: TestContext, form: string, changes: Partial<TrainedModel> = {}) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { texts: '--One?\nTwo.--' });
+  const folder = await folderWith(context, { texts: '--One?\nTwo.--' });
   const result = {
     name: 'pets',
     task: 'textClassification',
@@ -67,8 +66,7 @@ for (const [what, form, task, name, classes] of [
   ['a form for names in texts knows their kinds, and not their tags', {}, 'tokenClassification', '../a.txt', ['PER']],
 ] as const) {
   test(what, async (context) => {
-    const folder = await temporaryFolder(context);
-    await writeFiles(folder, { 'a.txt': 'Ada' });
+    const folder = await folderWith(context, { 'a.txt': 'Ada' });
     const given: unknown[] = [];
     const write: LabelWriter['write'] = ([sample], known) => {
       given.push(sample?.name, known.classes);

@@ -3,7 +3,7 @@ import { appendFile, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { filesOpenIn } from '../../../test/support/files-open-in.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { matchesProcess, openLogFiles, processesIn, requireLog } from './log-files.ts';
 
 const line = (msg: string): string =>
@@ -58,8 +58,7 @@ it('takes the number of a trial for all of its processes, and for no other trial
 });
 
 it('gives first lines without a time that of the next one, or else that of their file', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, {
+  const folder = await folderWith(context, {
     'nats-server.log': `starting\n${line('ready')}`,
     'trainer-0.stderr.log': 'crashed\n',
     'trainer-1.log.gz': 'packed\n',
@@ -74,8 +73,7 @@ it('gives first lines without a time that of the next one, or else that of their
 });
 
 it('keeps no file open between two readings', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'trainer-0.jsonl': line('one') });
+  const folder = await folderWith(context, { 'trainer-0.jsonl': line('one') });
   await openLogFiles(folder, null).read();
   assert.deepEqual(await filesOpenIn(folder), []);
 });

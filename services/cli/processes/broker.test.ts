@@ -3,11 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { chmod, mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { chmod, readdir, readFile, stat } from 'node:fs/promises';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { after, before, it, type TestContext } from 'node:test';
+import { after, it, type TestContext } from 'node:test';
 import { userName } from '@thaw/common/network/broker-config.ts';
 import { compiledScript } from '../../../test/support/compiled-script.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -19,11 +18,7 @@ import { fakeBrokerPort, fakeRunProcesses } from './testing/run-processes.ts';
 
 const skip = natsServerPath(process.env) ? false : 'nats-server is missing: run ./thaw doctor';
 
-let folder = '';
-before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-broker-'));
-});
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
 const options = () => ({
   start: startChild,

@@ -8,7 +8,7 @@ import { userName } from '@thaw/common/network/broker-config.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { programsOnPath } from '../../setup/testing/shell-programs.ts';
 import type { Child } from './child.ts';
@@ -149,8 +149,7 @@ test('GPU trainers see one GPU each, do not preload the engine, and have one slo
 });
 
 test('all processes get the certificates, and a later coordinator listens on the same hosts', async (context) => {
-  const certificates = await temporaryFolder(context);
-  await writeFiles(certificates, { 'ca.pem': 'a', 'operator.pem': 'b', 'operator-key.pem': 'c' });
+  const certificates = await folderWith(context, { 'ca.pem': 'a', 'operator.pem': 'b', 'operator-key.pem': 'c' });
   const wire = { listen: '0.0.0.0:0', certificates, isPlaintextAllowed: true };
   const { start, newest } = await aLauncher(
     context,

@@ -1,25 +1,22 @@
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { openTrainedModel, type TrainedModel } from '../inference/open-trained-model.ts';
 import { scriptedModels, withoutPauses } from '../testing/scripted-processes.ts';
 import { isWorkerLost, openModelQueue } from './model-queue.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 let result: TrainedModel;
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-model-queue-'));
   await writeTinyResult(folder, { formats: ['safetensors'] });
   result = await openTrainedModel(path.join(folder, 'out'));
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 const options = { engine: 'cpu', env: {}, onLost: () => assert.fail('no process is lost') } as const;
 

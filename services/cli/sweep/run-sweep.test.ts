@@ -9,7 +9,7 @@ import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { unlimitedEpochs } from '@thaw/common/sweep/advance.ts';
 import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { parse } from 'yaml';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import type { RunOptions } from '../commands/run-options.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
@@ -238,8 +238,7 @@ test('a sweep is known by its file, its folder or its folds, and has its own fol
 });
 
 test('the record of a later version is refused', async (context) => {
-  const out = await temporaryFolder(context);
-  await writeFiles(out, { 'sweep.json': '{"version":2}' });
+  const out = await folderWith(context, { 'sweep.json': '{"version":2}' });
   await assert.rejects(readSweepRecord(out), { code: 'VersionUnknown', message: /version 2; .* version 1$/ });
 });
 

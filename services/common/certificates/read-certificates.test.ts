@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readCertificates } from './read-certificates.ts';
 
 it('reads the three files of a role, and says why one that is there cannot be read', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'ca.pem': 'a', 'trainer.pem': 'b', 'trainer-key.pem': 'c' });
+  const folder = await folderWith(context, { 'ca.pem': 'a', 'trainer.pem': 'b', 'trainer-key.pem': 'c' });
   assert.deepEqual(await readCertificates(folder, 'trainer'), { ca: 'a', cert: 'b', key: 'c' });
   await writeFiles(folder, { 'broker.pem': 'd', 'broker-key.pem/mounted': '' });
   await assert.rejects(readCertificates(folder, 'broker'), {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdtemp, rm, stat, truncate, utimes, writeFile } from 'node:fs/promises';
-import os from 'node:os';
+import { stat, truncate, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { filesOpenIn } from '../../../test/support/files-open-in.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readConcurrency } from '../modalities/read-concurrency.ts';
 import {
   fileLocation,
@@ -18,14 +18,12 @@ import {
   sampleStamp,
 } from './sample-file.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 let file = '';
 before(async () => {
-  folder = await mkdtemp(path.join(os.tmpdir(), 'thaw-sample-file-'));
   file = path.join(folder, 'a.txt');
   await writeFile(file, 'one two three');
 });
-after(() => rm(folder, { recursive: true }));
 
 const content = createHash('sha256').update('one two three').digest('hex').slice(0, 32);
 

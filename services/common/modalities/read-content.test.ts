@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { lengthOf, withReader } from './read-content.ts';
 
 test('reads the same bytes from memory, a file and a byte range, and none past the end', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { own: 'sample', larger: '<<<sample>>>>' });
+  const folder = await folderWith(context, { own: 'sample', larger: '<<<sample>>>>' });
   const piece = { file: path.join(folder, 'larger'), offset: 3, bytes: 6 };
   for (const content of [Buffer.from('<<<sample>>>>').subarray(3, 9), path.join(folder, 'own'), piece]) {
     const parts = await withReader(content, (read) => Promise.all([read(1, 3), read(4, 5), read(7, 2)]));
@@ -15,8 +14,7 @@ test('reads the same bytes from memory, a file and a byte range, and none past t
 });
 
 test('a file is closed when the work on it is done', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { own: 'sample' });
+  const folder = await folderWith(context, { own: 'sample' });
   const kept = await withReader(path.join(folder, 'own'), async (read) => read);
   await assert.rejects(kept(0, 1), { code: 'EBADF' });
 });

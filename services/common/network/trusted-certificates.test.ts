@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { rootCertificates } from 'node:tls';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { networkEnvironment } from './network-environment.ts';
 import { trustedCertificates } from './trusted-certificates.ts';
 
@@ -10,8 +10,7 @@ const files = { plain: '-----BEGIN CERTIFICATE-----', trusted: '-----BEGIN TRUST
 const trustedBy = (env: NodeJS.ProcessEnv) => trustedCertificates(networkEnvironment(env));
 
 test("certificates of the named files are trusted beside Node's own, each once", async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   const [plain, trusted] = [path.join(folder, 'plain'), path.join(folder, 'trusted')];
   assert.deepEqual(await trustedBy({ SSL_CERT_FILE: plain, CURL_CA_BUNDLE: plain, NODE_EXTRA_CA_CERTS: trusted }), {
     authorities: [...rootCertificates, files.plain, files.trusted],
@@ -22,8 +21,7 @@ test("certificates of the named files are trusted beside Node's own, each once",
 });
 
 test('a file without a certificate is passed over, with its variable and the reason', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   const [other, missing] = [path.join(folder, 'other'), path.join(folder, 'missing')];
   assert.deepEqual(await trustedBy({ SSL_CERT_FILE: other, CURL_CA_BUNDLE: missing }), {
     authorities: null,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readJsonFile, readResultFile, readVersionedFile } from './read-json-file.ts';
 
 test('an output file is read, or reported as missing, truncated, of another version or invalid', async (context) => {
@@ -26,8 +26,7 @@ test('an output file is read, or reported as missing, truncated, of another vers
 });
 
 test('at most three invalid fields are named, and none if the root is invalid', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { list: '[1, 2, 3, 4]' });
+  const folder = await folderWith(context, { list: '[1, 2, 3, 4]' });
   const file = path.join(folder, 'list');
   await assert.rejects(readJsonFile(file, z.array(z.string())), { message: /found 1; .*found 3; expected a string$/ });
   await assert.rejects(readJsonFile(file, z.string()), { message: `${file}: found a list of 4; expected a string` });

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import os from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { fc } from '../../../test/support/fast-check.ts';
@@ -159,6 +158,7 @@ with safe_open(sys.argv[1], framework='numpy') as file:
     print(json.dumps({name: [list(file.get_tensor(name).shape), file.get_tensor(name).ravel().tolist()] for name in file.keys()}))
 `;
 
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { largeTensor } from './large-tensor.ts';
 import { safetensorsLength } from './safetensors.ts';
 
@@ -166,23 +166,19 @@ const python = await pythonWith(['numpy>=1.24,<3', 'safetensors>=0.4,<1']);
 
 test("Python's safetensors reads the same values", {
   skip: typeof python === 'string' && python,
-}, async () => {
+}, async (context) => {
   assert.ok(typeof python !== 'string');
-  const folder = await mkdtemp(path.join(os.tmpdir(), 'thaw-safetensors-'));
-  try {
-    const file = path.join(folder, 'a.safetensors');
-    const written = new Map<string, NamedTensor>([
-      ['backbone/a/kernel', { shape: [2, 3], data: Float32Array.of(1, -2, 3.5, 0, 1e-30, 6) }],
-      ['head/counter', { shape: [], data: Int32Array.of(-7) }],
-      ['slots', { shape: [2], data: Float64Array.of(0.1, 1 / 3) }],
-    ]);
-    await writeFile(file, writeSafetensors(written, { step: '3' }));
-    const stdout = await python.run('-c', [script, file]);
-    const expected = [...written].map(([name, { shape, data }]) => [name, [shape, [...data]]]);
-    assert.deepEqual(JSON.parse(stdout), Object.fromEntries(expected));
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  const folder = await temporaryFolder(context);
+  const file = path.join(folder, 'a.safetensors');
+  const written = new Map<string, NamedTensor>([
+    ['backbone/a/kernel', { shape: [2, 3], data: Float32Array.of(1, -2, 3.5, 0, 1e-30, 6) }],
+    ['head/counter', { shape: [], data: Int32Array.of(-7) }],
+    ['slots', { shape: [2], data: Float64Array.of(0.1, 1 / 3) }],
+  ]);
+  await writeFile(file, writeSafetensors(written, { step: '3' }));
+  const stdout = await python.run('-c', [script, file]);
+  const expected = [...written].map(([name, { shape, data }]) => [name, [shape, [...data]]]);
+  assert.deepEqual(JSON.parse(stdout), Object.fromEntries(expected));
 });
 
 test('16-bit floats are read as float32', () => {

@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
-import { type AddressInfo, createServer } from 'node:net';
 import path from 'node:path';
 import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -9,6 +7,7 @@ import type { NatsConnection, Status } from '@nats-io/transport-node';
 import { startCollectiveServer } from '@thaw/trainer/collective/server.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { hangingUpServer } from '../../../test/support/loopback-server.ts';
 import { type NatsServer, natsServerFile, startNatsServer } from '../../../test/support/nats-server.ts';
 import { connectBroker, watchBroker } from './broker.ts';
 
@@ -86,10 +85,7 @@ it('is lost when the client has closed the connection by itself', async () => {
 });
 
 it('retries a broker that disconnects until the timeout, and shows no password', async (context) => {
-  const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
-  context.after(() => void server.close());
-  await once(server, 'listening');
-  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const address = await hangingUpServer(context);
   const failures: Error[] = [];
   context.mock.method(performance, 'now', () => 5000 + 600 * failures.length);
   const connecting = connectBroker({

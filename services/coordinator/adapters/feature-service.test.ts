@@ -1,7 +1,4 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { status } from '@grpc/grpc-js';
@@ -9,6 +6,7 @@ import { featureFolder } from '@thaw/common/data/feature-files.ts';
 import { connectFeatures } from '@thaw/common/wire/client/connect.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import { webServer } from '@thaw/fetching/web-server.ts';
+import { serveHttp } from '../../../test/support/loopback-server.ts';
 import { openAccess } from '../testing/open-access.ts';
 import { quietServices } from '../testing/quiet-services.ts';
 import { createFeatureService } from './feature-service.ts';
@@ -18,14 +16,12 @@ const [level, name] = ['a'.repeat(64), `${'b'.repeat(64)}.pack`];
 
 /** The folder `team` of a bucket that has a pack and a note in every folder. Its signatures report what they allow. */
 async function aBucket(context: TestContext): Promise<BucketRoot> {
-  const listing = createServer(({ url: asked = '' }, response) => {
+  const host = await serveHttp(context, ({ url: asked = '' }, response) => {
     const prefix = new URL(asked, url).searchParams.get('prefix');
     const objects = [name, 'note.txt'].map((one) => `<Contents><Key>${prefix}${one}</Key><Size>7</Size></Contents>`);
     response.end(`<ListBucketResult>${objects.join('')}</ListBucketResult>`);
-  }).listen(0, '127.0.0.1');
-  await once(listing, 'listening');
-  context.after(() => void listing.close().closeAllConnections());
-  const url = new URL(`http://127.0.0.1:${(listing.address() as AddressInfo).port}/`);
+  });
+  const url = new URL(`http://${host}/`);
   const signing = (right: string) => async (file: URL, seconds: number) => new URL(`?${right}=${seconds}`, file);
   const server = { ...webServer, readable: signing('read'), writable: signing('write') };
   const fileAt = (path: string) => ({ server, url: new URL(`team/${path}`, url), shown: path });

@@ -11,7 +11,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SamplePart } from '@thaw/proto/gen/thaw/v1/SamplePart.ts';
 import type { SamplesRequest__Output } from '@thaw/proto/gen/thaw/v1/SamplesRequest.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { createSampleService } from './sample-service.ts';
 
 const messageBytes = 512 * 1024;
@@ -52,8 +52,7 @@ class Call extends EventEmitter {
 }
 
 async function aService(context: TestContext, columns: Partial<SampleColumns> = {}, remote?: RemoteFiles) {
-  const dataRoot = await temporaryFolder(context);
-  await writeFiles(dataRoot, files);
+  const dataRoot = await folderWith(context, files);
   const byteLengths = contents.map(({ length }) => length);
   const train = { ids: names, paths: names, labels: [0, 0, 0, 0], byteLengths, ...columns };
   const sets = { train, validation: train, test: train, ...(remote && { retention: train }) };

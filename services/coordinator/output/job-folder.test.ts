@@ -3,7 +3,7 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { jobFolder, withMovedHint } from './job-folder.ts';
 
@@ -33,8 +33,7 @@ test('only a missing source adds the advice to update its path', () => {
 });
 
 test('a project is the nearest folder that has all sources, also those that were set on the command line', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, {
+  const folder = await folderWith(context, {
     model: '',
     'set.csv': '',
     'a/model': '',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { requireLinkPath, servedRun, serveRun } from './served-link.ts';
 import { once, runOf, writeRun } from './testing/some-runs.ts';
 
@@ -37,8 +37,7 @@ it('the result of a job that did not repeat is set aside when a run is served, a
 });
 
 it('a symlink path that is an unrelated folder or not writable is rejected', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'films/holiday.mp4': '', file: '' });
+  const folder = await folderWith(context, { 'films/holiday.mp4': '', file: '' });
   await assert.rejects(requireLinkPath(path.join(folder, 'films')), { code: 'OutputConflict' });
   await assert.rejects(requireLinkPath(path.join(folder, 'file', 'films')), { code: 'StorageFailed' });
 });

@@ -1,17 +1,13 @@
 import assert from 'node:assert/strict';
-import { appendFile, mkdir, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { appendFile, mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, test } from 'node:test';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type TrackedJob, trackRun } from './track-run.ts';
 import type { RunUpdate, Tracker } from './tracker.ts';
 
-let folder = '';
-before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-tracking-'));
-});
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
 const epochOf = (epoch: number) => ({ epoch, loss: 1, learningRate: 0.1, validation: { loss: 2, count: 5 } });
 

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { digestFiles, digestFolder, digestUpTo } from './digest-files.ts';
 
 const contents = ['one', 'two', 'three'];
@@ -14,8 +14,7 @@ const later = (): number => Date.now() + 10_000;
 
 /** Hashes files of `contents`, long after their last change. */
 async function begun(context: TestContext) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, Object.fromEntries(contents.map((text, i) => [`set/${i}`, text])));
+  const folder = await folderWith(context, Object.fromEntries(contents.map((text, i) => [`set/${i}`, text])));
   const files = contents.map((_, i) => path.join(folder, 'set', String(i)));
   const cacheDirectory = path.join(folder, 'cache');
   const digested = async (now = later()) => [

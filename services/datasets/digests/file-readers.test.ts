@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type FileBatch, openReaders } from './file-readers.ts';
 import { readFiles } from './file-stamps.ts';
 
 test('a worker thread returns the same results in batches, and reports an unreadable file', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { all: Uint8Array.from({ length: 300 }, (_, i) => i) });
+  const folder = await folderWith(context, { all: Uint8Array.from({ length: 300 }, (_, i) => i) });
   const file = path.join(folder, 'all');
   const readers = openReaders(1000);
   context.after(() => readers.close());

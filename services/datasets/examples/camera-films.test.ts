@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { clipsIn, rowsOf, shotsOf } from './camera-films.ts';
 
 const clip = (label: string) => ({ file: `${label}.mp4`, label, scene: 'cat' });
 
 test('clips are read from their CSV file with their labels and scenes', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'clips.csv': 'path,label,move,scene\nclips/a.mp4,pan,pan-left,cat\n' });
+  const folder = await folderWith(context, { 'clips.csv': 'path,label,move,scene\nclips/a.mp4,pan,pan-left,cat\n' });
   assert.deepEqual(await clipsIn(path.join(folder, 'clips.csv')), [
     { file: path.join(folder, 'clips/a.mp4'), label: 'pan', scene: 'cat' },
   ]);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { DataPath, isSystemEntry, listingBelow } from './data-path.ts';
 
 async function namesIn(dataPath: DataPath): Promise<string[][]> {
@@ -11,8 +11,7 @@ async function namesIn(dataPath: DataPath): Promise<string[][]> {
 }
 
 test('the parent folder lists its files and folders in byte order', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'b/c/1': '', 'b/Z': '', 'a\uFFFD': '', 'list.csv': '' });
+  const folder = await folderWith(context, { 'b/c/1': '', 'b/Z': '', 'a\uFFFD': '', 'list.csv': '' });
   const { isFile, above } = await DataPath.at(path.join(folder, 'list.csv'), 'data');
   assert.deepEqual([isFile, above.isFile, above.field, above.location], [true, false, 'data', folder]);
   assert.deepEqual(await namesIn(above), [
@@ -22,8 +21,7 @@ test('the parent folder lists its files and folders in byte order', async (conte
 });
 
 test('a brace pattern defines the whole listing, and all its files must exist', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { a: '', b: '', c: '' });
+  const folder = await folderWith(context, { a: '', b: '', c: '' });
   assert.deepEqual(await namesIn(await DataPath.at(path.join(folder, '{c,a}'), 'data')), [['a', 'c'], []]);
   await assert.rejects(DataPath.at(path.join(folder, '{e,a,d}'), 'data'), {
     code: 'SourceNotFound',

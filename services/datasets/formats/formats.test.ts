@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../list-samples.ts';
 import { DataPath } from './data-path.ts';
 import { findData, formats, supportsTables, supportsTars, writersOf } from './formats.ts';
@@ -12,8 +12,7 @@ import { sampleTable, tableFolder } from './tables/table-formats.ts';
 type Task = Parameters<typeof modalityOf>[0];
 
 async function listed(context: TestContext, task: Task, files: Readonly<Record<string, string | Buffer>>, name = '.') {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   const options = { of: modalityOf(task), labels: objectiveOf(task).labels };
   return (await listSamplesAt(path.join(folder, name), 'spec.data.source', options)).samples;
 }
@@ -64,8 +63,7 @@ for (const [task, name, files, needed] of [
   ['chat', '.', { 'a.jsonl': '' }, ['a.jsonl']],
 ] as const) {
   test(`${task}: another machine needs the list and its samples, and no other file`, async (context) => {
-    const folder = await temporaryFolder(context);
-    await writeFiles(folder, { ...files, 'notes.doc': '' });
+    const folder = await folderWith(context, { ...files, 'notes.doc': '' });
     const of = { ...modalityOf(task), secondsOf: async () => null };
     const found = await findData(await DataPath.at(path.join(folder, name), 'data'), {
       of,

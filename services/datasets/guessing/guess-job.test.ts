@@ -4,15 +4,14 @@ import { type TestContext, test } from 'node:test';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import sharp from 'sharp';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeVideos } from '../formats/actions/testing/load-segments.ts';
 import { guessJob } from './guess-job.ts';
 
 type Files = Readonly<Record<string, string | Buffer>>;
 
 async function guessed(context: TestContext, files: Files, name = '.'): Promise<string> {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   const { task, found } = await guessJob(path.join(folder, name));
   return `${task}: ${found}`;
 }
@@ -274,8 +273,7 @@ test('each task gets a suitable model', async (context) => {
     // Instance segmentation is not suggested, because it does not support Pascal VOC.
     [{ '1.jpg': image, '1.xml': outlined }, { model: 'hf:timm/resnet50.a1_in1k' }],
   ] as const) {
-    const folder = await temporaryFolder(context);
-    await writeFiles(folder, files);
+    const folder = await folderWith(context, files);
     const { task, model, hasAdapters, shards } = await guessJob(folder);
     assert.deepEqual({ model, ...(hasAdapters && { hasAdapters, shards }) }, expected, task);
   }
@@ -295,8 +293,7 @@ test('conversations get fewer shards below 600 packed sequences, a long one coun
 });
 
 test('an invalid row is skipped, and videos that are gone are reported', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, {
+  const folder = await folderWith(context, {
     'list.csv': 'text,label,split\nHi you,a,train\nHi all,a,soon\nBuy it,b,test\nBuy more,b,val',
     'events.csv': 'Media file name,Behavior,Behavior type,Start (s),Stop (s)\ngone.mp4,run,STATE,1,2',
   });

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { guessJob } from './guess-job.ts';
 import { guessTable } from './guess-table.ts';
 
 async function guessed(context: TestContext, ...lines: readonly string[]) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'list.csv': `${lines.join('\n')}\n` });
+  const folder = await folderWith(context, { 'list.csv': `${lines.join('\n')}\n` });
   const { task, columns, labelCandidates } = await guessTable(path.join(folder, 'list.csv'), 'the data');
   return { task, ...(columns && { columns }), ...(labelCandidates && { labelCandidates }) };
 }

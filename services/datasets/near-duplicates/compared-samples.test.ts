@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { stat, utimes } from 'node:fs/promises';
 import { test } from 'node:test';
 import type { DataManifest, SampleColumns } from '@thaw/common/data/manifest.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { comparedSamples } from './compared-samples.ts';
 import { checkSplits } from './split-check.ts';
 import { cacheSplitCheck, readSplitCheck } from './split-check-cache.ts';
@@ -90,8 +90,7 @@ test('an unwritable cache folder does not fail the job', async (context) => {
 });
 
 test('time ranges of one file are compared by what each of them shows', async (context) => {
-  const dataRoot = await temporaryFolder(context);
-  await writeFiles(dataRoot, { 'a.mp4': '' });
+  const dataRoot = await folderWith(context, { 'a.mp4': '' });
   const from = (set: 'train' | 'test', start: number) => ({
     set,
     id: `${set} ${start}`,

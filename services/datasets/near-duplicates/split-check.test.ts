@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -8,19 +7,18 @@ import { type DataManifest, type SplitName, splitNames } from '@thaw/common/data
 import { imageFingerprints } from '@thaw/common/modalities/images/fingerprint.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import sharp from 'sharp';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { smallBucket } from '../remote/testing/small-bucket.ts';
 import { searchInBackground } from './background-search.ts';
 import { comparedSamples } from './compared-samples.ts';
 import { type CheckOptions, checkSplits } from './split-check.ts';
 import { readSplitCheck } from './split-check-cache.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 let lookingAt: CheckOptions;
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-alike-'));
   lookingAt = { fingerprints: imageFingerprints, dataRoot: folder };
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 /** Twelve soft spots of color on gray; another image for another name. */
 function syntheticImage(name: string) {

@@ -1,7 +1,4 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { splitNames } from '@thaw/common/data/manifest.ts';
@@ -9,6 +6,7 @@ import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { serveHttp } from '../../../test/support/loopback-server.ts';
 import { startS3Server } from '../../../test/support/s3/s3-server.ts';
 import { type IndexedDataset, indexDataset } from '../index-dataset.ts';
 
@@ -70,7 +68,7 @@ test('a bucket holds the samples of the same tars on a disk', async (context) =>
 /** A server of the tars, which counts the bytes that it sends. */
 async function serving(context: TestContext, givesParts = true) {
   const sent = { bytes: 0 };
-  const web = createServer(({ url = '', headers }, response) => {
+  const host = await serveHttp(context, ({ url = '', headers }, response) => {
     const file = tars[url.slice(1).replace('/', '-') as keyof typeof tars];
     const [, start, end] = /^bytes=(\d+)-(\d+)$/.exec(headers.range ?? '') ?? [];
     const part = file?.subarray(Number(start), Number(end) + 1);
@@ -78,10 +76,8 @@ async function serving(context: TestContext, givesParts = true) {
     const range = { 'content-range': `bytes ${start}-${Number(start) + part.length - 1}/${file.length}`, etag: '"1"' };
     sent.bytes += part.length;
     return givesParts ? response.writeHead(206, range).end(part) : response.end(file);
-  }).listen(0, '127.0.0.1');
-  await once(web, 'listening');
-  context.after(async () => void web.close());
-  return { address: `http://127.0.0.1:${(web.address() as AddressInfo).port}`, sent };
+  });
+  return { address: `http://${host}`, sent };
 }
 
 test('only the headers of tars on a web server are read, and only once', async (context) => {

@@ -4,7 +4,7 @@ import type { TestContext } from 'node:test';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type GuessedJob, guessJob } from '../guessing/guess-job.ts';
 import type { DatasetFiles } from './index-files.ts';
 
@@ -37,7 +37,6 @@ export async function guessFiles(
   task?: TaskName,
   columns?: ColumnNames,
 ): Promise<GuessedJob> {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   return guessJob(folder, task, columns);
 }

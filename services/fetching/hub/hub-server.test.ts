@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { type TestContext, test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { listeningPort } from '../../../test/support/loopback-proxy.ts';
 import { openHub } from './hub-server.ts';
 
@@ -15,8 +15,7 @@ async function askedTwice(context: TestContext, words: string, token?: string) {
     response.writeHead(authorization ? 401 : 503, { 'x-error-message': words }).end();
   });
   const endpoint = `http://127.0.0.1:${await listeningPort(context, server)}`;
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { token: 'login' });
+  const folder = await folderWith(context, { token: 'login' });
   const hub = await openHub(name, { endpoint, token, tokenFile: `${folder}/token` });
   await hub.request(new URL(endpoint), {}, context.signal);
   const response = await hub.request(new URL(endpoint), {}, context.signal);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, test } from 'node:test';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
@@ -14,15 +14,7 @@ import { architectureOf } from './architectures.ts';
 import { openBuiltinModel } from './builtin-model.ts';
 
 const inputShape = [75, 75, 3];
-let folder: string;
-const endings: (() => Promise<void>)[] = [];
-
-before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
-});
-after(async () => {
-  for (const ending of endings) await ending();
-});
+const folder = await temporaryFolder({ after });
 
 function open(name: string, weights?: ModelWeights, seed = 1): Promise<ModelSource> {
   return openBuiltinModel(name, { baseDirectory: folder, inputShape, weights, seed });

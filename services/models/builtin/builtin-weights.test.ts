@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import { test } from 'node:test';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { floats, hdf5Bytes, putLegacyLayer, putTexts } from '../../../test/support/fixtures/hdf5-bytes.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { listeningPort } from '../../../test/support/loopback-proxy.ts';
 import { areTorchNames, readStoredWeights } from './builtin-weights.ts';
 
@@ -12,8 +12,7 @@ const fileOf = (...names: readonly string[]): Uint8Array =>
   writeSafetensors(new Map(names.map((name) => [name, { shape: [1], data: new Float32Array(1) }])));
 
 test('PyTorch batch counters and the DDP name prefix are dropped', async (context) => {
-  const baseDirectory = await temporaryFolder(context);
-  await writeFiles(baseDirectory, {
+  const baseDirectory = await folderWith(context, {
     'a.safetensors': fileOf('module.bn.num_batches_tracked', 'module.bn.running_mean', 'submodule.fc.bias'),
   });
   const { layers, torch = [], what } = await readStoredWeights('file:a.safetensors', { baseDirectory });
@@ -24,8 +23,7 @@ test('PyTorch batch counters and the DDP name prefix are dropped', async (contex
 });
 
 test('example weights are named after the example', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'examples/vgg16-imagenet-v1/vgg16.safetensors': fileOf('conv/bias') });
+  const folder = await folderWith(context, { 'examples/vgg16-imagenet-v1/vgg16.safetensors': fileOf('conv/bias') });
   const { layers, what } = await readStoredWeights('example:vgg16-imagenet', {
     baseDirectory: folder,
     cacheDirectory: folder,
@@ -48,8 +46,7 @@ test('downloaded weights are named by their URL, and cause a warning unless a di
 });
 
 test('tensors are grouped by all but the last part of their names, and only the head itself is left out', async (context) => {
-  const baseDirectory = await temporaryFolder(context);
-  await writeFiles(baseDirectory, {
+  const baseDirectory = await folderWith(context, {
     'a.safetensors': fileOf(
       'backbone/a/conv/bias',
       'backbone/a/conv/kernel',

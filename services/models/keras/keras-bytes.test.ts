@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type Bytes, bytesInMemory, openBytes } from './keras-bytes.ts';
 
 /** The length, and what reading up to four bytes from the second one gives. */
@@ -10,8 +10,7 @@ function readFrom(bytes: Bytes): string {
 }
 
 test('reads stop at the end of a file, a file range or a buffer', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { letters: 'abcdefgh' });
+  const folder = await folderWith(context, { letters: 'abcdefgh' });
   const file = openBytes(`${folder}/letters`, 'letters');
   context.after(file.close);
   const all = [file, file.part(2, 3), file.part(5, 9), bytesInMemory(Buffer.from('abc'))];
@@ -19,8 +18,7 @@ test('reads stop at the end of a file, a file range or a buffer', async (context
 });
 
 test('a file that cannot be opened is reported with the reason', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { plain: '' });
+  const folder = await folderWith(context, { plain: '' });
   assert.throws(() => openBytes(`${folder}/plain/m.h5`, 'plain/m.h5'), {
     code: 'SourceNotFound',
     message: /file:plain\/m\.h5 cannot be read: ENOTDIR/,

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { closeSync, openSync } from 'node:fs';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, it } from 'node:test';
+import { after, it } from 'node:test';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { kerasName } from '@thaw/common/model/keras-name.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { clipCases, frozenClipCases } from '../../../test/support/clip-cases.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { chain, frozenCases, type LayerCase, layerCases } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
@@ -19,11 +19,7 @@ import { withHdf5 } from './keras-hdf5.ts';
 import { writeKerasArchive } from './write-archive.ts';
 import { writeKerasH5 } from './write-h5.ts';
 
-let folder = '';
-before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-keras-export-'));
-});
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
 const everyCase = [...layerCases, ...frozenCases, ...clipCases, ...frozenClipCases];
 const inFolder = (name: string): string => path.join(folder, name);

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { tinyModel, writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
 import { readLayersModelFile } from './layers-model-file.ts';
 
@@ -110,8 +110,7 @@ test('weight files are concatenated in listed order, and metadata is read only i
 });
 
 test('refused: a model without a topology, a graph-model, and files of other kinds by their names', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, {
+  const folder = await folderWith(context, {
     'bare.json': '{"weightsManifest": []}',
     'graph.json': '{"format": "graph-model"}',
     'a.json.gz': '',

@@ -1,25 +1,21 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { tinyOutput } from '../../../test/support/fixtures/tiny-graph.ts';
 import { tinyModelCut, writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
 import { inflateForClips } from './inflate-for-clips.ts';
 import type { ModelSource } from './model-source.ts';
 import { openModelSource } from './open-model-source.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 let source: ModelSource;
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-for-samples-'));
   await writeTinyModel(folder);
   source = await openModelSource('file:.', { baseDirectory: folder });
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 test('an image model is unchanged for image samples', () => {
   assert.equal(inflateForClips(source, { cut: tinyModelCut, sampleShape: [24, 24, 3] }), source);

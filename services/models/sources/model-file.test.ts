@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { parseModelJson, readModelFile } from './model-file.ts';
 
 test('a plain file is read up to its limit, and nothing else is', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { weights: 'four' });
+  const folder = await folderWith(context, { weights: 'four' });
   const file = path.join(folder, 'weights');
   assert.equal(String(await readModelFile(file, 'it', 4)), 'four');
   await assert.rejects(readModelFile(file, 'it', 3), {

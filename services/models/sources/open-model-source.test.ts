@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
@@ -13,6 +11,7 @@ import { functional, kerasInput, kerasLayer } from '../../../test/support/fixtur
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { chain } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
+import { serveHttp } from '../../../test/support/loopback-server.ts';
 import { writeKerasH5 } from '../keras/write-h5.ts';
 import { digestOfModel } from './model-digest.ts';
 import { folderFiles, openFolder } from './open-folder.ts';
@@ -41,10 +40,8 @@ test('a Keras file written by Thaw provides its classes, preprocessing and cut, 
   const metadata = { labels: ['cat', 'dog'], preprocessing, cut: 'x_layer0' };
   await writeKerasH5(path.join(folder, 'm.h5'), { ...one, ...caseValues(one), metadata });
   const bytes = await readFile(path.join(folder, 'm.h5'));
-  const server = createServer((_, response) => response.end(bytes));
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  context.after(() => void server.close());
-  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/m.h5`;
+  const host = await serveHttp(context, (_, response) => response.end(bytes));
+  const address = `http://${host}/m.h5`;
   const options = { baseDirectory: folder, cacheDirectory: folder };
   const [local, fetched] = [await openModelSource('file:m.h5', options), await openModelSource(address, options)];
   for (const { labels, preprocessing: said, defaultCut: cut } of [local, fetched]) {

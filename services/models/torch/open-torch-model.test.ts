@@ -5,7 +5,7 @@ import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { ofTimm } from '../../../test/support/fixtures/synthetic-family.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { syntheticTensors } from '../../../test/support/synthetic-timm.ts';
 import { digestOfModel } from '../sources/model-digest.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
@@ -17,8 +17,7 @@ const withoutClassifier = (config: object): Weights =>
   syntheticTensors(readTorchConfig(config, 'it').build({ height: 16, width: 16 }));
 
 async function folderOf(context: TestContext, config: object, tensors: Weights, processor?: object): Promise<string> {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, {
+  const folder = await folderWith(context, {
     'config.json': JSON.stringify(config),
     'model.safetensors': writeSafetensors(tensors),
     ...(processor && { 'preprocessor_config.json': JSON.stringify(processor) }),

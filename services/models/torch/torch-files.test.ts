@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
+import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
@@ -32,8 +30,8 @@ const network = {
   preprocessing: { ...pixelPresets.tf, height: 96, width: 96, resize: 'pad' as const },
 };
 
-test('timm gets its own names, and pixels as fractions of 255', async () => {
-  const out = await mkdtemp(path.join(tmpdir(), 'thaw-timm-'));
+test('timm gets its own names, and pixels as fractions of 255', async (context) => {
+  const out = await temporaryFolder(context);
   requireFormats(network, ['timm']);
   await writeForTimm(out, network);
   const { timmConfig, timmWeights } = resultFiles(out);
@@ -43,7 +41,6 @@ test('timm gets its own names, and pixels as fractions of 255', async () => {
   assert.deepEqual([how.crop_mode, how.mean, how.std], ['border', [0.5, 0.5, 0.5], [0.5, 0.5, 0.5]]);
   const { tensors } = readSafetensors(await readFile(timmWeights), 'it');
   assert.ok(tensors.has('classifier.weight') && tensors.has('blocks.0.0.conv_dw.weight'));
-  await rm(out, { recursive: true });
 });
 
 test('a timm config has no label names for regression, and has the crop fraction', async (context) => {

@@ -11,16 +11,11 @@ import type { OpenOptions } from '../sources/model-source.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { openTransformer } from './open-transformer.ts';
 
-const endings: (() => Promise<void>)[] = [];
-let folder = '';
+const folder = await temporaryFolder({ after });
 
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
   await writeClipModel(path.join(folder, 'vjepa'), 'V-JEPA 2');
   await writeClipModel(path.join(folder, 'videomae'), 'VideoMAE');
-});
-after(async () => {
-  for (const ending of endings) await ending();
 });
 
 const open = (name: string, options: Partial<OpenOptions> = {}) =>

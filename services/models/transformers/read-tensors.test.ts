@@ -3,7 +3,7 @@ import { access } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readTensors } from './read-tensors.ts';
 
 const fileOf = (tensors: Readonly<Record<string, number>>): Uint8Array =>
@@ -12,8 +12,7 @@ const fileOf = (tensors: Readonly<Record<string, number>>): Uint8Array =>
   );
 
 async function readFrom(context: TestContext, files: Readonly<Record<string, string | Uint8Array>>) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   const fetch = async (name: string) => {
     const file = path.join(folder, name);
     return access(file).then(

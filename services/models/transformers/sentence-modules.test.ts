@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { sentenceModules } from './sentence-modules.ts';
 
 const modules = (...steps: string[]): object[] =>
@@ -18,8 +18,7 @@ function asFiles(values: object): Record<string, Buffer> {
 }
 
 async function stepsOf(context: TestContext, values: object) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, asFiles(values));
+  const folder = await folderWith(context, asFiles(values));
   return sentenceModules('file:.', { baseDirectory: folder, cacheDirectory: folder });
 }
 

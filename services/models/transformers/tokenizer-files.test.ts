@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { access, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { eosTokenIdIn, tokenizerFiles } from './tokenizer-files.ts';
 
 const words = '[PAD]\n[UNK]\n[CLS]\n[SEP]\nthaw\n';
@@ -12,8 +12,7 @@ async function found(
   files: Readonly<Record<string, string>>,
   { hasCache = true, isChat = false } = {},
 ) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   const fetch = async (name: string) => {
     const file = path.join(folder, name);
     return access(file).then(

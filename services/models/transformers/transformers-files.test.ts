@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -12,8 +11,8 @@ import { imageGraph } from './image-graph.ts';
 import { transformerFacts } from './read-config.ts';
 import { writeConfig, writeForTransformers } from './transformers-files.ts';
 
-test('only the fields that transformers types as float are formatted as floats', async () => {
-  const folder = await mkdtemp(path.join(tmpdir(), 'thaw-config-'));
+test('only the fields that transformers types as float are formatted as floats', async (context) => {
+  const folder = await temporaryFolder(context);
   const file = path.join(folder, 'config.json');
   const numbers = { layerscale_value: 1, attn_pdrop: 0, hidden_size: 3, layer_norm_eps: 1e-12 };
   const config = { ...numbers, label2id: { rate: 0 }, initializer_range: 1 };
@@ -26,7 +25,6 @@ test('only the fields that transformers types as float are formatted as floats',
   assert.match(text, /\n {4}"rate": 0\n/, 'a class is no field');
   assert.match(text, /\n {2}"initializer_range": 1\.0\n}\n$/);
   assert.deepEqual(JSON.parse(text), config);
-  await rm(folder, { recursive: true });
 });
 
 test('a ViT is exported with its image processor, or not at all if no processor matches', async (context) => {

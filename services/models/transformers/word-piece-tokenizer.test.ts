@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { wordPieceTokenizer } from './word-piece-tokenizer.ts';
 
 const words = '[PAD]\n[UNK]\n[CLS]\n[SEP]\nthaw\n##ing\nοδοσ\n!\n';
 
-test("vocab.txt gives BERT's tokenizer, and a Greek final sigma is lowercased as in Python", async () => {
-  const folder = await mkdtemp(path.join(tmpdir(), 'thaw-words-'));
+test("vocab.txt gives BERT's tokenizer, and a Greek final sigma is lowercased as in Python", async (context) => {
+  const folder = await temporaryFolder(context);
   const files = { tokenizer: path.join(folder, 'tokenizer.json'), config: path.join(folder, 'tokenizer_config.json') };
   await writeFile(files.tokenizer, JSON.stringify(wordPieceTokenizer(words, {}, 'm')));
   await writeFile(files.config, '{}');
@@ -17,7 +17,6 @@ test("vocab.txt gives BERT's tokenizer, and a Greek final sigma is lowercased as
   assert.deepEqual(encode('Thawing ΟΔΟΣ! ice'), [2, 4, 5, 6, 7, 1, 3]);
   // A Chinese character is a word by itself, and a control character is left out.
   assert.deepEqual([encode('thaw北th\u0007aw'), between], [[2, 4, 1, 4, 3], [3]]);
-  await rm(folder, { recursive: true });
 });
 
 test('case and accent handling follow the config, and CRLF line endings are accepted', () => {

@@ -4,14 +4,15 @@ import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { connectFeatures } from '@thaw/common/wire/client/connect.ts';
 import type { FeaturesHandlers } from '@thaw/proto/gen/thaw/v1/Features.ts';
-import { coordinatorWith, webServer } from '../testing/loopback-servers.ts';
+import { serveHttp } from '../../../test/support/loopback-server.ts';
+import { coordinatorWith } from '../testing/loopback-coordinator.ts';
 import { featureBucket } from './feature-bucket.ts';
 
 const content = '0123456789';
 
 /** A bucket served by the listener, and the URLs that the coordinator has presigned for it. */
 async function aBucket(context: TestContext, listener: RequestListener) {
-  const host = await webServer(context, listener);
+  const host = await serveHttp(context, listener);
   const signed: string[] = [];
   const features: FeaturesHandlers = {
     List(call) {

@@ -3,14 +3,15 @@ import { type TestContext, test } from 'node:test';
 import { connectSamples } from '@thaw/common/wire/client/connect.ts';
 import type { SampleUrl } from '@thaw/common/wire/client/sample-client.ts';
 import type { SamplesHandlers } from '@thaw/proto/gen/thaw/v1/Samples.ts';
-import { coordinatorWith, webServer } from '../testing/loopback-servers.ts';
+import { serveHttp } from '../../../test/support/loopback-server.ts';
+import { coordinatorWith } from '../testing/loopback-coordinator.ts';
 import { sampleFetcher } from './sample-fetcher.ts';
 
 const stamp = 'a'.repeat(32);
 
 /** Samples at these locations on a server whose file has six letters. The coordinator returns its own name for each. */
 async function samplesAt(context: TestContext, places: readonly Partial<SampleUrl>[]) {
-  const host = await webServer(context, ({ url, headers: { range }, socket }, response) => {
+  const host = await serveHttp(context, ({ url, headers: { range }, socket }, response) => {
     const [from = 0, last = 0] = (range?.match(/\d+/g) ?? []).map(Number);
     response.setHeader('etag', `"${stamp}"`);
     if (url === '/cut') socket.destroy();

@@ -16,7 +16,7 @@ import type { SessionHandlers } from '@thaw/proto/gen/thaw/v1/Session.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { scriptedBroker } from '../nats/testing/scripted-broker.ts';
-import { coordinatorWith } from '../testing/loopback-servers.ts';
+import { coordinatorWith } from '../testing/loopback-coordinator.ts';
 import { commsThread } from './comms-link.ts';
 import { Superseded } from './inbox.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { contentOf } from '@thaw/common/data/sample-file.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { detectChanges } from './detect-changes.ts';
 import { localSamples } from './sample-reader.ts';
 
@@ -16,8 +16,7 @@ function aSet(identity: { contents: string[] } | { stamps: string[] }) {
 }
 
 test('gives the path of a file that holds what was listed, and refuses one that has changed', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a.mp4': 'hello' });
+  const root = await folderWith(context, { 'a.mp4': 'hello' });
   const samples = localSamples({ manifest: aSet({ contents: [contentOf(Buffer.from('hello'))] }), root });
   assert.equal(await samples.fileOf(place), path.join(root, 'a.mp4'));
   assert.equal(await samples.fileOf(place), path.join(root, 'a.mp4'));
@@ -44,8 +43,7 @@ test("returns a sample's byte range in a larger file, and verifies only that ran
 });
 
 test('notices that a file which nobody has read before the run changes during it', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a.mp4': 'hello' });
+  const root = await folderWith(context, { 'a.mp4': 'hello' });
   const set = { manifest: aSet({ stamps: ['0'] }), root };
   const samples = detectChanges(localSamples(set), set);
   assert.equal(await samples.fileOf(place), path.join(root, 'a.mp4'));
@@ -54,8 +52,7 @@ test('notices that a file which nobody has read before the run changes during it
 });
 
 test('verifies each sample of a file separately, whether its location or its bytes are requested', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a.tar': 'helloother' });
+  const root = await folderWith(context, { 'a.tar': 'helloother' });
   const contents = ['hello', 'world'].map((text) => contentOf(Buffer.from(text)));
   const pieces = { paths: ['a.tar', 'a.tar'], offsets: [0, 5], byteLengths: [5, 5] };
   const train = { ids: ['a', 'b'], labels: [0, 0], contents, ...pieces };

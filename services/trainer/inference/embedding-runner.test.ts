@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { contentOf, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
@@ -36,16 +34,14 @@ const ofImages: EmbeddingModel = {
   ...{ task: 'imageClassification', loss: plainCrossEntropy, engine: 'cpu', cacheDirectory: null },
   embedding: { layer, pooling: 'mean', isNormalised: false },
 };
-let folder = '';
+const folder = await temporaryFolder({ after });
 let ofTexts: EmbeddingModel;
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-vectors-'));
   const model = await tinyTextModel(folder);
   const embedding: EmbeddingSpec = { layer: lastTokenStates(model.graph), pooling: 'mean', isNormalised: false };
   ofTexts = { ...model, graph: upToEmbedding(model.graph, embedding.layer), embedding, cacheDirectory: null };
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 const image = (id: string): Promise<Uint8Array> =>
   sharp(randomPixels(id), { raw: { width: smallSide, height: smallSide, channels: 3 } })

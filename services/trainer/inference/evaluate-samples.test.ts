@@ -3,14 +3,13 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
 import type { Sample } from '@thaw/common/modalities/modality.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { evaluateSamples } from './evaluate-samples.ts';
 import type { Notice } from './messages.ts';
 import type { SizedModels } from './sized-models.ts';
 
 test('each sample is read from its byte and time range, and scored against its own annotations', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { both: '.abcde' });
+  const folder = await folderWith(context, { both: '.abcde' });
   const [read, judged, notices] = [[] as unknown[], [] as unknown[], [] as Notice[]];
   const reader = {
     rowBytes: 1,

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { ChatSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { fc } from '../../../test/support/fast-check.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';
 import type { EngineModel } from '../engine/engine.ts';
 import { streamableText, textGenerator } from './generate-text.ts';
@@ -14,8 +14,7 @@ const template = '{% for one in messages %}{{ one.role[0] }}:{{ one.content }};{
 
 /** A byte-level model that generates this text and then ends, for any prompt. */
 async function saying(context: TestContext, words: string, chat?: ChatSettings, files = {}) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, {
+  const folder = await folderWith(context, {
     tokenizer: JSON.stringify(byteTokenizer()),
     config: JSON.stringify({ tokenizer_class: 'GPT2Tokenizer', eos_token: '<|endoftext|>', chat_template: template }),
     ...files,

@@ -1,26 +1,24 @@
 import assert from 'node:assert/strict';
 import childProcess, { type ChildProcess } from 'node:child_process';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { replace, type ScriptedProcess, scriptedModels } from '@thaw/cli/testing/scripted-processes.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type TinyResult, writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import { describeEngine, withInference } from './inference-process.ts';
 import type { InferenceModel, Notice } from './messages.ts';
 
 const skip = await skipWithoutTensorflow();
-let folder = '';
+const folder = await temporaryFolder({ after });
 let result: TinyResult;
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-inference-'));
   result = await writeTinyResult(folder, { images: { perClass: 10 } });
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 function aModel(changes: Partial<InferenceModel> = {}): InferenceModel {
   const { graph, job } = result.prepared;

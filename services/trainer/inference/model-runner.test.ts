@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { addSparse, sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
@@ -14,19 +13,19 @@ import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
 import sharp from 'sharp';
 import { imageSettingsOf } from '../../../test/support/fixtures/image-settings.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type TinyResult, writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { createEngine } from '../engine/create-engine.ts';
 import { randomPixels, randomWeights, smallGraph, smallPreprocessing, smallSide } from '../testing/small-model.ts';
 import type { LabeledSamples, Notice } from './messages.ts';
 import { type ModelRunner, openModel, usefulBatchSizes } from './model-runner.ts';
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 let result: TinyResult;
 let runner: ModelRunner;
 let samples: LabeledSamples;
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-runner-'));
   result = await writeTinyResult(folder, { images: { perClass: 14 } });
   const { job, graph, manifest } = result.prepared;
   const { preprocessing } = job.model;
@@ -47,7 +46,6 @@ before(async () => {
     labels: [...train.labels],
   };
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 it('predictions are bitwise identical to those of a training stage with any boundary', async () => {
   const { graph, job, stages } = result.prepared;

@@ -1,21 +1,20 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import type { RateRange } from '@thaw/common/schedule/range-test.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { preparedTinyJob, sentJob } from '../testing/prepared-tiny-job.ts';
 import type { Notice } from './messages.ts';
 import { runRangeTest } from './range-test.ts';
 
 const l2 = 0.125;
-let folder = '';
+const folder = await temporaryFolder({ after });
 let prepared: PreparedJob;
 
 // Five samples are left to train on, in two steps an epoch. The first one cannot be decoded.
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-range-'));
   const spec = { data: { shards: 1 }, train: { microBatch: 3, l2 }, trainers: { max: 1, engine: 'cpu' } };
   const whole = await preparedTinyJob(folder, { ...spec, model: { input: { size: 8 } } });
   const { ids, paths, labels } = whole.manifest.sets.train;
@@ -24,7 +23,6 @@ before(async () => {
   await writeFile(path.join(whole.dataRoot, train.paths[0] as string), 'no picture');
   prepared = { ...whole, manifest: { ...whole.manifest, sets: { ...whole.manifest.sets, train } } };
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 async function tested(range: RateRange, changes: Partial<PreparedJob> = {}) {
   const notices: Notice[] = [];

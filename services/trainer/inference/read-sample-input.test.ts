@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { SampleInput } from './messages.ts';
 import { withContent } from './read-sample-input.ts';
 import type { SizedModels } from './sized-models.ts';
@@ -9,8 +9,7 @@ import type { SizedModels } from './sized-models.ts';
 const networksThat = (opensFiles: boolean) => ({ usual: { reader: { opensFiles } } }) as SizedModels;
 
 test("a reader gets a sample's bytes, or its location if it opens files itself", async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { sample: 'abcdef' });
+  const folder = await folderWith(context, { sample: 'abcdef' });
   const file = path.join(folder, 'sample');
   const piece = { file, offset: 2, bytes: 3 };
   const cases: readonly [sample: SampleInput, asBytes: unknown, asPlace: unknown][] = [

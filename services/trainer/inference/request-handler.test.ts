@@ -13,7 +13,7 @@ import type { TextFacts } from '@thaw/models/transformers/family.ts';
 import { transformerFacts } from '@thaw/models/transformers/read-config.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { syntheticWeights } from '../../../test/support/fixtures/synthetic-model.ts';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';
 import { randomWeights, smallGraph, smallPreprocessing } from '../testing/small-model.ts';
 import { loadedWeights } from './loaded-weights.ts';
@@ -75,8 +75,7 @@ test('an embedding model is opened with the weights sent before the request', as
 });
 
 test('a stop cancels the current generation, but not the next one', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { tokenizer: JSON.stringify(byteTokenizer()), config: '{}' });
+  const folder = await folderWith(context, { tokenizer: JSON.stringify(byteTokenizer()), config: '{}' });
   const tokenizer = { tokenizer: path.join(folder, 'tokenizer'), config: path.join(folder, 'config') };
   const config = {
     ...{ model_type: 'llama', num_hidden_layers: 1, num_attention_heads: 2, hidden_size: 8, intermediate_size: 8 },

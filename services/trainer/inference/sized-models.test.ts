@@ -1,13 +1,12 @@
 // A trained model on texts of several sequence lengths: below the 16 of training, above it, and the maximum of 48.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { totalOf } from '@thaw/common/evaluation/sparse-counts.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
-import { writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import { tinyTextModel } from '../testing/prepared-tiny-job.ts';
 import type { Notice, Prediction } from './messages.ts';
@@ -16,14 +15,12 @@ import { type ModelRunner, openModel } from './model-runner.ts';
 const skip = await skipWithoutTensorflow();
 const texts = ['short', 'a text of middle length', 'x'.repeat(60), 'brief', 'x'.repeat(48)];
 const samples = texts.map((text) => Buffer.from(text));
-let folder = '';
+const folder = await temporaryFolder({ after });
 let runner: ModelRunner;
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-sizes-'));
   if (!skip) runner = await openModel({ ...(await tinyTextModel(folder)), engine: 'tensorflow' });
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 const outputsOf = (found: Prediction | undefined): number[] => (found?.kind === 'predicted' ? [...found.outputs] : []);
 

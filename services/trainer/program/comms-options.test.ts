@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { commsOptions } from './comms-options.ts';
 import { readEnvironment } from './environment.ts';
 
@@ -22,7 +22,6 @@ test('a public listen address needs certificates or an explicit opt-out', async 
     (await commsOptions(read({ THAW_TRAINER_LISTEN: '0.0.0.0:0', ...env }), 'ab')).certificates;
   await assert.rejects(certificatesWith({}), { code: 'AccessDenied' });
   assert.equal(await certificatesWith({ THAW_INSECURE_PLAINTEXT: '1' }), null);
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'ca.pem': 'ca', 'trainer.pem': 'cert', 'trainer-key.pem': 'key' });
+  const folder = await folderWith(context, { 'ca.pem': 'ca', 'trainer.pem': 'cert', 'trainer-key.pem': 'key' });
   assert.deepEqual(await certificatesWith({ THAW_CERTS: folder }), { ca: 'ca', cert: 'cert', key: 'key' });
 });

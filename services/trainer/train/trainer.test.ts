@@ -2,8 +2,7 @@
 // identical to uninterrupted training.
 
 import assert from 'node:assert/strict';
-import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -21,17 +20,15 @@ import { preparedTinyJob } from '../testing/prepared-tiny-job.ts';
 
 const skip = await skipWithoutTensorflow();
 const broker = natsServerFile();
-let folder = '';
+const folder = await temporaryFolder({ after });
 let prepared: PreparedJob;
 let served: ServedJob;
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-trainer-'));
   await writeImages(path.join(folder, 'old'), { classes: ['0', '4'], perClass: 2, seed: 2 });
   prepared = await preparedTinyJob(folder, { retention: { source: 'file:old' } });
   served = await servedJob(prepared, path.join(folder, 'blobs'));
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 /** A trainer with the cache shared by these tests, so that the determinism check runs once. */
 function aTrainer(context: TestContext, options: Parameters<typeof directedTrainer>[2] = {}, job = served) {

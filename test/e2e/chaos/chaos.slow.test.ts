@@ -3,11 +3,9 @@
 // no fault targeted must survive. `npm run chaos` generates longer, random sequences.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { seededRandom } from '../../sim/random.ts';
+import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../../support/needed-parts.ts';
 import { writeChaosJob } from './chaos-job.ts';
 import type { Fault } from './fault.ts';
@@ -29,14 +27,12 @@ const faults: readonly (readonly [Trigger, Fault])[] = [
   [afterScaleDown, killAll],
 ];
 
-describe('a run with a sequence of faults', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
+const folder = await temporaryFolder({ after });
 
+describe('a run with a sequence of faults', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-chaos-'));
     await writeChaosJob(folder, { epochs: 10 });
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   it('is bitwise identical to an undisturbed run, and loses only the targeted trainers', async (context) => {
     const planned = faults.map(([when, fault], i) => ({ fault, when, random: seededRandom(seed + i, 'pace') }));

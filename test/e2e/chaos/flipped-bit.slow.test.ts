@@ -3,26 +3,23 @@
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { type Digest, fileNameOf } from '@thaw/common/data/digest.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../../support/needed-parts.ts';
 import { eventsOf, runThaw } from '../../support/thaw-process.ts';
 import { writeChaosJob } from './chaos-job.ts';
 
 const flippedAfter = 20;
 
-describe('a trainer with a flipped bit', { skip: await skipWithoutEngine() }, () => {
-  let folder = '';
+const folder = await temporaryFolder({ after });
 
+describe('a trainer with a flipped bit', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-flipped-bit-'));
     await writeChaosJob(folder, { epochs: 12 });
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   it('is identified, the job stops, and the corrupt state is not stored', async () => {
     const env = { THAW_TEST_FLIP_BIT: `trainer-1@${flippedAfter}` };

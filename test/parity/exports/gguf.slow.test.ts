@@ -20,19 +20,14 @@ type Name = keyof typeof syntheticDecoders;
 const python = await pythonWith(['gguf==0.19.0', 'numpy==2.3.5']);
 const skip = skipWithoutLlamaCpp() || (await skipWithoutTensorflow());
 const names = Object.keys(syntheticDecoders) as Name[];
-const endings: (() => Promise<void>)[] = [];
 const results = new Map<Name, TinyResult>();
 const resultOf = (name: Name): TinyResult => results.get(name) ?? assert.fail(name);
 const fileOf = (name: Name): string => resultFiles(resultOf(name).out).gguf;
-let folder = '';
+const folder = await temporaryFolder({ after });
 
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
   for (const name of names)
     results.set(name, await writeSyntheticOutput(path.join(folder, name), syntheticDecoders[name], ['gguf']));
-});
-after(async () => {
-  for (const ending of endings) await ending();
 });
 
 it('the package gguf reads every file', { skip: typeof python === 'string' && python }, async () => {

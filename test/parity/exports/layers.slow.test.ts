@@ -2,8 +2,7 @@
 // file, each with its own input and output.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
@@ -21,6 +20,7 @@ import { inputValue } from '@thaw/models/program/values.ts';
 import { savedModelFile } from '@thaw/models/saved-model/write-saved-model.ts';
 import { clipCases, frozenClipCases } from '../../support/clip-cases.ts';
 import { exportPythons } from '../../support/exported-predictions.ts';
+import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { frozenCases, layerCases } from '../../support/layer-cases.ts';
 import { caseValues, layerOutput } from '../../support/layer-gradients.ts';
 import { tokenCases } from '../../support/token-cases.ts';
@@ -31,8 +31,7 @@ const distanceMax = 1e-5;
 const cases = [...layerCases, ...frozenCases, ...clipCases, ...frozenClipCases, ...tokenCases];
 const pythons = await exportPythons();
 const skip = typeof pythons === 'string' ? pythons : false;
-const folder = await mkdtemp(path.join(tmpdir(), 'thaw-exported-layers-'));
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
 function programOf(all: readonly (typeof cases)[number][]): Program {
   const parts = all.map((one, i) => {

@@ -1,8 +1,6 @@
 // Exports of small trained models give the same predictions in onnxruntime and TensorFlow as `thaw predict`.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, describe, it } from 'node:test';
 import { predictCommand } from '../../../services/cli/commands/predict.ts';
@@ -13,6 +11,7 @@ import {
   type Program,
   predictionDistance,
 } from '../../support/exported-predictions.ts';
+import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { type TinyResultOptions, writeTinyResult } from '../../support/fixtures/tiny-result.ts';
 import { shapeChanges, writeShapes } from '../../support/fixtures/tiny-shapes.ts';
 import { textClassChanges, writeTinyTexts } from '../../support/fixtures/tiny-texts.ts';
@@ -41,8 +40,7 @@ const families: Readonly<Record<string, TinyResultOptions & { readonly files: re
 
 const pythons = await exportPythons();
 const skip = typeof pythons === 'string' ? pythons : false;
-const folder = await mkdtemp(path.join(tmpdir(), 'thaw-exports-'));
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
 async function predicted(own: string, files: readonly string[]): Promise<object[]> {
   const world = capturedWorld({ cwd: own, cacheDirectory: path.join(folder, 'cache') });

@@ -1,8 +1,7 @@
 // Exported text models accept any sequence length, and match a Thaw model built for exactly that length.
 
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
@@ -18,6 +17,7 @@ import { savedModelFile } from '@thaw/models/saved-model/write-saved-model.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { exportPythons } from '../../support/exported-predictions.ts';
+import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { layerOutput } from '../../support/layer-gradients.ts';
 
 const distanceMax = 1e-5;
@@ -45,8 +45,7 @@ const networks: readonly { readonly task: TaskName; readonly config: object; rea
 
 const pythons = await exportPythons();
 const skip = typeof pythons === 'string' ? pythons : false;
-const folder = await mkdtemp(path.join(tmpdir(), 'thaw-exported-texts-'));
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
 const graphOf = (facts: TextFacts, places: number) =>
   textGraph(facts, { sequenceLength: places, isPooled: true, hasTokenHead: true });

@@ -4,8 +4,7 @@
 // deep random models amplify rounding: end to end, Keras in float32 differs from float64 by up to 5e-4 (at mixed10).
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
@@ -17,6 +16,7 @@ import { architectureOf } from '@thaw/models/builtin/architectures.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
+import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { kerasPython } from '../../support/keras.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';
 
@@ -54,16 +54,14 @@ const cases: readonly Case[] = [
 const python = await kerasPython();
 const skip = (typeof python === 'string' && python) || (await skipWithoutTensorflow());
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 before(async () => {
   if (skip || typeof python === 'string') return;
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-keras-'));
   const request = path.join(folder, 'request.json');
   const wanted = cases.map((one) => ({ ...one, outputs: comparedLayers(topology(one)).map(layerName) }));
   await writeFile(request, JSON.stringify(wanted));
   await python.run(path.join(import.meta.dirname, 'applications.py'), [request, folder]);
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 for (const one of cases) {
   const { name, builtin, size } = one;

@@ -3,8 +3,7 @@
 // the comparison is end to end. Part of `npm run test:parity`.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
@@ -18,6 +17,7 @@ import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { createRowSource } from '@thaw/trainer/data/row-source.ts';
 import '@tensorflow/tfjs-backend-cpu';
+import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { kerasPython } from '../../support/keras.ts';
 import { runThaw } from '../../support/thaw-process.ts';
 
@@ -48,8 +48,7 @@ spec:
 
 const python = await kerasPython();
 if (typeof python === 'string') throw new Error(python);
-const folder = await mkdtemp(path.join(tmpdir(), 'thaw-clips-'));
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
 it(`the video example has Keras' loss in each of ${steps} steps, to ${lossTolerance}`, async (context) => {
   await writeFile(path.join(folder, 'clips.csv'), await fewClips());

@@ -4,8 +4,7 @@
 // it. Images are smaller than in the examples to save time.
 
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
@@ -20,6 +19,7 @@ import { parse, stringify } from 'yaml';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
 import { pixelsOf } from '../../support/digits-job.ts';
 import { imageSettingsOf } from '../../support/fixtures/image-settings.ts';
+import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { pythonWith } from '../../support/python.ts';
 import { relativeDistance } from '../../support/tensor-distance.ts';
 import { runThaw } from '../../support/thaw-process.ts';
@@ -37,18 +37,18 @@ const trainSamples = shards * microBatch;
 const python = await pythonWith(['tensorflow-cpu==2.21.0', 'keras==3.15.1', 'safetensors==0.8.0']);
 if (typeof python === 'string') throw new Error(python);
 
+const folder = await temporaryFolder({ after });
+
 for (const { example, hidden } of [
   { example: 'vgg16', hidden: 0 },
   { example: 'skin-lesions', hidden: 128 },
 ]) {
   describe(`examples/${example}.yaml and Keras`, () => {
-    let folder = '';
     let losses: readonly number[] = [];
     let start: Weights = new Map();
     let end: Weights = new Map();
 
     before(async () => {
-      folder = await mkdtemp(path.join(tmpdir(), 'thaw-listing-'));
       const jobText = stringify(await fullBatchJob(example, folder));
       await writeFile(path.join(folder, 'job.yaml'), jobText);
       const cache = cacheDirectory(process.env);
@@ -62,7 +62,6 @@ for (const { example, hidden } of [
       end = readFloatTensors(await readFile(files.safetensors), 'model.safetensors');
       await python.run(path.join(import.meta.dirname, 'listings.py'), [path.join(folder, 'request.json'), folder]);
     });
-    after(() => rm(folder, { recursive: true, force: true }));
 
     it(`have the same loss in each of ${steps} steps, to ${lossTolerance}`, async (context) => {
       const keras = JSON.parse(await readFile(path.join(folder, 'losses.json'), 'utf8')) as number[];

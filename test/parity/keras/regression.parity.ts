@@ -49,13 +49,11 @@ interface Keras {
 const python = await pythonWith(['tensorflow-cpu==2.21.0', 'keras==3.15.1', 'safetensors==0.8.0']);
 if (typeof python === 'string') throw new Error(python);
 
-const endings: (() => Promise<void>)[] = [];
-let folder = '';
+const folder = await temporaryFolder({ after });
 let prepared: PreparedJob;
 let keras: Keras;
 
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
   const [, ...rows] = (await readFile(await writeDiscs(folder, { count: trainSamples + 16, size }), 'utf8'))
     .trim()
     .split('\n');
@@ -74,9 +72,6 @@ before(async () => {
   });
   assert.equal(status, 0, said);
   keras = JSON.parse(await python.run(path.join(import.meta.dirname, 'regression.py'), [folder])) as Keras;
-});
-after(async () => {
-  for (const ending of endings) await ending();
 });
 
 async function writeForKeras(): Promise<void> {

@@ -2,8 +2,7 @@
 // predictions on raw pixels.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
@@ -11,6 +10,7 @@ import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
+import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { kerasPython } from '../../support/keras.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';
 
@@ -26,15 +26,13 @@ interface Said {
 const python = await kerasPython();
 const skip = (typeof python === 'string' && python) || (await skipWithoutTensorflow());
 
-let folder = '';
+const folder = await temporaryFolder({ after });
 let said: Said = { pixels: [], shape: [], answers: {} };
 before(async () => {
   if (skip || typeof python === 'string') return;
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-keras-'));
   await python.run(path.join(import.meta.dirname, 'tutorials.py'), [folder]);
   said = JSON.parse(await readFile(path.join(folder, 'answers.json'), 'utf8')) as Said;
 });
-after(() => rm(folder, { recursive: true, force: true }));
 
 function answersOf({ graph, weights }: ModelSource): Float32Array {
   const value = (name: string): tf.Tensor => {

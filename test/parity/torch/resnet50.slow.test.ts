@@ -2,8 +2,7 @@
 // which Keras and PyTorch pad differently. resnet50.py generates resnet50.golden.json.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
@@ -11,6 +10,7 @@ import type { Graph } from '@thaw/common/model/graph.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
+import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';
 import { assertSame, type Output, run, type Sampled, type TorchShapes, torchState } from './synthetic-weights.ts';
 
@@ -30,13 +30,12 @@ interface Golden {
 const golden = JSON.parse(await readFile(path.join(import.meta.dirname, 'resnet50.golden.json'), 'utf8')) as Golden;
 const skip = await skipWithoutTensorflow();
 
+const folder = await temporaryFolder({ after });
+
 describe("builtin:resnet50 with torchvision's weights", { skip }, () => {
-  let folder = '';
   before(async () => {
-    folder = await mkdtemp(path.join(tmpdir(), 'thaw-torch-'));
     await writeFile(path.join(folder, 'resnet50.safetensors'), writeSafetensors(torchState(golden.shapes)));
   });
-  after(() => rm(folder, { recursive: true, force: true }));
 
   const open = (height: number, width: number): Promise<ModelSource> =>
     openModelSource('builtin:resnet50', {

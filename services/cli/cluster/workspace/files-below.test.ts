@@ -2,12 +2,11 @@ import assert from 'node:assert/strict';
 import { symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { filesBelow } from './files-below.ts';
 
 test('links are skipped, and hidden files at every depth unless they are asked for', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { '.a/b': '', 'c/.d': '', 'c/e': '' });
+  const folder = await folderWith(context, { '.a/b': '', 'c/.d': '', 'c/e': '' });
   for (const [name, target] of Object.entries({ folder: 'c', file: 'c/e' }))
     await symlink(target, path.join(folder, name));
   assert.deepEqual(await filesBelow(folder), ['c/e']);

@@ -11,7 +11,7 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { photograph } from '@thaw/datasets/formats/annotations/testing/load-images.ts';
 import { tarFile } from '../../../../test/support/fixtures/tar-file.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../../test/support/fixtures/tiny-job.ts';
 import { sourceFiles } from './source-files.ts';
 
@@ -67,8 +67,7 @@ it('uploads the files that a CSV file or a model.json references', async (contex
 });
 
 it('uploads an annotation export, including symlinked images', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, {
+  const folder = await folderWith(context, {
     'photographs/a.jpg': await photograph({ width: 10, height: 8 }),
     'jobs/yolo/labels/a.txt': '0 0.5 0.5 0.4 0.5\n',
     'jobs/yolo/data.yaml': 'names: [cat]\n',
@@ -139,8 +138,7 @@ const sources: Readonly<Record<string, Sent>> = {
 
 for (const [what, { task, source: location, files: written, sent }] of Object.entries(sources)) {
   it(`takes ${what}`, async (context) => {
-    const folder = await temporaryFolder(context);
-    await writeFiles(folder, written);
+    const folder = await folderWith(context, written);
     const source = fileSources(parsed({ data: { source: `file:${location}` } })).find(({ kind }) => kind === 'data');
     assert.ok(source);
     const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
@@ -205,8 +203,7 @@ for (const [what, kind, location, written, sent] of [
   ['the tars that braces name', 'data', '{0..1}.tar', { '0.tar': aTar('0'), '1.tar': aTar('1'), '2.tar': aTar('2') }, ['0.tar', '1.tar']],
 ] as const) {
   it(`takes ${what}`, async (context) => {
-    const folder = await temporaryFolder(context);
-    await writeFiles(folder, written);
+    const folder = await folderWith(context, written);
     const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), of: imageModality };
     const { isFolder, files } = await sourceFiles({ field: ['spec'], kind, location }, places);
     assert.deepEqual([isFolder, files.map((file) => file.path)], [false, sent]);

@@ -2,12 +2,11 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { digestsOfExisting } from './local-digests.ts';
 
 test('only files that are here with the offered length are read', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a/1': 'one', 'a/2': 'other', 'a/4': 'four' });
+  const root = await folderWith(context, { 'a/1': 'one', 'a/2': 'other', 'a/4': 'four' });
   const offered = ['a/1', 'a/2', 'a/3', 'a', 'a/4'].map((file, i) => ({
     path: file,
     bytes: i === 4 ? 4 : 3,

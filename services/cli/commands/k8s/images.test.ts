@@ -5,7 +5,7 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { version } from '@thaw/common/system/version.ts';
 import { parse } from 'yaml';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { engineUnavailableReason } from '../../../setup/engine.mjs';
 import { cachedFfmpeg, chosenTensorflow, engineDirectory, repositoryRoot } from '../../../setup/locations.mjs';
 import { shellPrograms } from '../../../setup/testing/shell-programs.ts';
@@ -27,8 +27,7 @@ echo "sha256:\${4##*/}" > "$3"
 `;
 
 async function images(context: TestContext, ...args: string[]) {
-  const cwd = await temporaryFolder(context);
-  await writeFiles(cwd, { podman });
+  const cwd = await folderWith(context, { podman });
   await chmod(path.join(cwd, 'podman'), 0o755);
   const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), env: { PATH: cwd } };
   const command = imagesCommand(world);

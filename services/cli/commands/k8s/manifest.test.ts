@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { parse } from 'yaml';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../../testing/captured-world.ts';
 import { k8sCommand } from './k8s.ts';
 
 it('prints a short job in the long form, as kubectl reads it', async (context) => {
-  const cwd = await temporaryFolder(context);
-  await writeFiles(cwd, { 'no.yaml': 'task: imageClassification\nmodel: hf:timm/resnet18.a1_in1k\ndata: photos\n' });
+  const cwd = await folderWith(context, {
+    'no.yaml': 'task: imageClassification\nmodel: hf:timm/resnet18.a1_in1k\ndata: photos\n',
+  });
   const world = capturedWorld({ cwd, cacheDirectory: cwd });
   await k8sCommand(world).parseAsync(['manifest', 'no.yaml', '--set', 'trainers.replicas=3'], { from: 'user' });
   const { kind, metadata, spec } = parse(world.stdoutText(), { version: '1.1' });

@@ -15,17 +15,14 @@ import { textModality } from './texts.ts';
 
 const template =
   '{% for one in messages %}{{ one.role[0] }}:{{ one.content }};{% endfor %}{% if add_generation_prompt %}a:{% endif %}';
-let folder = '';
-const endings: (() => Promise<void>)[] = [];
+const folder = await temporaryFolder({ after });
 before(async () => {
-  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
   await writeFiles(folder, {
     plain: JSON.stringify(byteTokenizer()),
     pairs: JSON.stringify(pairTokenizer()),
     config: JSON.stringify({ chat_template: template }),
   });
 });
-after(() => Promise.all(endings.map((ending) => ending())));
 
 /** Both are byte tokenizers. The one for pairs puts a special token around and between texts. */
 const filesOf = (name: 'plain' | 'pairs'): TokenizerFiles => ({

@@ -1,16 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, test } from 'node:test';
 import { parse } from 'yaml';
+import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { mlflowFolder } from './mlflow-folder.ts';
 
-let folder = '';
-before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-mlruns-'));
-});
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
 test("writes the files of MLflow's own store", async () => {
   const store = mlflowFolder(path.join(folder, 'mlruns'), () => 5);

@@ -1,17 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, test } from 'node:test';
+import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { RunUpdate, Tracker } from '../tracker.ts';
 import { type MlflowBatch, MlflowRefusal, type MlflowStore, type NewRun } from './mlflow-store.ts';
 import { type MlflowOptions, openMlflowTracker } from './mlflow-tracker.ts';
 
-let folder = '';
-before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-mlflow-'));
-});
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
 /** A tracking server in memory, which fails as long as there is a reason for it. */
 class Server implements MlflowStore {

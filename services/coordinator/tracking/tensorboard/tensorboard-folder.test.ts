@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, test } from 'node:test';
 import {
   type Field,
   type Fields,
@@ -10,17 +9,13 @@ import {
   messagesOf,
   textsOf,
 } from '../../../../test/support/exported/protobuf-fields.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { curvesIn } from '../../testing/curves-in.ts';
 import type { RunUpdate } from '../tracker.ts';
 import { recordsIn } from './record-frames.ts';
 import { openTensorboard } from './tensorboard-folder.ts';
 
-let folder = '';
-before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-tensorboard-'));
-});
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
 const epochs = (...numbers: readonly number[]): RunUpdate => ({
   events: numbers.map((epoch) => ({
@@ -136,8 +131,7 @@ test('settings are there from the start, as a table for people and with their ty
 });
 
 test('each split is a separate run, and files of other programs stay', async (context) => {
-  const own = await temporaryFolder(context);
-  await writeFiles(own, { 'events.out.tfevents.1.laptop.v2': '' });
+  const own = await folderWith(context, { 'events.out.tfevents.1.laptop.v2': '' });
   const sets = ['validation', 'test', 'retention'] as const;
   const points = sets.map((set, i) => ({ set, epoch: 4, metrics: { loss: i + 1, accuracy: 0.5 } }));
   const board = await openTensorboard({ folder: own, uid: 'A', now: 5000, parameters: {} });

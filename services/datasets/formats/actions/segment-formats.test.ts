@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, test } from 'node:test';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { fc } from '../../../../test/support/fast-check.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { loadSegments } from './testing/load-segments.ts';
 
 interface Segment {
@@ -107,8 +107,7 @@ const forms: Readonly<Record<string, (segments: readonly Segment[]) => string>> 
   },
 };
 
-const folder = await temporaryFolder({ after });
-await writeFiles(folder, Object.fromEntries(videos.map((video) => [video, ''])));
+const folder = await folderWith({ after }, Object.fromEntries(videos.map((video) => [video, ''])));
 // Only the annotation files are compared here; other tests read video headers.
 const ofLength = {
   ...clipModality,

@@ -3,32 +3,34 @@ import path from 'node:path';
 import { after, test } from 'node:test';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import sharp from 'sharp';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { DataPath } from '../data-path.ts';
 import { findData } from '../formats.ts';
 import { photograph } from './testing/load-images.ts';
 
 const image = await photograph({ width: 10, height: 8 });
-const root = await temporaryFolder({ after });
-await writeFiles(root, {
-  'cfg/pets.yaml': 'path: ../pets/one\ntrain: images\nnames: [cat]',
-  'pets/classes.txt': 'cat',
-  'pets/one/images/a.jpg': image,
-  'pets/one/labels/a.txt': '0 0.5 0.5 0.4 0.5',
-  'pets/one/notes.doc': '',
-  'drawn/images/a.jpg': image,
-  'drawn/masks/a.png': await sharp({ create: { width: 10, height: 8, channels: 3, background: 'white' } })
-    .png()
-    .toBuffer(),
-  'coco/a.jpg': image,
-  'coco/unlisted.jpg': image,
-  'coco/classes.txt': 'cat',
-  'coco/list.json': JSON.stringify({
-    images: [{ id: 1, file_name: 'a.jpg' }],
-    categories: [{ id: 1, name: 'cat' }],
-    annotations: [{ image_id: 1, category_id: 1, bbox: [1, 1, 2, 2] }],
-  }),
-});
+const root = await folderWith(
+  { after },
+  {
+    'cfg/pets.yaml': 'path: ../pets/one\ntrain: images\nnames: [cat]',
+    'pets/classes.txt': 'cat',
+    'pets/one/images/a.jpg': image,
+    'pets/one/labels/a.txt': '0 0.5 0.5 0.4 0.5',
+    'pets/one/notes.doc': '',
+    'drawn/images/a.jpg': image,
+    'drawn/masks/a.png': await sharp({ create: { width: 10, height: 8, channels: 3, background: 'white' } })
+      .png()
+      .toBuffer(),
+    'coco/a.jpg': image,
+    'coco/unlisted.jpg': image,
+    'coco/classes.txt': 'cat',
+    'coco/list.json': JSON.stringify({
+      images: [{ id: 1, file_name: 'a.jpg' }],
+      categories: [{ id: 1, name: 'cat' }],
+      annotations: [{ image_id: 1, category_id: 1, bbox: [1, 1, 2, 2] }],
+    }),
+  },
+);
 
 const ofYolo = ['pets/one/images/a.jpg', 'pets/one/labels/a.txt'];
 

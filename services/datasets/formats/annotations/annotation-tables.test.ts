@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { guessJob } from '../../guessing/guess-job.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { indexFiles } from '../../testing/index-files.ts';
@@ -40,8 +40,7 @@ test('boxes in Parquet keep their embedded images across shards and row groups',
     const boxes = regions.kind === 'boxes' ? regions.boxes.map(({ label, edges }) => [label, ...edges]) : [];
     assert.deepEqual(boxes, [[row % 2, 5, 1, 7 + (row % 4), 5]]);
   }
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   assert.equal((await guessJob(folder)).task, 'objectDetection');
 });
 
@@ -89,7 +88,6 @@ test('masks in Parquet are read, and a test set without masks is reported', asyn
     ],
   );
   assertMessages(warnings, [/test-00000.*needs masks/]);
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   assert.equal((await guessJob(folder)).task, 'semanticSegmentation');
 });

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { boxLines, loadImages, photograph } from './testing/load-images.ts';
 
 const image = await photograph({ width: 100, height: 50 });
 
 async function load(context: TestContext, name: string, text: string) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'photos/a.jpg': image, [name]: text });
+  const folder = await folderWith(context, { 'photos/a.jpg': image, [name]: text });
   const found = await loadImages(path.join(folder, name));
   if (!name.endsWith('.json')) assert.deepEqual(await loadImages(folder), found);
   return found;

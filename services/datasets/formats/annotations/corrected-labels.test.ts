@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { indexDataset } from '../../index-dataset.ts';
 import { boxLines, loadImages, photograph } from './testing/load-images.ts';
 
@@ -59,8 +59,7 @@ const cases: readonly (readonly [what: string, file: string, text: string, now: 
 
 for (const [what, file, text, now, before] of cases) {
   test(`${what} is read correctly`, async (context) => {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { [file]: text, 'a.jpg': image });
+    const root = await folderWith(context, { [file]: text, 'a.jpg': image });
     const named = (lines: string[]): string[] => lines.map((line) => `a.jpg ${line}`);
     assert.deepEqual(boxLines(await loadImages(root)), named(now));
     if (before) assert.deepEqual(boxLines(await loadImages(root, 'boxes', 3)), named(before));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { boxLines, loadImages, maskLines, photograph } from './testing/load-images.ts';
 
@@ -60,8 +60,10 @@ const shapes: readonly (readonly [what: string, shapes: string, lines: readonly 
 
 for (const [what, written, lines] of shapes) {
   test(`${what} is an object`, async (context) => {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { 'annotations.xml': exported(['name="a.jpg"', written]), 'images/a.jpg': image });
+    const root = await folderWith(context, {
+      'annotations.xml': exported(['name="a.jpg"', written]),
+      'images/a.jpg': image,
+    });
     const found = await loadImages(root);
     assert.deepEqual(
       boxLines(found),
@@ -145,8 +147,7 @@ test('photographs that are named like masks are photographs', async (context) =>
 });
 
 test('each of several XML files defines the split that it is named after', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'images/a.jpg': image, 'images/b.jpg': image });
+  const root = await folderWith(context, { 'images/a.jpg': image, 'images/b.jpg': image });
   await writeFiles(root, { 'train.xml': exported(['name="a.jpg"', box]), 'val.xml': exported(['name="b.jpg"', box]) });
   const setsOf = async (rules?: 3): Promise<unknown> =>
     (await loadImages(root, 'boxes', rules)).taken.map(({ set }) => set);
@@ -192,8 +193,7 @@ const labeled: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 
 for (const [title, labels] of Object.entries(labeled)) {
   test(`${title} labels take precedence over a CVAT file next to them`, async (context) => {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { ...labels, 'annotations.xml': ofVideo, 'images/a.jpg': image });
+    const root = await folderWith(context, { ...labels, 'annotations.xml': ofVideo, 'images/a.jpg': image });
     assert.deepEqual(boxLines(await loadImages(root)), ['images/a.jpg cat 3 2 7 6']);
   });
 }
@@ -213,8 +213,7 @@ test('invalid input is rejected', async (context) => {
     [exported(['name="a.jpg"', shape('points', 'points="1,1"')]), /no object in 1 image, .*; expected boxes/],
   ];
   for (const [text, refused] of cases) {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { 'annotations.xml': text, 'images/a.jpg': image });
+    const root = await folderWith(context, { 'annotations.xml': text, 'images/a.jpg': image });
     await assert.rejects(loadImages(root), { code: 'DataInvalid', message: refused });
   }
 });
@@ -251,8 +250,7 @@ test('shapes are rescaled from a complete listed size, and skipped shapes are co
 });
 
 test('a subset defines the split without its own folder, and a copy of annotations.xml is ignored', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, {
+  const root = await folderWith(context, {
     'annotations.xml': exported(['name="a.jpg" subset="Train"', box], ['name="b.jpg" subset="Test"', box]),
     'backup.xml': exported(['name="a.jpg"', box.replace('cat', 'dog')]),
     'images/a.jpg': image,

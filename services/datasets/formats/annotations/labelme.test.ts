@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import sharp from 'sharp';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { boxLines, loadImages, maskLines, photograph } from './testing/load-images.ts';
 
@@ -94,8 +94,7 @@ test('polygons of one group are one object, and some names are not classes', asy
 });
 
 test('an image is found by its name, else by the path in its JSON', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, {
+  const root = await folderWith(context, {
     'json/a.json': drawn([square('cat', 0, 2)], { imagePath: 'old.jpg', imageData: null }),
     'json/b.json': drawn([square('dog', 0, 2)], { imagePath: '..\\photos\\other.jpg' }),
     'json/c.json': drawn([square('dog', 0, 2)], { imagePath: 'c.jpg' }),
@@ -111,8 +110,7 @@ test('an image is found by its name, else by the path in its JSON', async (conte
 });
 
 test('a copy of a JSON does not replace the labels of its image', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, {
+  const root = await folderWith(context, {
     'a.json': drawn([square('cat', 0, 2)]),
     'a (copy).json': drawn([square('dog', 0, 4)]),
     'a.jpg': image,
@@ -123,8 +121,7 @@ test('a copy of a JSON does not replace the labels of its image', async (context
 });
 
 test('a malformed shape is rejected', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a.json': drawn([{ label: 'cat', points: [[1]] }]), 'a.jpg': image });
+  const root = await folderWith(context, { 'a.json': drawn([{ label: 'cat', points: [[1]] }]), 'a.jpg': image });
   await assert.rejects(loadImages(root), { code: 'DataInvalid', message: /a\.json: shapes\.0\.points\.0/ });
 });
 
@@ -168,8 +165,7 @@ test('shapes are rescaled from a complete listed size', async (context) => {
 });
 
 test('a JSON without shapes has no labels, and of two that name one image the first counts', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'settings.json': '{}', 'a.jpg': image });
+  const root = await folderWith(context, { 'settings.json': '{}', 'a.jpg': image });
   await assert.rejects(loadImages(root), /bounding boxes in one of/);
   await writeFiles(root, { '1.json': drawn([square('cat', 0, 2)]), '2.json': drawn([square('dog', 0, 2)]) });
   const found = await loadImages(root);

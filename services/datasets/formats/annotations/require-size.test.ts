@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { LabelMistakes } from './label-mistakes.ts';
 import type { Edges } from './listed-image.ts';
 import { labeledSize, requireSameAspect } from './require-size.ts';
@@ -38,8 +38,7 @@ const cases: readonly (readonly [what: string, list: string, found: string | Reg
 
 for (const [what, list, expected, warned] of cases) {
   test(`a photograph that was labeled ${what}`, async (context) => {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { 'result.json': list, 'a.jpg': turned });
+    const root = await folderWith(context, { 'result.json': list, 'a.jpg': turned });
     if (typeof expected !== 'string') {
       await assert.rejects(loadImages(root), { code: 'DataInvalid', message: expected });
       return;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { boxLines, loadImages, maskLines, photograph } from './testing/load-images.ts';
 
@@ -43,8 +43,7 @@ test('polygons come as points or as numbered corners, and make masks', async (co
     '<polygon><pt><x>0</x><y>0</y></pt><pt><x>4</x><y>0</y></pt><pt><x>4</x><y>2</y></pt><pt><x>0</x><y>2</y></pt></polygon>';
   const corners = '<polygon><x1>0</x1><y1>0</y1><x2>4</x2><y2>0</y2><x3>4</x3><y3>2</y3><x4>0</x4><y4>2</y4></polygon>';
   for (const polygon of [points, corners]) {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { 'a.xml': annotation(`<name>cat</name>${polygon}`), 'a.jpg': image });
+    const root = await folderWith(context, { 'a.xml': annotation(`<name>cat</name>${polygon}`), 'a.jpg': image });
     assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg cat 0 0 4 2']);
     assert.deepEqual(maskLines(await loadImages(root, 'masks')).slice(0, 3), [
       'ccccbbbbbb',
@@ -131,8 +130,7 @@ test('invalid input is rejected', async (context) => {
     [annotation(`<name>cat</name>${box('', 2, 3, 4)}`), /"cat" without .*bndbox/],
   ];
   for (const [text, refused] of cases) {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { 'Annotations/a.xml': text, 'JPEGImages/a.jpg': image });
+    const root = await folderWith(context, { 'Annotations/a.xml': text, 'JPEGImages/a.jpg': image });
     await assert.rejects(loadImages(root), { code: 'DataInvalid', message: refused });
   }
 });
@@ -153,8 +151,7 @@ test('boxes are rescaled from a complete size in VOC or LabelMe XML', async (con
 });
 
 test('boxes without polygons make no masks', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a.xml': annotation(`<name>cat</name>${box(1, 2, 5, 6)}`), 'a.jpg': image });
+  const root = await folderWith(context, { 'a.xml': annotation(`<name>cat</name>${box(1, 2, 5, 6)}`), 'a.jpg': image });
   await assert.rejects(loadImages(root, 'masks'), {
     code: 'DataInvalid',
     message: /1 box .*no segmentation in 1 image/,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { boxLines, loadImages, maskLines, photograph } from './testing/load-images.ts';
 
 const image = await photograph({ width: 10, height: 8 });
@@ -59,8 +59,7 @@ for (const [tool, file, text, more] of layouts) {
 }
 
 test('a split folder finds class names in its parent, and data.yaml represents its folder', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'data.yaml': yaml, 'train/images/a.jpg': image, 'train/labels/a.txt': box });
+  const root = await folderWith(context, { 'data.yaml': yaml, 'train/images/a.jpg': image, 'train/labels/a.txt': box });
   assert.deepEqual(boxLines(await loadImages(`${root}/train`)), [`images/a.jpg ${boxed}`]);
   assert.deepEqual(boxLines(await loadImages(`${root}/data.yaml`)), [`train/images/a.jpg ${boxed}`]);
 });
@@ -120,8 +119,7 @@ test('an invalid line is rejected with its number', async (context) => {
     [box, /YOLO .*labels\/a\.txt, .*data\.yaml.*classes\.txt/, ''],
   ];
   for (const [i, [text, refused, names = 'cat\ndog']] of cases.entries()) {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { 'images/a.jpg': image, 'labels/a.txt': text, 'classes.txt': names });
+    const root = await folderWith(context, { 'images/a.jpg': image, 'labels/a.txt': text, 'classes.txt': names });
     await assert.rejects(loadImages(root), { code: 'DataInvalid', message: refused }, `case ${i}`);
   }
 });
@@ -145,8 +143,7 @@ test('captions and empty files without a class list are not labels, but label fi
     [{ 'a.txt': ' \n', 'classes.txt': 'dog' }, /no object in 1 image/],
     [{ 'b.txt': box, 'classes.txt': 'dog' }, /none of the 1 .*image of b\.txt/],
   ] as const) {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { ...files, 'a.jpg': image });
+    const root = await folderWith(context, { ...files, 'a.jpg': image });
     await assert.rejects(loadImages(root), message);
   }
 });

@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { fc } from '../../../../test/support/fast-check.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { indexDataset } from '../../index-dataset.ts';
 import { type DataSpec, listSamplesAt } from '../../list-samples.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
@@ -18,8 +18,7 @@ const lines = (count: number, fieldsOf: (i: number) => object): string =>
 
 /** The splits of each four conversations in a row, and the warnings. */
 async function divided(context: TestContext, files: Readonly<Record<string, string>>, spec: Partial<DataSpec> = {}) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
   const source = 'file:chat.jsonl';
   const { manifest, warnings, reading } = await indexDataset(
@@ -62,8 +61,7 @@ test('a group that dominates the dataset is broken up with a warning', async (co
 
 /** The lines of the conversations in the test set. */
 async function tested(context: TestContext, list: string, spec: Partial<DataSpec> = {}, dataRules?: 3) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'chat.jsonl': list });
+  const folder = await folderWith(context, { 'chat.jsonl': list });
   const directories = {
     baseDirectory: folder,
     cacheDirectory: path.join(folder, 'cache'),
@@ -111,8 +109,7 @@ async function listed(
   files: Readonly<Record<string, string>>,
   options: Partial<SampleReadOptions> = {},
 ) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   const { samples } = await listSamplesAt(folder, 'data', { of: textModality, labels: 'replies', ...options });
   return samples.map(({ set = '-', group = '-' }) => `${set} ${group}`);
 }

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { textColumn } from '@thaw/common/data/columns.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
 import type { ListedSample } from '../../sample-list.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
@@ -20,8 +20,13 @@ async function listed(root: string, named = field): Promise<readonly ListedSampl
 }
 
 test('a sample’s id is its path below the root, its label the first folder', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'b/2.png': '', 'b/10.jpeg': '', 'a/deep/er/1.JPG': '', 'a/é.png': '', 'a/z.png': '' });
+  const root = await folderWith(context, {
+    'b/2.png': '',
+    'b/10.jpeg': '',
+    'a/deep/er/1.JPG': '',
+    'a/é.png': '',
+    'a/z.png': '',
+  });
   const samples = await listed(root);
   assert.deepEqual(
     samples.map(({ id, label }) => [id, label]),
@@ -37,8 +42,7 @@ test('a sample’s id is its path below the root, its label the first folder', a
 });
 
 test('hidden files and other files are skipped', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, {
+  const root = await folderWith(context, {
     'a/1.png': '',
     'a/._1.png': '',
     'a/.cache/2.png': '',
@@ -56,8 +60,7 @@ test('hidden files and other files are skipped', async (context) => {
 });
 
 test('links to files and folders are followed', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'store/x/1.png': '', 'store/2.png': '', 'set/a/own.png': '' });
+  const root = await folderWith(context, { 'store/x/1.png': '', 'store/2.png': '', 'set/a/own.png': '' });
   await symlink(path.join(root, 'store', 'x'), path.join(root, 'set', 'b'));
   await symlink(path.join(root, 'store', '2.png'), path.join(root, 'set', 'a', 'linked.png'));
   assert.deepEqual(
@@ -71,8 +74,7 @@ test('links to files and folders are followed', async (context) => {
 });
 
 test('a broken or cyclic link is rejected', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'one/a/1.png': '', 'two/a/1.png': '' });
+  const root = await folderWith(context, { 'one/a/1.png': '', 'two/a/1.png': '' });
   await symlink(path.join(root, 'gone.png'), path.join(root, 'one', 'a', '2.png'));
   await assert.rejects(listed(path.join(root, 'one')), {
     code: 'SourceNotFound',
@@ -86,8 +88,7 @@ test('a broken or cyclic link is rejected', async (context) => {
 });
 
 test('a folder that is not a dataset is rejected with its contents', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'flat/1.png': '', 'flat/2.png': '', 'half/a/1.png': '' });
+  const root = await folderWith(context, { 'flat/1.png': '', 'flat/2.png': '', 'half/a/1.png': '' });
   await mkdir(path.join(root, 'empty'));
   await mkdir(path.join(root, 'half', 'b'));
   for (const set of ['train', 'validation']) await mkdir(path.join(root, 'sets', set, 'cats'), { recursive: true });
@@ -160,8 +161,12 @@ test('splits are not taken for classes', async (context) => {
 });
 
 test('a split folder next to the classes is a split if it contains them, or else a class with a warning', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'cat/1.png': '', 'dog/1.png': '', 'test/cat/2.png': '', 'test/dog/2.png': '' });
+  const root = await folderWith(context, {
+    'cat/1.png': '',
+    'dog/1.png': '',
+    'test/cat/2.png': '',
+    'test/dog/2.png': '',
+  });
   const read = async (dataRules?: EarlierRules) => {
     const { samples, warnings } = await listSamplesAt(root, field, { of: imageModality, dataRules });
     return { found: samples.map(({ id, label, set }) => `${id} ${label} ${set}`), warnings: warnings.join() };
@@ -186,8 +191,12 @@ test('a split folder next to the classes is a split if it contains them, or else
 });
 
 test('split folders are rejected if a single split is expected', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'train/a/1.png': '', 'train/b/1.png': '', 'val/a/1.png': '', 'val/b/1.png': '' });
+  const root = await folderWith(context, {
+    'train/a/1.png': '',
+    'train/b/1.png': '',
+    'val/a/1.png': '',
+    'val/b/1.png': '',
+  });
   await assert.rejects(listed(root, 'spec.retention.source'), {
     code: 'DataInvalid',
     message: /folders train, val are splits.*one split, such as file:/,
@@ -195,8 +204,7 @@ test('split folders are rejected if a single split is expected', async (context)
 });
 
 test('a name in an old encoding is rejected', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a/1.png': '' });
+  const root = await folderWith(context, { 'a/1.png': '' });
   await mkdir(Buffer.concat([Buffer.from(`${root}/K`), Buffer.from([0x84]), Buffer.from('fer')]));
   await assert.rejects(listed(root), {
     code: 'DataInvalid',
@@ -205,8 +213,7 @@ test('a name in an old encoding is rejected', async (context) => {
 });
 
 test('a folder that may not be read is rejected', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a/1.png': '', 'b/1.png': '' });
+  const root = await folderWith(context, { 'a/1.png': '', 'b/1.png': '' });
   await chmod(root, 0o755);
   await chmod(path.join(root, 'b'), 0);
   // Root can read everything, so run as the user nobody for this test.
@@ -224,8 +231,7 @@ test('a folder that may not be read is rejected', async (context) => {
 });
 
 test('five empty classes are named with their contents, and files outside classes are reported', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a/1.png': '', 'notes.doc': '', 'z.png': '' });
+  const root = await folderWith(context, { 'a/1.png': '', 'notes.doc': '', 'z.png': '' });
   const { warnings } = await listSamplesAt(root, field, { of: imageModality });
   assert.match(warnings.join(), /\["notes\.doc", "z\.png"\]$/);
   await writeFiles(root, { 'b/1.tga': '' });
@@ -234,8 +240,7 @@ test('five empty classes are named with their contents, and files outside classe
 });
 
 test('the summary names the split folders, and a warning names the unused files', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'test/a/1.png': '', 'train/all/a/1.png': '', 'train/all/b/1.png': '' });
+  const root = await folderWith(context, { 'test/a/1.png': '', 'train/all/a/1.png': '', 'train/all/b/1.png': '' });
   const warned = async () => (await listSamplesAt(root, field, { of: imageModality })).warnings;
   const ledger = new InputLedger();
   assert.deepEqual((await listSamplesAt(root, field, { of: imageModality, ledger })).warnings, []);
@@ -245,8 +250,7 @@ test('the summary names the split folders, and a warning names the unused files'
 });
 
 test('only the source of a job has splits next to its classes', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'cat/1.png': '', 'test/cat/2.png': '' });
+  const root = await folderWith(context, { 'cat/1.png': '', 'test/cat/2.png': '' });
   const samples = await listed(root, 'spec.retention.source');
   assert.deepEqual(
     samples.map(({ label, set }) => `${label} ${set}`),

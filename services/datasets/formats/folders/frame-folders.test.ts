@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { requireFileContent, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { guessJob } from '../../guessing/guess-job.ts';
 import { indexFiles } from '../../testing/index-files.ts';
 import { DataPath } from '../data-path.ts';
@@ -22,8 +22,7 @@ const inFolders: Naming = (kind, video, frame) => `${kind}/take${video}/img_0000
 const inNames: Naming = (kind, video, frame) => `${kind}/take${video}_frame_${frame}.jpg`;
 
 async function guessed(context: TestContext, name: Naming) {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, dataset(name));
+  const root = await folderWith(context, dataset(name));
   return guessJob(root);
 }
 
@@ -60,8 +59,7 @@ test('class folders of photos are not read as two clips', async (context) => {
 });
 
 test('another machine needs the frames themselves', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, dataset(inFolders));
+  const root = await folderWith(context, dataset(inFolders));
   const files = await (await findData(await DataPath.at(root, 'source'), { of: clipModality })).files();
   assert.deepEqual(new Set(files), new Set(Object.keys(dataset(inFolders)).map((name) => path.join(root, name))));
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
 import { indexFiles } from '../../testing/index-files.ts';
 import { csv, guessFiles, labelsByFile, mediaFiles, range } from '../../testing/media-files.ts';
@@ -72,8 +72,7 @@ for (const [what, first, name, text, classes] of [
 }
 
 test('the class list is uploaded, and applies to a single table only for a model with its names', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { ...coded(0), 'classes.txt': 'cat\ndog\n' });
+  const folder = await folderWith(context, { ...coded(0), 'classes.txt': 'cat\ndog\n' });
   const found = await findData(await DataPath.at(folder, 'DATA'), { of: imageModality });
   assert.ok([...(await found.files())].includes(path.join(folder, 'classes.txt')));
   const labelsFor = async (location: string, modelClasses?: string[]) =>

@@ -3,15 +3,14 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { answers as format } from './list-answers.ts';
 
 /** The questions of a folder, with a line such as `a.csv:2 Rome` for each; `-` stands for no answer. */
 async function listed(context: TestContext, files: Readonly<Record<string, string | Buffer>>, isUnlabeled = false) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   const written: string[] = [];
   const add = (text: string) => ({ file: path.join(folder, 'texts'), offset: written.push(text), bytes: text.length });
   const found = await listSamplesAt(folder, 'data', {

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { stringify } from 'yaml';
 import { tarFile } from '../../../../test/support/fixtures/tar-file.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { indexFiles } from '../../testing/index-files.ts';
 import { recordFiles } from '../../testing/record-files.ts';
 import { DataPath } from '../data-path.ts';
@@ -52,8 +52,7 @@ test('the card names the classes of tar shards', async (context) => {
 });
 
 test('the card is among the files that another machine needs', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'data/train.csv': recordFiles.csv(texts), 'README.md': card });
+  const root = await folderWith(context, { 'data/train.csv': recordFiles.csv(texts), 'README.md': card });
   const found = await findData(await DataPath.at(path.join(root, 'data/train.csv'), 'source'), { of: textModality });
   assert.ok([...(await found.files())].includes(path.join(root, 'README.md')));
 });

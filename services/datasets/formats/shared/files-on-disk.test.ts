@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { FilesOnDisk } from './files-on-disk.ts';
 
 test('a file is found case-insensitively, unless that is ambiguous', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'Set/A.png': '', 'Set/b.png': '', 'Set/B.png': '' });
+  const folder = await folderWith(context, { 'Set/A.png': '', 'Set/b.png': '', 'Set/B.png': '' });
   const disk = new FilesOnDisk();
   const find = (name: string) => disk.find(path.join(folder, name));
   const at = (name: string) => path.join(folder, name);

@@ -2,12 +2,11 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { FileFinder } from './find-file.ts';
 
 async function search(context: TestContext, files: string, listed: readonly string[], dataRules?: EarlierRules) {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, Object.fromEntries(files.split(' ').map((file) => [file, ''])));
+  const root = await folderWith(context, Object.fromEntries(files.split(' ').map((file) => [file, ''])));
   const extensions = new Set(['.mp4']);
   const finder = new FileFinder({ folders: [root], below: root, extensions, listed: () => listed, dataRules });
   const found = listed.map((name) => finder.find(name)?.slice(root.length + 1) ?? '-').join(' ');

@@ -5,7 +5,7 @@ import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { ListedSample } from '../../sample-list.ts';
 import type { TableReadOptions } from './list-rows.ts';
 import { readSampleTable } from './sample-table.ts';
@@ -16,8 +16,7 @@ async function listed(
   group?: string,
   of: SampleFiles = imageModality,
 ): Promise<{ folder: string; samples: ListedSample[] }> {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'set.csv': text });
+  const folder = await folderWith(context, { 'set.csv': text });
   const list = await readSampleTable(path.join(folder, 'set.csv'), 'spec.data.source', { of, group });
   return { folder, samples: [...list.samples] };
 }
@@ -284,8 +283,7 @@ test('an end without a start is rejected, and a line names the mistake in an arr
 });
 
 test('earlier data rules read a JSON array as empty, and accept only documented column names', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, {
+  const folder = await folderWith(context, {
     'a.jsonl': '{"path": "a.png", "label": 1}\n{"path": "b.png", "label": ["cat"]}',
     'a.csv': 'file,class\na.png,cat',
   });
@@ -303,8 +301,7 @@ async function readBeside(
   options: Partial<TableReadOptions> = {},
   field = 'spec.data.source',
 ) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   return readSampleTable(path.join(folder, 'set.csv'), field, { of: imageModality, ...options });
 }
 

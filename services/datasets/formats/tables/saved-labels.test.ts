@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { anySample } from '@thaw/common/tasks.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { type IndexedDataset, indexDataset } from '../../index-dataset.ts';
 import type { DataSpec } from '../../list-samples.ts';
 import type { IndexOptions } from '../../locate-source.ts';
@@ -18,8 +18,7 @@ async function index(
   files: Readonly<Record<string, string>>,
   { dataRules, ...spec }: Indexing = {},
 ): Promise<IndexedDataset> {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
   const found = await indexDataset({ source: 'file:list.csv', split, of: anySample, ...spec }, directories);
   // With so few samples, some splits lack classes, which causes further warnings.

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { indexDataset } from '../../index-dataset.ts';
 
 const labels = ['Café noir', 'Tee'];
@@ -93,8 +93,7 @@ function contentsOf({ classes, sets }: DataManifest): string[] {
 
 for (const [what, saved, form = {}] of forms) {
   test(`a table ${what}`, async (context) => {
-    const folder = await temporaryFolder(context);
-    await writeFiles(folder, { ...images, 'plain.csv': plain });
+    const folder = await folderWith(context, { ...images, 'plain.csv': plain });
     await writeFiles(folder, { [form.name ?? 'list.csv']: saved });
     if (form.refused) {
       await assert.rejects(read(folder, form), { code: 'DataInvalid', message: form.refused });

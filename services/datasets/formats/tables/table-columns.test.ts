@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import { readTable } from '../../testing/read-table.ts';
 
@@ -16,8 +16,7 @@ interface Options {
 }
 
 async function read(context: TestContext, text: string, { seconds, ...wishes }: Options = {}): Promise<SampleListing> {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'list.csv': text });
+  const folder = await folderWith(context, { 'list.csv': text });
   const of: SampleFiles = { ...clipModality, secondsOf: async () => seconds ?? null };
   return readTable(path.join(folder, 'list.csv'), 'spec.data.source', { of, ...wishes });
 }

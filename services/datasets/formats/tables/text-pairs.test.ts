@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { readTable } from '../../testing/read-table.ts';
 import type { TableReadOptions } from './list-rows.ts';
@@ -20,8 +20,7 @@ async function read(
   options: Partial<TableReadOptions> = {},
   field = 'spec.data.source',
 ) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'list.csv': [header, ...rows.map((row) => row.join(','))].join('\n') });
+  const folder = await folderWith(context, { 'list.csv': [header, ...rows.map((row) => row.join(','))].join('\n') });
   const written: string[] = [];
   const add = (text: string) => ({ file: 'texts', offset: written.push(text), bytes: text.length });
   const listed = await readTable(path.join(folder, 'list.csv'), field, {

@@ -5,14 +5,13 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { indexDataset } from '../../index-dataset.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import { readTable } from '../../testing/read-table.ts';
 
 async function read(context: TestContext, name: string, text: string, labels?: 'none'): Promise<SampleListing> {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { [name]: text });
+  const folder = await folderWith(context, { [name]: text });
   const options = { of: modalityOf('textClassification'), labels };
   return readTable(path.join(folder, name), 'spec.data.source', options);
 }
@@ -98,8 +97,10 @@ test('texts with a shared id on one line keep their locations after an unlabeled
 });
 
 test('frame folder lists and multi-label lists are recognized and rejected', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { 'frames.txt': 'run/v0 60 0\nrun/v1 60 1\n', 'labels.txt': 'v0.mp4 1 3\n' });
+  const folder = await folderWith(context, {
+    'frames.txt': 'run/v0 60 0\nrun/v1 60 1\n',
+    'labels.txt': 'v0.mp4 1 3\n',
+  });
   const of = modalityOf('videoClassification');
   for (const [name, message] of [
     ['frames.txt', /found "run\/v0 60 0", .*folder of frames/],
@@ -123,8 +124,7 @@ for (const [what, list, encoding] of [
   ],
 ] as const) {
   test(`a resumed run finds its samples by the earlier rules: ${what}`, async (context) => {
-    const folder = await temporaryFolder(context);
-    await writeFiles(folder, { 'list.tsv': list });
+    const folder = await folderWith(context, { 'list.tsv': list });
     const spec = { source: 'file:list.tsv', encoding, split, of: modalityOf('textClassification') };
     const digestBy = async (dataRules?: EarlierRules): Promise<string> => {
       const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };

@@ -7,7 +7,7 @@ import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import type { Modality } from '@thaw/common/modalities/modality.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { readTable } from '../../testing/read-table.ts';
 
 interface Wanted {
@@ -18,8 +18,7 @@ interface Wanted {
 
 /** The labels of each sample by id, and the warnings. */
 async function read(context: TestContext, text: string, { of, columns, name = 'list.csv' }: Wanted = {}) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { [name]: text });
+  const folder = await folderWith(context, { [name]: text });
   const options = { labels: 'tags', of: of ?? (imageModality as unknown as Modality), columns } as const;
   const { samples, warnings, reading } = await readTable(path.join(folder, name), 'spec.data.source', options);
   const { annotationClasses: regionNames } = samples;

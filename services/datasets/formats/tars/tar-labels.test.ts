@@ -3,7 +3,7 @@ import { type TestContext, test } from 'node:test';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import type { TarFiles } from '../../../../test/support/fixtures/tar-file.ts';
 import { tarFile } from '../../../../test/support/fixtures/tar-file.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
@@ -11,8 +11,7 @@ import type { SampleReadOptions } from '../sample-format.ts';
 
 /** Returns a function that lists one tar as "label" or "label split" per sample. */
 async function tarWith(context: TestContext, files: TarFiles) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { '0.tar': tarFile(files) });
+  const folder = await folderWith(context, { '0.tar': tarFile(files) });
   return async (options: Partial<SampleReadOptions> = {}) => {
     const { samples, warnings } = await listSamplesAt(folder, 'spec.data.source', { of: imageModality, ...options });
     return { labels: samples.map(({ label, set }) => (set ? `${label} ${set}` : label)).join(), warnings };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { isCompressedTar, namesTars } from './tar-names.ts';
 
 test('compressed tars are identified by their extensions', () => {
@@ -10,8 +10,7 @@ test('compressed tars are identified by their extensions', () => {
 });
 
 test('a path refers to tars if it exists or is a brace pattern', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a.TAR': '', 'a.tar.txt': '' });
+  const root = await folderWith(context, { 'a.TAR': '', 'a.tar.txt': '' });
   const names = ['a.TAR', '{0..1}.tar', 'gone.tar', 'a.tar.txt', '{0..1}.csv'];
   assert.deepEqual(
     names.filter((name) => namesTars(`${root}/${name}`)),

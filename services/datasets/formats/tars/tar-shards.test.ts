@@ -7,7 +7,7 @@ import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { type TarFiles, tarEntry, tarFile } from '../../../../test/support/fixtures/tar-file.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
@@ -121,8 +121,7 @@ test('unreadable tars are rejected with the location', async (context) => {
     [tarFile({ 'a.mp4': '', 'a.cls': 'cat' }), /no image .*0\.tar\/a\.mp4; expected \.\w+ .* files$/],
   ];
   for (const [content, message] of cases) {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { '0.tar': content });
+    const root = await folderWith(context, { '0.tar': content });
     await assert.rejects(listed(root), refused(message));
   }
   const packed = await written(context, { '0.tar': sample, '1.tar.gz': '' });

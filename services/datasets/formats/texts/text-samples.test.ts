@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { type IndexedDataset, indexDataset } from '../../index-dataset.ts';
 import type { DataSpec } from '../../list-samples.ts';
 import type { IndexOptions } from '../../locate-source.ts';
@@ -19,8 +19,7 @@ async function indexed(
   files: Files,
   { dataRules, ...spec }: Partial<DataSpec> & Pick<IndexOptions, 'dataRules'>,
 ): Promise<IndexedDataset> {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, files);
+  const folder = await folderWith(context, files);
   const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
   return indexDataset({ source: 'file:set', split, of: textModality, ...spec }, directories);
 }

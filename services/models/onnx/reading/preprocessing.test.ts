@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { OnnxModel } from './onnx-model.ts';
 import { readOnnxPreprocessing } from './preprocessing.ts';
 
@@ -24,8 +24,7 @@ test('a Thaw file without metadata, or another producer’s metadata, gives no p
 });
 
 test('a processor with another interpolation causes no warning, and a corrupt one is rejected', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { whole: '{"size": 8, "resample": 2}', damaged: '{"size":' });
+  const folder = await folderWith(context, { whole: '{"size": 8, "resample": 2}', damaged: '{"size":' });
   const { warnings } = await factsOf('pytorch', {}, path.join(folder, 'whole'));
   assert.deepEqual(warnings, []);
   await assert.rejects(factsOf('pytorch', {}, path.join(folder, 'damaged')), { code: 'ModelInvalid' });

@@ -1,23 +1,19 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, it } from 'node:test';
+import { after, it } from 'node:test';
 import { viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { openTokenizer, padOrTruncate } from '@thaw/common/modalities/texts/tokenize.ts';
 import { wordsIn } from '@thaw/common/modalities/texts/word-segmentation.ts';
 import sharp from 'sharp';
+import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyTexts } from '../../../../test/support/fixtures/tiny-texts.ts';
 import { makeThumbnails } from './thumbnails.ts';
 
-let folder = '';
-before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'thaw-thumbnails-'));
-});
-after(() => rm(folder, { recursive: true, force: true }));
+const folder = await temporaryFolder({ after });
 
 /** Noise is the worst that a JPEG can be asked to hold. */
 async function write(name: string, width: number, height: number): Promise<void> {

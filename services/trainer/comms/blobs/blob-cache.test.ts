@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
+import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { blobCache } from './blob-cache.ts';
 
 test('a blob is held until its bytes change, and a changed one is removed', async (context) => {
-  const directory = await mkdtemp(path.join(tmpdir(), 'thaw-blobs-'));
-  context.after(() => rm(directory, { recursive: true }));
+  const directory = await temporaryFolder(context);
   const cache = blobCache(directory);
   const bytes = new Uint8Array([1, 2, 3]);
   const digest = digestOf(bytes);

@@ -4,14 +4,13 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { status } from '@grpc/grpc-js';
 import { connectPeerBlobs } from '@thaw/common/wire/client/connect.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { GrowingBlob } from './growing-blob.ts';
 import { serveBlobs, servedCallsMax } from './serve-blobs.ts';
 
 /** A trainer with a blob that it holds, one whose file was removed, one that is half there, and one that it offers. */
 async function aServer(context: TestContext) {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { held: 'abcdef' });
+  const folder = await folderWith(context, { held: 'abcdef' });
   const growth = new AbortController();
   const grown = once(growth.signal, 'abort');
   async function* halves() {

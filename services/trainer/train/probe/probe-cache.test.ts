@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { appendFile, mkdtemp, rm } from 'node:fs/promises';
+import { appendFile } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
-import os, { tmpdir } from 'node:os';
+import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { type DigestCache, digestCacheFolder } from '@thaw/common/data/digest-cache.ts';
+import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { EngineClass } from '../../engine/engine.ts';
 import { probeCache } from './probe-cache.ts';
 
@@ -19,8 +20,7 @@ const engine: EngineClass = {
 const [one, other] = ['a'.repeat(64), 'b'.repeat(64)];
 
 test('a probe result is reused only for the same inputs, engine and reader, and never on a GPU', async (t) => {
-  const cache = await mkdtemp(path.join(tmpdir(), 'thaw-proofs-'));
-  t.after(() => rm(cache, { recursive: true }));
+  const cache = await temporaryFolder(t);
   const open = (changes: Partial<EngineClass> = {}, reader = 'decoder 1') =>
     probeCache(cache, { ...engine, ...changes }, reader) as DigestCache;
   const first = open();

@@ -10,7 +10,7 @@ import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { tensorDigest } from '@thaw/common/tensors/weight-digests.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import { randomWeights, smallGraph } from '../../testing/small-model.ts';
 import { fetchJob, programOptions } from './job-context.ts';
@@ -36,8 +36,10 @@ const previousGraph = { layers: [{ weights: [{ name: 'old/kernel', shape: [2, 3]
 
 /** Fetches a job whose weights lie in two blobs, the second of which has `more`. Blobs are named by what they hold. */
 async function fetched(context: TestContext, more: Weights, changes: Partial<Welcome__Output> = {}) {
-  const cacheDirectory = await temporaryFolder(context);
-  await writeFiles(cacheDirectory, { drawn: writeSafetensors(randomWeights(graph)), more: writeSafetensors(more) });
+  const cacheDirectory = await folderWith(context, {
+    drawn: writeSafetensors(randomWeights(graph)),
+    more: writeSafetensors(more),
+  });
   const described: Readonly<Record<string, object>> = { job, graph, previousGraph, chat: { ...job, task: 'chat' } };
   const manifests: Readonly<Record<string, DataManifest['sets']>> = { manifest: sets, replies };
   const link = {

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import sharp from 'sharp';
 import { bitmapFile } from '../../../../../test/support/fixtures/bitmap-file.ts';
+import { temporaryFolder } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { imageSize } from './image-size.ts';
 
 const bitmap = bitmapFile({ bits: 24, width: 5, rows: [Array(15).fill(0), Array(15).fill(0)] });
 
-test('returns the displayed size, detecting the format by content', async () => {
-  const folder = await mkdtemp(path.join(tmpdir(), 'thaw-size-'));
+test('returns the displayed size, detecting the format by content', async (context) => {
+  const folder = await temporaryFolder(context);
   const plain = sharp({ create: { width: 5, height: 2, channels: 3, background: 'red' } });
   const files: readonly (readonly [name: string, bytes: Buffer | string, size: object | null])[] = [
     ['scan.bmp', bitmap, { width: 5, height: 2 }],
@@ -24,14 +24,10 @@ test('returns the displayed size, detecting the format by content', async () => 
     ],
     ['notes.txt', 'BMs are large', null],
   ];
-  try {
-    for (const [name, bytes, size] of files) {
-      const file = path.join(folder, name);
-      await writeFile(file, bytes);
-      assert.deepEqual(await imageSize(file), size, name);
-    }
-    assert.equal(await imageSize(path.join(folder, 'absent')), null);
-  } finally {
-    await rm(folder, { recursive: true });
+  for (const [name, bytes, size] of files) {
+    const file = path.join(folder, name);
+    await writeFile(file, bytes);
+    assert.deepEqual(await imageSize(file), size, name);
   }
+  assert.equal(await imageSize(path.join(folder, 'absent')), null);
 });

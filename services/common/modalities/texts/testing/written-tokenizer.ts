@@ -2,7 +2,7 @@
 
 import path from 'node:path';
 import type { TestContext } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import type { TokenizerFiles } from '../../modality.ts';
 
 /** `config` is the content of tokenizer_config.json. The files are deleted after the test. */
@@ -11,8 +11,7 @@ export async function writtenTokenizer(
   tokenizer: object,
   config: object = {},
 ): Promise<TokenizerFiles> {
-  const folder = await temporaryFolder(context);
-  await writeFiles(folder, { tokenizer: JSON.stringify(tokenizer), config: JSON.stringify(config) });
+  const folder = await folderWith(context, { tokenizer: JSON.stringify(tokenizer), config: JSON.stringify(config) });
   return { tokenizer: path.join(folder, 'tokenizer'), config: path.join(folder, 'config') };
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../../../test/support/golden.ts';
 import { assertMessages } from '../../../testing/assert-messages.ts';
 import { boxLines, loadImages, maskLines, photograph } from '../testing/load-images.ts';
@@ -22,8 +22,7 @@ const dog = { id: 1, image_id: 0, category_id: 9, bbox: [1, 2, 3, 2], segmentati
 const list = (more: object = {}): string => JSON.stringify({ images, categories, annotations: [dog], ...more });
 
 test('boxes are labeled by class name, and an image without boxes is a sample too', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { '_annotations.coco.json': list(), 'a.jpg': image, 'b.jpg': image });
+  const root = await folderWith(context, { '_annotations.coco.json': list(), 'a.jpg': image, 'b.jpg': image });
   const found = await loadImages(root);
   assert.deepEqual(boxLines(found), ['a.jpg dog 1 2 4 4']);
   assert.deepEqual(
@@ -178,15 +177,13 @@ test('invalid input is rejected with location, finding and remedy', async (conte
     ['[]', /no object with keys; .*"images"/],
   ];
   for (const [i, [text, refused]] of cases.entries()) {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { 'list.json': text, 'a.jpg': image, 'b.jpg': image });
+    const root = await folderWith(context, { 'list.json': text, 'a.jpg': image, 'b.jpg': image });
     await assert.rejects(loadImages(`${root}/list.json`), { code: 'DataInvalid', message: refused }, `case ${i}`);
   }
 });
 
 test('an unreadable image does not fail the listing', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, {
+  const root = await folderWith(context, {
     'result.json': list({ annotations: [dog, { ...dog, image_id: 7 }] }),
     'a.jpg': '',
     'b.jpg': image,
@@ -204,15 +201,13 @@ test('an unreadable image does not fail the listing', async (context) => {
 });
 
 test('a file without any of its images is rejected', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'result.json': list() });
+  const root = await folderWith(context, { 'result.json': list() });
   const message = /none of the 2 .*a\.jpg; .*CVAT/;
   await assert.rejects(loadImages(root), { code: 'SourceNotFound', message });
 });
 
 test('a file of no images is rejected', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'result.json': list({ images: [], annotations: [] }), 'a.jpg': image });
+  const root = await folderWith(context, { 'result.json': list({ images: [], annotations: [] }), 'a.jpg': image });
   await assert.rejects(loadImages(root), /list no images/);
 });
 
@@ -268,8 +263,7 @@ test('an unrotated Label Studio image is compared with its listed size', async (
 });
 
 test('a file with a standard name is read alone; otherwise all files with images and annotations are', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, {
+  const root = await folderWith(context, {
     'draft.json': list({ annotations: [{ ...dog, category_id: 3 }] }),
     'draft.json.bak': list(),
     'image_info.json': list({ annotations: undefined }),
@@ -282,8 +276,10 @@ test('a file with a standard name is read alone; otherwise all files with images
 });
 
 test('images with the same name are distinguished by the folder named after their annotation file', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'annotations/instances_train.json': list(), 'Labels/instances_val.json': list() });
+  const root = await folderWith(context, {
+    'annotations/instances_train.json': list(),
+    'Labels/instances_val.json': list(),
+  });
   await writeFiles(root, { 'images/train/a.jpg': image, 'val/a.jpg': image });
   const { taken } = await loadImages(root);
   assert.deepEqual(taken.map(({ id, set }) => `${id} ${set}`).sort(), [
@@ -304,8 +300,7 @@ test('a class may be its own supercategory, and ids may be strings', async (cont
 });
 
 test('each of two exports has the images of its own folder', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'one/result.json': list(), 'one/images/a.jpg': image });
+  const root = await folderWith(context, { 'one/result.json': list(), 'one/images/a.jpg': image });
   await writeFiles(root, { 'two/result.json': list(), 'two/images/a.jpg': image });
   assert.deepEqual(boxLines(await loadImages(root)), ['one/images/a.jpg dog 1 2 4 4', 'two/images/a.jpg dog 1 2 4 4']);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { truncate } from 'node:fs/promises';
 import { test } from 'node:test';
 import { fc } from '../../../../../test/support/fast-check.ts';
-import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { JsonScanner, openJson } from './json-scanner.ts';
 
 test('scanned values equal those of JSON.parse, in any layout', () => {
@@ -59,8 +59,7 @@ test('a missing key, value or file is rejected with its location', async (contex
 });
 
 test('a number ends at whitespace, also in UTF-16 without a BOM', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a.json': Buffer.from('{"id": 12 }', 'utf16le') });
+  const root = await folderWith(context, { 'a.json': Buffer.from('{"id": 12 }', 'utf16le') });
   const json = await openJson(`${root}/a.json`);
   const [start, end] = json.fields().get('id') ?? [0, 0];
   assert.equal(json.slice(start, end), '12');

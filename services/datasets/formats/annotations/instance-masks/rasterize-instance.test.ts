@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeCocoRle } from '@thaw/common/labels/coco-rle.ts';
 import { type InstanceMask, maskArea, rleCountsOf } from '@thaw/common/labels/instance-mask.ts';
-import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { guessJob } from '../../../guessing/guess-job.ts';
 import { drawnByCoco, drawnSize } from '../testing/drawn-by-coco.ts';
 import { loadImages, photograph } from '../testing/load-images.ts';
@@ -29,8 +29,7 @@ test('YOLO polygons become instance masks, and an object with only a box is igno
 });
 
 test('a dataset with only boxes is rejected, suggesting object detection', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a.jpg': image, 'classes.txt': 'cat\n', 'a.txt': '0 0.5 0.5 0.2 0.25\n' });
+  const root = await folderWith(context, { 'a.jpg': image, 'classes.txt': 'cat\n', 'a.txt': '0 0.5 0.5 0.2 0.25\n' });
   await assert.rejects(loadImages(root, 'outlines'), /1 box .*task: objectDetection/);
 });
 

@@ -1,23 +1,17 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { type TestContext, test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { test } from 'node:test';
+import { folderWith, temporaryFolder } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { guessJob } from '../../../guessing/guess-job.ts';
 import { assertMessages } from '../../../testing/assert-messages.ts';
-import { type DatasetFiles, indexFiles } from '../../../testing/index-files.ts';
+import { indexFiles } from '../../../testing/index-files.ts';
 import { drawFiles, noise, stripes } from '../testing/draw-files.ts';
 import { loadImages, maskLines } from '../testing/load-images.ts';
 import { maskSummaryFolder, summarizeMasks } from './legend/mask-summary.ts';
 
 const task = 'semanticSegmentation';
 const binary = [0, 255, 0];
-
-async function folderWith(context: TestContext, files: DatasetFiles): Promise<string> {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, files);
-  return root;
-}
 
 const guesses: readonly (readonly [what: string, filesOf: Parameters<typeof drawFiles>[1], task: string])[] = [
   ['masks in a folder of any name', (i) => ({ [`a/${i}.png`]: noise(`${i}`), [`b/${i}.png`]: stripes(binary) }), task],

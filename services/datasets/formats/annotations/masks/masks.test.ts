@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import sharp from 'sharp';
-import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { boxLines, loadImages, maskLines, photograph } from '../testing/load-images.ts';
 
 const image = await photograph({ width: 4, height: 2 });
@@ -155,8 +155,7 @@ const sets: readonly (readonly [
 
 for (const [what, files, lines, warned] of sets) {
   test(`masks are read: ${what}`, async (context) => {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, files);
+    const root = await folderWith(context, files);
     const found = await loadImages(root, 'masks');
     assert.equal(found.taken.length, 1);
     assert.deepEqual(maskLines(found), lines);
@@ -204,8 +203,7 @@ test('invalid input is rejected', async (context) => {
     ],
   ];
   for (const [i, [files, refused]] of cases.entries()) {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { 'images/a.jpg': image, ...files });
+    const root = await folderWith(context, { 'images/a.jpg': image, ...files });
     await assert.rejects(loadImages(root, 'masks'), { code: 'DataInvalid', message: refused }, `case ${i}`);
   }
 });
@@ -219,8 +217,7 @@ test('class indices follow the order of a color map, or of a LabelMe list withou
     { 'masks/a.png': indexed, 'labelmap.txt': labelmap },
     { 'masks/a.png': numbers, 'classes.txt': '__ignore__\n_background_\ncat\ndog' },
   ]) {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { 'images/a.jpg': image, ...files });
+    const root = await folderWith(context, { 'images/a.jpg': image, ...files });
     assert.deepEqual(maskLines(await loadImages(root, 'masks')), ['bccb', 'bdd?']);
   }
 });
@@ -236,7 +233,6 @@ test('masks are identified by a word in their names or in those of their folders
 });
 
 test('if all images are named like masks, none is a mask', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'masks/a.png': numbers });
+  const root = await folderWith(context, { 'masks/a.png': numbers });
   await assert.rejects(loadImages(root, 'masks'), /found 1 \.png; expected masks in/);
 });

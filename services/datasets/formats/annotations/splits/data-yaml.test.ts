@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { boxLines, loadImages, photograph } from '../testing/load-images.ts';
 import { dataFolderOf, requireSplitPaths, splitPathsIn } from './data-yaml.ts';
 
@@ -61,8 +61,7 @@ const layouts: readonly (readonly [
 
 for (const [what, yaml, files, sets, more = {}] of layouts) {
   test(`data.yaml names ${what}`, async (context) => {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { ...labeled(...files), 'data.yaml': `${yaml}\nnames: [cat]\n`, ...more });
+    const root = await folderWith(context, { ...labeled(...files), 'data.yaml': `${yaml}\nnames: [cat]\n`, ...more });
     for (const location of [root, `${root}/data.yaml`]) {
       const { taken, warnings } = await loadImages(location);
       assert.deepEqual(
@@ -76,8 +75,7 @@ for (const [what, yaml, files, sets, more = {}] of layouts) {
 }
 
 test('a data.yaml may be in another folder than its images, next to other datasets', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, {
+  const root = await folderWith(context, {
     ...labeled('sets/pets/images/first/a.jpg', 'sets/pets/images/second/b.jpg', 'sets/other/images/c.jpg'),
     'cfg/birds.yaml': 'names: [owl]\n',
     'cfg/pets.yaml': 'path: ../sets/pets\ntrain: images/first\nval: images/second\nnames: [cat]\n',
@@ -111,8 +109,11 @@ test('data rules 3 keep their splits', async (context) => {
 });
 
 test('the folder of the data is the nearest one that has all splits', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'pets/images/a/1.jpg': '', 'pets/more/b/1.jpg': '', 'pets/lists/a.txt': '' });
+  const root = await folderWith(context, {
+    'pets/images/a/1.jpg': '',
+    'pets/more/b/1.jpg': '',
+    'pets/lists/a.txt': '',
+  });
   await writeFiles(root, { 'images/fish/images/1.jpg': '', 'images/fish/labels/1.txt': '' });
   for (const [yaml, folder] of [
     ['path: ../pets/images\ntrain: a', `${root}/pets/images`],
@@ -149,8 +150,7 @@ test('a data.yaml above the folder names its classes, and not its splits', async
 });
 
 test('a path belongs to its first split, and is resolved next to the file or in the dataset folder', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a/1.jpg': '', 'cfg/a/1.jpg': '', 'pets/a/1.jpg': '' });
+  const root = await folderWith(context, { 'a/1.jpg': '', 'cfg/a/1.jpg': '', 'pets/a/1.jpg': '' });
   for (const [yaml, within, folder] of [
     ['train: a\nval: a', undefined, 'cfg/a'],
     ['train: ../a', undefined, 'cfg/a'],
@@ -165,8 +165,7 @@ test('a path belongs to its first split, and is resolved next to the file or in 
 });
 
 test('splits that have no folder in common are rejected', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'a/1.jpg': '', 'data.yaml': 'path: .\ntrain: a\nval: /' });
+  const root = await folderWith(context, { 'a/1.jpg': '', 'data.yaml': 'path: .\ntrain: a\nval: /' });
   await assert.rejects(dataFolderOf(`${root}/data.yaml`, 'data'), {
     code: 'DataInvalid',
     message: new RegExp(`^data: ${root}/data.yaml: .* ${root}/a and /; `),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { boxLines, loadImages, photograph } from '../testing/load-images.ts';
 import { readImageSets } from './image-sets.ts';
 
@@ -13,8 +13,7 @@ const files = {
 };
 
 test("the task's split files define the splits and the background images", async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, files);
+  const root = await folderWith(context, files);
   const known = async (wanted: 'boxes' | 'masks'): Promise<unknown> => {
     const images = ['street 1', 'a', 'b', 'c', 'd'].map((name) => `JPEGImages/${name}.jpg`);
     const source = { root, files: Object.keys(files), wanted, isAsBefore: false };
@@ -64,8 +63,7 @@ const lists: readonly (readonly [
 
 for (const [what, texts, sets] of lists) {
   test(`split files define the splits of ${what}`, async (context) => {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, texts);
+    const root = await folderWith(context, texts);
     const source = { root, files: Object.keys(texts), wanted: 'boxes', isAsBefore: false } as const;
     const { setOf } = await readImageSets(source, { images: Object.keys(sets) });
     assert.deepEqual(Object.fromEntries(Object.keys(sets).map((image) => [image, setOf(image)])), sets);
@@ -122,8 +120,7 @@ test('data rules 3 match images by name only, and current rules read UTF-16 spli
 });
 
 test('an unlisted image is skipped if there is a training set and another split', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'train.txt': ' a \n', 'valid.txt': 'b\n', 'test.txt': 'c\n' });
+  const root = await folderWith(context, { 'train.txt': ' a \n', 'valid.txt': 'b\n', 'test.txt': 'c\n' });
   const images = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
   const inNone = async (...files: readonly string[]) => {
     const { isInNone } = await readImageSets({ root, files, wanted: 'boxes', isAsBefore: false }, { images });
@@ -160,8 +157,7 @@ test('an image is skipped if the data.yaml lists omit it, but not if a list with
 });
 
 test('data rules 3 ignore split files in subfolders', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'in/train.txt': 'a' });
+  const root = await folderWith(context, { 'in/train.txt': 'a' });
   const source = { root, files: ['in/train.txt'], wanted: 'boxes', isAsBefore: true } as const;
   assert.equal((await readImageSets(source, { images: ['in/a.jpg'] })).setOf('in/a.jpg'), undefined);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deflateSync } from 'node:zlib';
-import { temporaryFolder, writeFiles } from '../../../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../../../../test/support/fixtures/temporary-folder.ts';
 import { loadImages, maskLines, photograph } from '../../testing/load-images.ts';
 import { maskValues } from '../../testing/mask-values.ts';
 import type { PngValues } from '../png-values.ts';
@@ -89,8 +89,7 @@ const numbered: readonly (readonly [what: string, mask: Buffer, names: readonly 
 
 for (const [what, mask, names] of numbered) {
   test(`grays stay classes if ${what}`, async (context) => {
-    const root = await temporaryFolder(context);
-    await writeFiles(root, { 'images/a.jpg': image, 'masks/a.png': mask });
+    const root = await folderWith(context, { 'images/a.jpg': image, 'masks/a.png': mask });
     const found = await loadImages(root, 'masks');
     assert.deepEqual([...found.names].sort(), names);
     assert.match(maskLines(found)[2] ?? '', /^b\?/);
@@ -98,8 +97,10 @@ for (const [what, mask, names] of numbered) {
 }
 
 test('a gray area is a class, and so is white next to it', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'images/a.jpg': image, 'masks/a.png': drawn({ ...grays, w: [128] }, { rows: area }) });
+  const root = await folderWith(context, {
+    'images/a.jpg': image,
+    'masks/a.png': drawn({ ...grays, w: [128] }, { rows: area }),
+  });
   const found = await loadImages(root, 'masks');
   assert.deepEqual(
     [[...found.names].sort(), maskLines(found)[2]],
@@ -123,8 +124,7 @@ test('a single mask with edges is thresholded, and one with class indices is rej
 });
 
 test('data rules 3 keep their classes', async (context) => {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, { 'images/a.jpg': image, 'masks/a.png': drawn(grays) });
+  const root = await folderWith(context, { 'images/a.jpg': image, 'masks/a.png': drawn(grays) });
   assert.deepEqual((await loadImages(root, 'masks', 3)).names, ['background', '64', '100']);
 });
 

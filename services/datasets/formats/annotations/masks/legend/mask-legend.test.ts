@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
-import { temporaryFolder, writeFiles } from '../../../../../../test/support/fixtures/temporary-folder.ts';
+import { folderWith } from '../../../../../../test/support/fixtures/temporary-folder.ts';
 import { InputLedger } from '../../../accounting/input-ledger.ts';
 import { maskValues } from '../../testing/mask-values.ts';
 import type { PngValues } from '../png-values.ts';
@@ -13,8 +13,7 @@ type Files = Readonly<Record<string, string>>;
 
 /** Infers the legend from the levels of each mask. */
 async function legendOf(context: TestContext, files: Files, masks: readonly (readonly number[])[]) {
-  const root = await temporaryFolder(context);
-  await writeFiles(root, files);
+  const root = await folderWith(context, files);
   const options = {
     field: 'data',
     of: imageModality,

@@ -1,8 +1,5 @@
-// Loopback servers with handlers supplied by a test. They close when the test ends.
+// A loopback coordinator with handlers supplied by a test. It closes when the test ends.
 
-import { once } from 'node:events';
-import { createServer, type RequestListener } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import type { TestContext } from 'node:test';
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { startServer } from '@thaw/common/wire/server/start-server.ts';
@@ -24,12 +21,4 @@ export async function coordinatorWith(
   });
   context.after(() => server.close(0));
   return `127.0.0.1:${server.port}`;
-}
-
-/** Serves HTTP. Returns host:port. */
-export async function webServer(context: TestContext, listener: RequestListener): Promise<string> {
-  const server = createServer(listener).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  context.after(() => server.close().closeAllConnections());
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
