@@ -1,10 +1,10 @@
 // Action detection in long videos through the CLI: training, testing and prediction.
 
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import type { Report } from '@thaw/common/results/report.ts';
+import { trainedBy } from '../support/determinism.ts';
 import { ffmpeg } from '../support/fixtures/small-video.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
@@ -63,25 +63,16 @@ before(async () => {
 });
 
 it('detects when lights are on, with bitwise identical weights for 1 and 3 trainers', async () => {
-  const reports: Report[] = [];
-  for (const trainers of ['1', '3']) {
-    const args = ['run', 'job.yaml', '--trainers', trainers, '--out', trainers];
-    const { status, said } = await runThaw(args, { cwd: folder });
-    assert.equal(status, 0, said);
-    reports.push(JSON.parse(await readFile(path.join(folder, trainers, 'report.json'), 'utf8')) as Report);
-  }
-  const [one, three] = reports as [Report, Report];
-  assert.equal(one.weightsDigest, three.weightsDigest);
-  assert.deepEqual(one.test, three.test);
+  const one = await trainedBy([1, 3], folder);
   const { momentMap } = one.test as unknown as Readonly<Record<string, number>>;
   assert.ok((momentMap as number) > 0.6, `mAP ${momentMap}`);
 });
 
 it('reports the precision and recall of `thaw predict`, also across chunk boundaries', () =>
-  assertReportMatchesPredictions(folder, 'job.yaml', '1'));
+  assertReportMatchesPredictions(folder, 'job.yaml', 'out-1'));
 
 it('predicts the action segments of a video with their times', async () => {
-  const { stdout, said } = await runThaw(['predict', '1', '0.mp4', '--json'], { cwd: folder });
+  const { stdout, said } = await runThaw(['predict', 'out-1', '0.mp4', '--json'], { cwd: folder });
   const { moments } = JSON.parse(stdout) as { moments: { class: string; start: number; end: number }[] };
   const lights = lightsOf(0);
   assert.equal(moments.length, lights.length, said);

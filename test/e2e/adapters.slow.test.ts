@@ -6,14 +6,14 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Graph } from '@thaw/common/model/graph.ts';
-import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { tinyGraph } from '../support/fixtures/tiny-graph.ts';
 import { type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { holdAfterStep } from '../support/pacing.ts';
-import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
+import { eventsOf, killAll, runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';
 
 /** The second stage omits `trainable`. */
 const job: Fields = {
@@ -38,12 +38,8 @@ describe('adapters', { skip: await skipWithoutEngine() }, () => {
     await writeTinyJob(folder, { changes: job });
   });
 
-  const reportIn = async (out: string): Promise<Report> =>
-    JSON.parse(await readFile(resultFiles(path.join(folder, out)).report, 'utf8')) as Report;
-
   it('are bitwise identical with 1 trainer, and when a run of 3 is killed and resumed with 2', async () => {
-    const whole = await runThaw(['run', 'job.yaml', '--out', 'whole', '--fresh'], { cwd: folder });
-    assert.equal(whole.status, 0, whole.said);
+    await thawOutput(['run', 'job.yaml', '--out', 'whole', '--fresh'], { cwd: folder });
     const run = ['run', 'job.yaml', '--trainers', '3', '--out', 'killed', '--fresh', '--json'];
     const { env } = await holdAfterStep(folder, 10);
     const killed = await startThaw(run, { cwd: folder, env });
@@ -51,9 +47,8 @@ describe('adapters', { skip: await skipWithoutEngine() }, () => {
       kind === 'epochEvaluated' && stage === 1;
     await until(killed, () => eventsOf(killed.stdout()).find(isAdapterEpoch));
     await killAll(killed);
-    const resumed = await runThaw(['run', '--resume', 'killed', '--trainers', '2'], { cwd: folder });
-    assert.equal(resumed.status, 0, resumed.said);
-    const [one, several] = [await reportIn('whole'), await reportIn('killed')];
+    await thawOutput(['run', '--resume', 'killed', '--trainers', '2'], { cwd: folder });
+    const [one, several] = [await reportIn(folder, 'whole'), await reportIn(folder, 'killed')];
     assert.equal(several.weightsDigest, one.weightsDigest);
     assert.deepEqual(several.test, one.test);
   });

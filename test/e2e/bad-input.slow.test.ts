@@ -1,16 +1,16 @@
 // User errors that are detected only during a run, and their messages.
 
 import assert from 'node:assert/strict';
-import { access, chmod, readFile, truncate, writeFile } from 'node:fs/promises';
+import { access, chmod, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, describe, it } from 'node:test';
-import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { mountSmallDisk } from '../support/small-disk.ts';
-import { eventsOf, runThaw, startThaw, until } from '../support/thaw-process.ts';
+import { eventsOf, runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';
 
 const endless = { name: 'head', trainable: ['head/**'], epochs: 100_000 };
 
@@ -32,10 +32,9 @@ describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine(
     const folder = await aFolder({ spec: { data: { maxBadSamples: 0.1 } } });
     finishedFolder = folder;
     await corruptImages(folder, 2);
-    const { status, stdout, said } = await runThaw(['run', 'job.yaml'], { cwd: folder });
-    assert.equal(status, 0, said);
+    const stdout = await thawOutput(['run', 'job.yaml'], { cwd: folder });
     assert.match(stdout, /2 unreadable samples skipped/);
-    const report = JSON.parse(await readFile(resultFiles(path.join(folder, 'out')).report, 'utf8')) as Report;
+    const report = await reportIn(folder, 'out');
     assert.equal(
       Object.values(report.badSamples.counts).reduce((sum, count) => sum + count, 0),
       2,

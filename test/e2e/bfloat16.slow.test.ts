@@ -9,7 +9,7 @@ import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
-import { runThaw } from '../support/thaw-process.ts';
+import { thawOutput } from '../support/thaw-process.ts';
 
 const unsupported = !readFileSync('/proc/cpuinfo', 'utf8').includes('_bf16') && 'the CPU has no bfloat16';
 const skip = (await skipWithoutEngine()) || unsupported;
@@ -21,8 +21,7 @@ test('matches the float32 loss; its weights differ, but not by cache or trainer 
   const known = await trainedBy([1, 3], folder, { args });
   const options = { cwd: folder, env: { THAW_CACHE: await ownCache(path.join(folder, 'cache')) } };
   const run = async (out: string, ...more: string[]) => {
-    const { status, said } = await runThaw(['run', 'job.yaml', '--out', out, ...more], options);
-    assert.equal(status, 0, said);
+    await thawOutput(['run', 'job.yaml', '--out', out, ...more], options);
     return reportIn(path.join(folder, out));
   };
   const [wide, narrow] = [await run('wide'), await run('narrow', ...args)];

@@ -1,17 +1,18 @@
 // Video classification with an image model through the CLI. A CSV file lists the segments, and one video is corrupt.
 
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
+import { reportIn, trainedBy } from '../support/determinism.ts';
 import { writeClipModel } from '../support/fixtures/clip-models.ts';
 import { smallVideo } from '../support/fixtures/small-video.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { forgetWriters, ownCache } from '../support/own-cache.ts';
-import { runThaw } from '../support/thaw-process.ts';
+import { thawOutput } from '../support/thaw-process.ts';
 import { trainedTwice } from '../support/trained-twice.ts';
 
 const folder = await temporaryFolder({ after });
@@ -46,15 +47,7 @@ before(async () => {
 });
 
 it('classifies early and late segments, with bitwise identical weights for 1 and 3 trainers', async () => {
-  const reports: Report[] = [];
-  for (const trainers of ['1', '3']) {
-    const args = ['run', 'job.yaml', '--trainers', trainers, '--out', trainers];
-    const { status, said } = await runThaw(args, { cwd: folder });
-    assert.equal(status, 0, said);
-    reports.push(JSON.parse(await readFile(path.join(folder, trainers, 'report.json'), 'utf8')) as Report);
-  }
-  const [one, three] = reports as [Report, Report];
-  assert.equal(one.weightsDigest, three.weightsDigest);
+  const one = await trainedBy([1, 3], folder);
   assert.deepEqual(
     one.badSamples.listed.map(({ id, reason }) => [id, reason]).sort(),
     ['0-0.8', '1.2-2'].map((segment) => [
@@ -100,9 +93,8 @@ it('caches a coarse 16-bit grid for any head, and derives identical features fro
   const run = async (cache: string, ...fields: readonly string[]): Promise<Report> => {
     const args = ['run', 'stored.yaml', '--fresh', '--overwrite', '--out', 'stored'];
     const env = { THAW_CACHE: path.join(folder, cache) };
-    const { status, said } = await runThaw([...args, ...fields.flatMap((one) => ['--set', one])], { cwd: folder, env });
-    assert.equal(status, 0, said);
-    return JSON.parse(await readFile(path.join(folder, 'stored/report.json'), 'utf8')) as Report;
+    await thawOutput([...args, ...fields.flatMap((one) => ['--set', one])], { cwd: folder, env });
+    return await reportIn(folder, 'stored');
   };
   const [attentive, coarse] = ['model.head=[{attentivePooling: {heads: 4}}]', 'model.features={grid: 2}'];
   for (const cache of ['coarse', 'fine']) await ownCache(path.join(folder, cache));

@@ -2,11 +2,11 @@
 // run.
 
 import assert from 'node:assert/strict';
-import { cp, readFile, writeFile } from 'node:fs/promises';
+import { cp, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import type { Comparison } from '@thaw/cli/comparing/comparison-text.ts';
-import type { Report } from '@thaw/common/results/report.ts';
+import { reportIn } from '../support/determinism.ts';
 import { writeClipModel } from '../support/fixtures/clip-models.ts';
 import { smallVideo } from '../support/fixtures/small-video.ts';
 import { temporaryFolder, writeFiles } from '../support/fixtures/temporary-folder.ts';
@@ -15,7 +15,7 @@ import { tinyModel, writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { writeTinyTexts } from '../support/fixtures/tiny-texts.ts';
 import { ownCache } from '../support/own-cache.ts';
 import { holdAfterOutput } from '../support/pacing.ts';
-import { runThaw, startThaw, type ThawOptions, until } from '../support/thaw-process.ts';
+import { startThaw, type ThawOptions, thawOutput, until } from '../support/thaw-process.ts';
 
 async function aWorkspace(context: TestContext): Promise<ThawOptions> {
   const cwd = await temporaryFolder(context);
@@ -23,8 +23,7 @@ async function aWorkspace(context: TestContext): Promise<ThawOptions> {
 }
 
 async function compare(args: readonly string[], options: ThawOptions): Promise<Comparison> {
-  const { status, stdout, said } = await runThaw(['model', 'compare', ...args, '--json'], options);
-  assert.equal(status, 0, said);
+  const stdout = await thawOutput(['model', 'compare', ...args, '--json'], options);
   return JSON.parse(stdout) as Comparison;
 }
 
@@ -60,9 +59,8 @@ it('recommends the working image model, resumes after Ctrl-C, and caches feature
 
   assert.equal(first.command, "thaw run photos.yaml --set 'model={source: file:seeing}' --set model.input.preset=unit");
   const fields = ['--set', 'model={source: file:seeing}', '--set', 'model.input.preset=unit'];
-  const run = await runThaw(['run', 'photos.yaml', ...fields, '--epochs', '1', '--trainers', '1'], options);
-  assert.equal(run.status, 0, run.said);
-  const { featureCache } = JSON.parse(await readFile(path.join(cwd, 'out/photos/report.json'), 'utf8')) as Report;
+  await thawOutput(['run', 'photos.yaml', ...fields, '--epochs', '1', '--trainers', '1'], options);
+  const { featureCache } = await reportIn(cwd, 'out/photos');
   assert.equal(featureCache?.computed, 30, 'only the test set is computed');
 });
 
@@ -93,8 +91,7 @@ it('reports a tie between a text model and its copy', async (context) => {
   const options = await aWorkspace(context);
   await writeTinyTexts(options.cwd);
   await cp(path.join(options.cwd, 'bert'), path.join(options.cwd, 'copy'), { recursive: true });
-  const { status, stdout, said } = await runThaw(['model', 'compare', 'texts', 'bert', 'copy'], options);
-  assert.equal(status, 0, said);
+  const stdout = await thawOutput(['model', 'compare', 'texts', 'bert', 'copy'], options);
   assert.match(stdout, /s\/text.*\n\* +file:bert +([7-9]\d|100)\.\d %.*\n= +file:copy +\1/);
   assert.match(stdout, /\n {2}thaw run texts\.yaml --set model=file:(bert|copy)\n$/);
 });

@@ -8,7 +8,7 @@ import { detrWorkload, writeWorkload } from '../gpu/workloads.ts';
 import { trainedBy } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
-import { runThaw } from '../support/thaw-process.ts';
+import { thawOutput } from '../support/thaw-process.ts';
 
 const skip = await skipWithoutEngine();
 
@@ -20,9 +20,8 @@ it('DETR has the same weights for 1 and 2 trainers, and predicts from its export
   });
   const config = JSON.parse(await readFile(path.join(cwd, 'out-1/model/config.json'), 'utf8'));
   assert.deepEqual([config.architectures, config.id2label], [['DetrForObjectDetection'], { 0: 'disc', 1: 'square' }]);
-  const { status, stdout, said } = await runThaw(['predict', 'out-1', 'shapes/000.png', '--json', '--score', '0'], {
+  const stdout = await thawOutput(['predict', 'out-1', 'shapes/000.png', '--json', '--score', '0'], {
     cwd,
   });
-  assert.equal(status, 0, said);
   assert.equal(JSON.parse(stdout).objects.length, config.num_queries);
 });

@@ -14,6 +14,7 @@ import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
 import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { cacheDirectory, repositoryRoot } from '../../services/setup/locations.mjs';
+import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
@@ -34,7 +35,7 @@ describe('examples/digits.yaml', { skip: await skipWithoutEngine() }, () => {
     env = { ...process.env, THAW_CACHE: await ownCache(path.join(folder, 'cache')) };
     ({ stdout } = await run(thaw, ['run', job], { cwd: folder, maxBuffer: 1 << 26, env }));
     out = path.join(folder, 'out', 'digits');
-    report = JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
+    report = await reportIn(out);
   });
 
   it('reaches the documented accuracy, with a third fewer errors than the head alone', (context) => {

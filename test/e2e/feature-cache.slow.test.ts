@@ -12,12 +12,13 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { bytesOfFile, indexPack } from '@thaw/trainer/cache/disk/pack-file.ts';
 import { pathWithBroker } from '../support/broker-on-path.ts';
+import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine, skipWithoutNatsServer } from '../support/needed-parts.ts';
 import { forgetWriters, ownCache } from '../support/own-cache.ts';
 import { holdAfterStep } from '../support/pacing.ts';
-import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
+import { eventsOf, killAll, startThaw, thawOutput, until } from '../support/thaw-process.ts';
 
 interface Budgets {
   readonly memory: string;
@@ -54,8 +55,7 @@ describe('bitwise identical weights for any feature cache state', { skip: await 
     await writeTinyJob(cwd, { changes: { spec: { trainers: { replicas: 2, cache } } } });
     // Disables the stage cache, because a reused stage computes no features.
     const env = { THAW_CACHE: path.join(folder, 'cache'), THAW_STAGE_BYTES: '0' };
-    const { status, said } = await runThaw(['run', 'job.yaml', '--out', 'out', '--json'], { cwd, env });
-    assert.equal(status, 0, said);
+    await thawOutput(['run', 'job.yaml', '--out', 'out', '--json'], { cwd, env });
     const { report, logs } = resultFiles(path.join(cwd, 'out'));
     const { weightsDigest } = JSON.parse(await readFile(report, 'utf8')) as Report;
     first ??= weightsDigest;
@@ -86,10 +86,9 @@ describe('bitwise identical weights for any feature cache state', { skip: await 
       await run('warm', plenty),
       /features at .* are (read from disk|computed): reading takes [\d.]+ ms per sample/,
     );
-    const text = await readFile(resultFiles(path.join(folder, 'warm', 'out')).report, 'utf8');
-    const { featureCache } = JSON.parse(text) as Report;
+    const { featureCache } = await reportIn(folder, 'warm', 'out');
     const { proved = 0, choices = [], fromMemory = 0, savedSeconds = 0 } = featureCache ?? {};
-    assert.ok(proved > 0 && fromMemory > 0 && savedSeconds > 0, text);
+    assert.ok(proved > 0 && fromMemory > 0 && savedSeconds > 0, JSON.stringify(featureCache));
     assert.ok(choices.length > 0 && choices.every(({ otherBits }) => !otherBits), JSON.stringify(choices));
   });
 
@@ -215,8 +214,7 @@ async function anImageReadLast(folder: string, cacheDirectory: string): Promise<
 
 /** Runs the job to completion. Returns its cache statistics and weights digest. */
 async function finished(cwd: string, out: string, env: NodeJS.ProcessEnv) {
-  const { status, said } = await runThaw(['run', 'job.yaml', '--out', out, '--json'], { cwd, env });
-  assert.equal(status, 0, said);
+  await thawOutput(['run', 'job.yaml', '--out', out, '--json'], { cwd, env });
   return reported(cwd, out);
 }
 

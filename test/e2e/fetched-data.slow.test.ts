@@ -7,6 +7,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { reportIn } from '../support/determinism.ts';
 import { oneOf } from '../support/endless-run.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
@@ -36,7 +37,7 @@ describe('trainers without the data', { skip: await skipWithoutEngine() }, () =>
     const [here, there] = await Promise.all([local, remote.ended]);
     assert.deepEqual([here.status, there.status], [0, 0], here.said + there.said);
     assert.ok(eventsOf(there.stdout).some(({ kind }) => kind === 'coordinatorReplaced'));
-    const [one, other] = await Promise.all([reportIn('local'), reportIn('remote')]);
+    const [one, other] = await Promise.all([reportIn(folder, 'local'), reportIn(folder, 'remote')]);
     assert.equal(other.weightsDigest, one.weightsDigest);
     assert.ok(one.badSamples.counts.train > 0, 'there is a bad sample to count');
     assert.deepEqual(other.badSamples.counts, one.badSamples.counts);
@@ -46,10 +47,6 @@ describe('trainers without the data', { skip: await skipWithoutEngine() }, () =>
       assert.match(log, /"sets":\["train","validation","test"\],"msg":"samples that are not on this machine come from/);
     }
   });
-
-  async function reportIn(out: string): Promise<Report> {
-    return JSON.parse(await readFile(resultFiles(path.join(folder, out)).report, 'utf8')) as Report;
-  }
 });
 
 /** Sorted, because the report lists bad samples in the order in which trainers found them. */

@@ -5,12 +5,12 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { Report } from '@thaw/common/results/report.ts';
+import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { ownCache } from '../support/own-cache.ts';
 import { holdAfterOutput } from '../support/pacing.ts';
-import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
+import { eventsOf, killAll, runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';
 
 const folder = await temporaryFolder({ after });
 let env: Readonly<Record<string, string>> = {};
@@ -22,9 +22,6 @@ before(async () => {
   const changes = { spec: { train: { microBatch: 2, schedule: { stages } }, output: { uri: undefined } } };
   await writeTinyJob(folder, { images: { perClass }, changes });
 });
-
-const reportIn = async (out: string): Promise<Report> =>
-  JSON.parse(await readFile(path.join(folder, out, 'report.json'), 'utf8')) as Report;
 
 interface SweepEnded {
   readonly kind: string;
@@ -42,7 +39,7 @@ describe('cross-validation', () => {
     const second = await runThaw(['run', '--resume', 'out/tiny-folds', '--json'], { cwd: folder, env });
     assert.equal(second.status, 0, second.said);
 
-    const reports = await Promise.all([1, 2, 3].map((number) => reportIn(`out/tiny-folds/trials/00${number}`)));
+    const reports = await Promise.all([1, 2, 3].map((number) => reportIn(folder, `out/tiny-folds/trials/00${number}`)));
     const classes = reports[0]?.test.classes?.length ?? 0;
     const ended = eventsOf(second.stdout).at(-1) as unknown as SweepEnded;
     assert.deepEqual([ended.kind, ended.together.count], ['sweepEnded', classes * perClass]);
@@ -58,11 +55,13 @@ describe('cross-validation', () => {
   });
 
   it('produces bitwise identical weights when a fold runs alone', async () => {
-    const alone = await runThaw(['run', 'job.yaml', '--set', 'data.split.fold=2/3', '--fresh', '--out', 'alone'], {
+    await thawOutput(['run', 'job.yaml', '--set', 'data.split.fold=2/3', '--fresh', '--out', 'alone'], {
       cwd: folder,
     });
-    assert.equal(alone.status, 0, alone.said);
-    assert.equal((await reportIn('alone')).weightsDigest, (await reportIn('out/tiny-folds/trials/002')).weightsDigest);
+    assert.equal(
+      (await reportIn(folder, 'alone')).weightsDigest,
+      (await reportIn(folder, 'out/tiny-folds/trials/002')).weightsDigest,
+    );
   });
 
   for (const [folds, message] of [

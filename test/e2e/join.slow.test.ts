@@ -2,11 +2,11 @@
 // has its own cache folder, as on separate machines.
 
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
+import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { slowSteps } from '../support/pacing.ts';
@@ -59,8 +59,7 @@ describe('a run that other trainers join', { skip: await skipWithoutEngine() }, 
   });
 
   async function digestIn(out: string): Promise<string> {
-    const text = await readFile(resultFiles(path.join(folder, out)).report, 'utf8');
-    return (JSON.parse(text) as { weightsDigest: string }).weightsDigest;
+    return (await reportIn(folder, out)).weightsDigest;
   }
 });
 

@@ -12,17 +12,13 @@ import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { narrowShapeChanges, shapeHeight, shapeWidth, writeShapes } from '../support/fixtures/tiny-shapes.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
-import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
+import { eventsOf, killAll, runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';
 import { trainedTwice } from '../support/trained-twice.ts';
 
 const folder = await temporaryFolder({ after });
 
 describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, () => {
-  const thaw = async (...args: string[]): Promise<string> => {
-    const { status, stdout, said } = await runThaw(args, { cwd: folder });
-    assert.equal(status, 0, said);
-    return stdout;
-  };
+  const thaw = (...args: string[]): Promise<string> => thawOutput(args, { cwd: folder });
   const objectsOf = async (out: string, ...more: string[]) =>
     JSON.parse(await thaw('predict', out, 'shapes/000.png', '--json', '--score', '0.2', ...more)).objects;
   const writeJob = (task: 'keypointDetection' | 'instanceSegmentation'): Promise<void> => {

@@ -2,17 +2,17 @@
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { transferPartBytes } from '@thaw/plan/plan-job.ts';
+import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { slowSteps } from '../support/pacing.ts';
 import { stepLog } from '../support/step-log.ts';
-import { eventsOf, runThaw, startThaw, until } from '../support/thaw-process.ts';
+import { eventsOf, runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';
 
 /** A million weights with two optimizer slots each: 12 MB. */
 const dense = { dense: { units: 1000, activation: 'relu' } };
@@ -61,16 +61,14 @@ describe('a run with a large state', { skip: await skipWithoutEngine() }, () => 
     assert.ok(joined.length > 6, `the new trainers ran ${joined.length} steps`);
     const stored = eventsOf(scaled.stdout).find(({ kind }) => kind === 'stateStored');
     assert.ok(Number(stored?.bytes) > transferPartBytes, `a state of ${stored?.bytes} bytes is sent in one part`);
-    const baseline = await runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'baseline', '--fresh'], {
+    await thawOutput(['run', 'job.yaml', '--trainers', '1', '--out', 'baseline', '--fresh'], {
       cwd: folder,
     });
-    assert.equal(baseline.status, 0, baseline.stderr);
     assert.equal(await digestIn('scaled'), await digestIn('baseline'));
     assert.equal(existsSync(resultFiles(path.join(folder, 'baseline')).blobs), false, 'no training states remain');
   });
 
   async function digestIn(out: string): Promise<string> {
-    const text = await readFile(resultFiles(path.join(folder, out)).report, 'utf8');
-    return (JSON.parse(text) as { weightsDigest: string }).weightsDigest;
+    return (await reportIn(folder, out)).weightsDigest;
   }
 });

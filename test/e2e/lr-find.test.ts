@@ -7,7 +7,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
-import { runThaw, startThaw, until } from '../support/thaw-process.ts';
+import { runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';
 
 interface Found {
   readonly ended: string;
@@ -27,11 +27,10 @@ describe('thaw lr-find', () => {
   });
 
   it('shows a loss that falls and then diverges, and suggests a rate before that', async () => {
-    const { status, stdout, stderr } = await runThaw(['lr-find', 'job.yaml', '--to', '1e4', '--json'], {
+    const stdout = await thawOutput(['lr-find', 'job.yaml', '--to', '1e4', '--json'], {
       cwd: folder,
       env,
     });
-    assert.equal(status, 0, stderr);
     found = JSON.parse(stdout) as Found;
     const { points, suggestion, ended } = found;
     const smoothed = points.map(({ smoothedLoss }) => smoothedLoss);

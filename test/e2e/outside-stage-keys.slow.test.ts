@@ -3,18 +3,18 @@
 // services/common/job/every-field.test.ts checks the list of these fields against the schema.
 
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeImages } from '../support/fixtures/tiny-images.ts';
 import { aTinyJob, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
-import { eventsOf, runThaw } from '../support/thaw-process.ts';
+import { eventsOf, thawOutput } from '../support/thaw-process.ts';
 
 const stages = [
   { name: 'head', trainable: ['head/**'], epochs: 2 },
@@ -58,9 +58,8 @@ describe('a job that changes every field outside the stage keys', { skip: await 
   async function finished(job: string, cache?: string): Promise<Run> {
     const out = path.join(folder, `out-${job}`);
     const env = cache === undefined ? {} : { THAW_CACHE: cache };
-    const { status, stdout, said } = await runThaw(['run', job, '--out', out, '--json'], { cwd: folder, env });
-    assert.equal(status, 0, said);
-    const report = JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
+    const stdout = await thawOutput(['run', job, '--out', out, '--json'], { cwd: folder, env });
+    const report = await reportIn(out);
     return { report, reused: eventsOf(stdout).filter(({ kind }) => kind === 'stageReused').length };
   }
 

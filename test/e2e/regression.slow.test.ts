@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import type { Report } from '@thaw/common/results/report.ts';
+import { trainedBy } from '../support/determinism.ts';
 import { writeDiscs } from '../support/fixtures/discs.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
@@ -30,19 +30,10 @@ before(async () => {
 });
 
 it('learns the area that a disc covers, with bitwise identical weights for 1 and 3 trainers', async () => {
-  const reports: Report[] = [];
-  for (const trainers of ['1', '3']) {
-    const { status, said } = await runThaw(['run', 'job.yaml', '--trainers', trainers, '--out', trainers], {
-      cwd: folder,
-    });
-    assert.equal(status, 0, said);
-    reports.push(JSON.parse(await readFile(path.join(folder, trainers, 'report.json'), 'utf8')) as Report);
-  }
-  const [one, three] = reports as [Report, Report];
-  assert.equal(one.weightsDigest, three.weightsDigest);
+  const one = await trainedBy([1, 3], folder);
   const { mae, r2 } = one.test as unknown as Readonly<Record<string, number>>;
   assert.ok((r2 as number) > 0.5, `R² ${r2}, mean error ${mae}`);
-  const { stdout } = await runThaw(['predict', '1', 'discs/0001.png', '--json'], { cwd: folder });
+  const { stdout } = await runThaw(['predict', 'out-1', 'discs/0001.png', '--json'], { cwd: folder });
   const { value } = JSON.parse(stdout) as { readonly value: number };
   const [, truth] = (await readFile(path.join(folder, 'discs.csv'), 'utf8')).match(/0001\.png,([\d.]+)/) ?? [];
   assert.ok(Math.abs(value - Number(truth)) < 25, `${value}; the disc covers ${truth} %`);

@@ -12,7 +12,7 @@ import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { ownCache } from '../support/own-cache.ts';
-import { eventsOf, killAll, runThaw, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
+import { eventsOf, killAll, runThaw, startThaw, type ThawProcess, thawOutput, until } from '../support/thaw-process.ts';
 
 const cleanups: (() => Promise<unknown>)[] = [];
 let options = { cwd: '', env: {} };
@@ -35,8 +35,7 @@ async function runNightly(count: number, epochs: number, ...more: string[]) {
     repeat: { schedule: '@daily', keep: 1 },
   };
   await writeFile(at('job.yaml'), aTinyJob({ spec }));
-  const { status, said, stdout } = await runThaw(['run', 'job.yaml', '--out', 'out/discs', ...more], options);
-  assert.equal(status, 0, said);
+  const stdout = await thawOutput(['run', 'job.yaml', '--out', 'out/discs', ...more], options);
   const run = (await readdir(at('out'))).sort().at(-1) as string;
   return { run, stdout, report: await reportIn(at('out', run)) };
 }

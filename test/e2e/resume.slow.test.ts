@@ -9,11 +9,21 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { type Curves, curvesIn } from '@thaw/coordinator/testing/curves-in.ts';
+import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { slowSteps } from '../support/pacing.ts';
-import { type Ended, eventsOf, killAll, runThaw, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
+import {
+  type Ended,
+  eventsOf,
+  killAll,
+  runThaw,
+  startThaw,
+  type ThawProcess,
+  thawOutput,
+  until,
+} from '../support/thaw-process.ts';
 
 const seed = Number(process.env.SEED ?? 4321);
 
@@ -69,8 +79,7 @@ describe('a resumed run', { skip: await skipWithoutEngine() }, () => {
 
   it('matches an uninterrupted run bitwise after kill -9 of all processes and after Ctrl-C', async (context) => {
     context.diagnostic(`SEED=${seed}`);
-    const whole = await runThaw(['run', 'job.yaml', '--out', 'whole', '--json'], { cwd: folder });
-    assert.equal(whole.status, 0, whole.said);
+    await thawOutput(['run', 'job.yaml', '--out', 'whole', '--json'], { cwd: folder });
 
     const first = await killAfter(await startSlowly('job.yaml', '--out', out), stored, seed % 400);
 
@@ -159,10 +168,6 @@ async function epochCurves(out: string, split: string): Promise<Curves> {
   const curves = await curvesIn(path.join(resultFiles(out).tensorboard, split));
   assert.ok(curves.epoch_loss);
   return Object.fromEntries(Object.entries(curves).filter(([tag]) => tag.startsWith('epoch_')));
-}
-
-async function reportIn(out: string): Promise<Report> {
-  return JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
 }
 
 /** The report fields that do not depend on interruptions, which excludes times and names. */

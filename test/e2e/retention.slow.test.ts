@@ -6,12 +6,13 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeImages } from '../support/fixtures/tiny-images.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
-import { eventsOf, runThaw } from '../support/thaw-process.ts';
+import { eventsOf, thawOutput } from '../support/thaw-process.ts';
 
 const images = { perClass: 24 };
 
@@ -31,10 +32,8 @@ describe('a job that monitors its previous task', { skip: await skipWithoutEngin
     assert.ok(sourceAccuracy > 0.6, `accuracy of the source model: ${sourceAccuracy}`);
   });
 
-  async function thaw(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<string> {
-    const { status, stdout, stderr } = await runThaw(args, { cwd: folder, env });
-    assert.equal(status, 0, stderr);
-    return stdout;
+  function thaw(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<string> {
+    return thawOutput(args, { cwd: folder, env });
   }
 
   interface RunOptions {
@@ -52,8 +51,7 @@ describe('a job that monitors its previous task', { skip: await skipWithoutEngin
     const changes = { metadata: { name }, spec: { model, data, ...spec, output: { uri: `file:${name}` } } };
     await writeFile(path.join(folder, `${name}.yaml`), aTinyJob(changes));
     const stdout = await thaw(['run', `${name}.yaml`, '--json', ...args], env);
-    const text = await readFile(resultFiles(path.join(folder, name)).report, 'utf8');
-    return { report: JSON.parse(text) as Report, events: eventsOf(stdout) };
+    return { report: await reportIn(folder, name), events: eventsOf(stdout) };
   }
 
   it('evaluates the source model, then its classifier on the backbone of each epoch', async () => {

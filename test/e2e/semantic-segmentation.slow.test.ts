@@ -18,7 +18,7 @@ import {
 } from '../support/fixtures/tiny-shapes.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { assertReportMatchesPredictions } from '../support/operating-point.ts';
-import { runThaw } from '../support/thaw-process.ts';
+import { runThaw, thawOutput } from '../support/thaw-process.ts';
 
 interface FoundObject {
   readonly class: string;
@@ -29,11 +29,7 @@ interface FoundObject {
 const folder = await temporaryFolder({ after });
 
 describe('spatial labels', { skip: await skipWithoutEngine() }, () => {
-  const thaw = async (...args: string[]): Promise<string> => {
-    const { status, stdout, said } = await runThaw(args, { cwd: folder });
-    assert.equal(status, 0, said);
-    return stdout;
-  };
+  const thaw = (...args: string[]): Promise<string> => thawOutput(args, { cwd: folder });
   const reportOf = async (out: string): Promise<Report & { test: Readonly<Record<string, number>> }> =>
     JSON.parse(await readFile(path.join(folder, out, 'report.json'), 'utf8'));
 

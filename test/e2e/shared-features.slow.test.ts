@@ -11,7 +11,7 @@ import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutNatsServer } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
 import { startS3Server } from '../support/s3/s3-server.ts';
-import { eventsOf, runThaw } from '../support/thaw-process.ts';
+import { eventsOf, thawOutput } from '../support/thaw-process.ts';
 
 const perClass = 20;
 const samples = 3 * perClass;
@@ -37,8 +37,7 @@ describe('shared features', { skip: skipWithoutNatsServer() }, () => {
   const onMachine = async (name: string, ...more: string[]) => {
     const cache = await ownCache(path.join(folder, `cache-of-${name}`));
     const env = { ...variables, THAW_CACHE: cache, THAW_STAGE_BYTES: '0' };
-    const { status, said } = await runThaw(['run', 'job.yaml', '--out', name, '--json', ...more], { cwd: folder, env });
-    assert.equal(status, 0, said);
+    await thawOutput(['run', 'job.yaml', '--out', name, '--json', ...more], { cwd: folder, env });
     const text = await readFile(resultFiles(path.join(folder, name)).report, 'utf8');
     const { weightsDigest, featureCache } = JSON.parse(text) as Report;
     assert.ok(featureCache, text);

@@ -7,6 +7,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
@@ -70,7 +71,7 @@ describe('a job with cached stages', { skip: await skipWithoutEngine() }, () => 
     const thaw = await start(job, cache, ...more);
     const { status, stdout, said } = await thaw.ended;
     assert.equal(status, 0, said);
-    const report = JSON.parse(await readFile(resultFiles(thaw.out).report, 'utf8')) as Report;
+    const report = await reportIn(thaw.out);
     return { report, out: thaw.out, ...done(stdout) };
   }
 

@@ -2,10 +2,10 @@
 // all trainers are asked to leave. The weights are bitwise identical to an undisturbed run's, and no trainer is lost.
 
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { slowSteps } from '../support/pacing.ts';
@@ -80,8 +80,7 @@ describe('an active run', { skip: await skipWithoutEngine() }, () => {
   const thaw = (...args: string[]): Promise<Ended> => runThaw(args, { cwd: folder });
 
   async function digestIn(out: string): Promise<string> {
-    const text = await readFile(resultFiles(path.join(folder, out)).report, 'utf8');
-    return (JSON.parse(text) as { weightsDigest: string }).weightsDigest;
+    return (await reportIn(folder, out)).weightsDigest;
   }
 });
 

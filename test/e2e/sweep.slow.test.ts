@@ -5,14 +5,14 @@ import assert from 'node:assert/strict';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
+import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { ownCache } from '../support/own-cache.ts';
 import { holdAfterOutput } from '../support/pacing.ts';
-import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
+import { eventsOf, killAll, runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';
 
 const folder = await temporaryFolder({ after });
 
@@ -67,9 +67,6 @@ async function killAndResume(file: string, env: Readonly<Record<string, string>>
   return [...before, ...compared(second.stdout)];
 }
 
-const reportIn = async (out: string): Promise<Report> =>
-  JSON.parse(await readFile(path.join(folder, out, 'report.json'), 'utf8')) as Report;
-
 describe('a sweep', () => {
   it('resumes after kill -9, and its best trial is bitwise identical to a standalone run', async () => {
     const env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')) };
@@ -81,10 +78,9 @@ describe('a sweep', () => {
       'the better half is promoted once, and the best trial runs to completion',
     );
 
-    const best = await reportIn('out/rates/best');
-    const alone = await runThaw(['run', 'out/rates/best.yaml', '--out', 'alone'], { cwd: folder });
-    assert.equal(alone.status, 0, alone.said);
-    assert.equal((await reportIn('alone')).weightsDigest, best.weightsDigest);
+    const best = await reportIn(folder, 'out/rates/best');
+    await thawOutput(['run', 'out/rates/best.yaml', '--out', 'alone'], { cwd: folder });
+    assert.equal((await reportIn(folder, 'alone')).weightsDigest, best.weightsDigest);
 
     const page = await readFile(path.join(folder, 'out', 'rates', 'report.html'), 'utf8');
     assert.match(page, /trial 4/);

@@ -6,13 +6,14 @@ import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { Report } from '@thaw/common/results/report.ts';
+import { trainedBy } from '../support/determinism.ts';
 import { smallVideo } from '../support/fixtures/small-video.ts';
 import { spotColors, writeSpots } from '../support/fixtures/spots.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { textClassChanges, writeTinyTexts } from '../support/fixtures/tiny-texts.ts';
-import { runThaw } from '../support/thaw-process.ts';
+import { runThaw, thawOutput } from '../support/thaw-process.ts';
 
 const folder = await temporaryFolder({ after });
 
@@ -41,25 +42,17 @@ async function readJson<T>(...names: readonly string[]): Promise<T> {
 }
 
 it('learns the colors in an image, with bitwise identical weights for 1 and 3 trainers', async () => {
-  const reports: Report[] = [];
-  for (const trainers of ['1', '3']) {
-    const { status, said } = await runThaw(['run', 'job.yaml', '--trainers', trainers, '--out', trainers], {
-      cwd: folder,
-    });
-    assert.equal(status, 0, said);
-    reports.push(await readJson(trainers, 'report.json'));
-  }
-  const [one, three] = reports as [Report, Report];
-  assert.equal(one.weightsDigest, three.weightsDigest);
-  assert.deepEqual(one.test, three.test);
-  assert.deepEqual(await readJson('1', 'thresholds.json'), await readJson('3', 'thresholds.json'));
+  const one = await trainedBy([1, 3], folder);
+  assert.deepEqual(await readJson('out-1', 'thresholds.json'), await readJson('out-3', 'thresholds.json'));
   const { averagePrecision, microF1 } = one.test as unknown as Readonly<Record<string, number>>;
   assert.ok((averagePrecision as number) > 0.9, `mean average precision ${averagePrecision}, micro-F1 ${microF1}`);
 });
 
 it('predicts the labels above their thresholds, and evaluates with the same thresholds', async () => {
-  const { thresholds } = await readJson<{ readonly thresholds: Readonly<Record<string, number>> }>('1/thresholds.json');
-  const { stdout } = await runThaw(['predict', '1', 'spots', '--json'], { cwd: folder });
+  const { thresholds } = await readJson<{ readonly thresholds: Readonly<Record<string, number>> }>(
+    'out-1/thresholds.json',
+  );
+  const { stdout } = await runThaw(['predict', 'out-1', 'spots', '--json'], { cwd: folder });
   const predictions = stdout
     .trim()
     .split('\n')
@@ -74,7 +67,7 @@ it('predicts the labels above their thresholds, and evaluates with the same thre
     predicted += labels.length;
     support += truth.length;
   }
-  const evaluated = await runThaw(['evaluate', '1', 'spots.csv', '--json'], { cwd: folder });
+  const evaluated = await runThaw(['evaluate', 'out-1', 'spots.csv', '--json'], { cwd: folder });
   const { microF1, count } = JSON.parse(evaluated.stdout) as { readonly microF1: number; readonly count: number };
   assert.deepEqual([count, microF1], [predictions.length, (2 * correct) / (predicted + support)]);
 });
@@ -97,13 +90,11 @@ it('tags texts from a CSV file with one column per label, and reads its predicti
   };
   const changes = { ...textClassChanges, task: 'textTagging', data: { source: 'file:texts.csv' }, train };
   await writeFile(path.join(folder, 'texts.yaml'), aTinyJob({ spec: changes }));
-  const trained = await runThaw(['run', 'texts.yaml', '--out', 'texts-out'], { cwd: folder });
-  assert.equal(trained.status, 0, trained.said);
+  await thawOutput(['run', 'texts.yaml', '--out', 'texts-out'], { cwd: folder });
   const one = await readJson<Report>('texts-out', 'report.json');
   const { averagePrecision } = one.test as unknown as Readonly<Record<string, number>>;
   assert.ok((averagePrecision as number) > 0.8, `mean average precision ${averagePrecision}`);
-  const predicted = await runThaw(['predict', 'texts-out', 'texts.csv', '--csv', 'predictions.csv'], { cwd: folder });
-  assert.equal(predicted.status, 0, predicted.said);
+  await thawOutput(['predict', 'texts-out', 'texts.csv', '--csv', 'predictions.csv'], { cwd: folder });
   const evaluated = await runThaw(['evaluate', 'texts-out', 'predictions.csv', '--json'], { cwd: folder });
   const { microF1 } = JSON.parse(evaluated.stdout) as { readonly microF1: number };
   assert.equal(microF1, 1, 'the model scores perfectly against its own predictions');

@@ -11,7 +11,7 @@ import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { ownCache } from '../support/own-cache.ts';
-import { runThaw } from '../support/thaw-process.ts';
+import { runThaw, thawOutput } from '../support/thaw-process.ts';
 
 const folder = await temporaryFolder({ after });
 /** The cache shared by single-trainer runs. Every other command starts with an empty cache. */
@@ -55,9 +55,7 @@ before(async () => {
 
 async function thaw(...args: readonly string[]): Promise<string> {
   const env = args.join(' ').includes('--trainers 1') ? { THAW_CACHE: cache } : {};
-  const { status, said, stdout } = await runThaw(args, { cwd: folder, env });
-  assert.equal(status, 0, said);
-  return stdout;
+  return thawOutput(args, { cwd: folder, env });
 }
 
 const textOf = (...names: readonly string[]): Promise<string> => readFile(path.join(folder, ...names), 'utf8');

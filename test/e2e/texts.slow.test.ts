@@ -17,7 +17,7 @@ import {
   writeTinyTexts,
 } from '../support/fixtures/tiny-texts.ts';
 import { pythonWith } from '../support/python.ts';
-import { runThaw, startThaw, until } from '../support/thaw-process.ts';
+import { runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';
 import { trainedTwice } from '../support/trained-twice.ts';
 
 const folder = await temporaryFolder({ after });
@@ -98,8 +98,7 @@ it('unfreezes a Gemma block by block, which then stops generating at the end of 
     train: { microBatch: 2, optimizer: { adam: { learningRate: 0.01 } }, schedule: { stages } },
   };
   await writeFile(path.join(folder, 'gemma.yaml'), aTinyJob({ spec }));
-  const trained = await runThaw(['run', 'gemma.yaml', '--out', 'thawed'], { cwd: folder });
-  assert.equal(trained.status, 0, trained.said);
+  await thawOutput(['run', 'gemma.yaml', '--out', 'thawed'], { cwd: folder });
   for (const [question, answer] of Object.entries({ BEAD: 'yes', bead: 'no' })) {
     const args = ['generate', 'thawed', question, '--temperature', '0', '--json'];
     const { text, ended } = JSON.parse((await runThaw(args, { cwd: folder })).stdout);

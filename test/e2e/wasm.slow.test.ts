@@ -2,11 +2,10 @@
 // are also bitwise identical for any number of trainers.
 
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutNatsServer } from '../support/needed-parts.ts';
@@ -29,7 +28,7 @@ describe('a job on wasm', { skip: skipWithoutNatsServer() }, () => {
       });
       assert.equal(status, 0, said);
       assert.match(stderr.replace(/\s+/g, ' '), /warning: engine wasm: expect /);
-      const report = JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
+      const report = await reportIn(out);
       first ??= report;
       assert.equal(report.weightsDigest, first.weightsDigest);
       assert.deepEqual(report.test, first.test);

@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { featureFolder } from '@thaw/common/data/feature-files.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
-import { type Ended, eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
+import { type Ended, eventsOf, killAll, runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';
 import { type NullGpu, nullGpu } from './null-gpu.ts';
 import { runArgs } from './train-workload.ts';
 import { taskWorkload, writeWorkload } from './workloads.ts';
@@ -17,8 +17,7 @@ async function trained(context: TestContext, task: TaskName): Promise<string> {
   const cwd = await temporaryFolder(context);
   const workload = taskWorkload(task);
   await writeWorkload(cwd, { ...workload, stages: workload.stages?.slice(0, 1) ?? [] });
-  const { status, said } = await runThaw([...runArgs, '--gpus', '0'], { cwd });
-  assert.equal(status, 0, said);
+  await thawOutput([...runArgs, '--gpus', '0'], { cwd });
   return cwd;
 }
 
@@ -54,8 +53,7 @@ test('an image classifier', async (context) => {
 
   await context.test("embed caches the device's embeddings apart from the CPU's", async () => {
     const { machine } = await runOnDriver(cwd, 'embed', 'out', 'images', '--out', 'gpu.npy');
-    const { status, said } = await runThaw(['embed', 'out', 'images', '--out', 'cpu.npy', '--gpus', '0'], machine);
-    assert.equal(status, 0, said);
+    await thawOutput(['embed', 'out', 'images', '--out', 'cpu.npy', '--gpus', '0'], machine);
     assert.notDeepEqual(await readFile(path.join(cwd, 'cpu.npy')), await readFile(path.join(cwd, 'gpu.npy')));
     assert.equal((await readdir(path.join(machine.env.THAW_CACHE as string, featureFolder))).length, 2);
   });

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { it } from 'node:test';
 import { parse } from 'yaml';
 import { oneOf } from '../support/endless-run.ts';
-import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
+import { eventsOf, killAll, runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';
 import { aGpuJob, assertRanOnGpu, runArgs, trainOnGpu } from './train-workload.ts';
 import { taskWorkload, transformerWorkloads } from './workloads.ts';
 
@@ -91,8 +91,7 @@ it('fails with GpuOutOfMemory on a 2 GB GPU, and resumes when there is memory', 
   const full = await runThaw(runArgs, small);
   assert.equal(full.status, 1);
   assert.match(full.said, /GpuOutOfMemory.*train\.microBatch.*data\.shards.*model\.adapters/);
-  const resumed = await runThaw(['run', '--resume', 'out'], job);
-  assert.equal(resumed.status, 0, resumed.said);
+  await thawOutput(['run', '--resume', 'out'], job);
 });
 
 it('refuses a GPU or a driver that is too old, with the reason', async (context) => {

@@ -7,9 +7,9 @@ import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { startThaw } from './thaw-process.ts';
 
-/** `out`: the run's folder. */
-export async function reportIn(out: string): Promise<Report> {
-  return JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
+/** Takes the path of the run's folder, whole or in segments. */
+export async function reportIn(...out: readonly string[]): Promise<Report> {
+  return JSON.parse(await readFile(resultFiles(path.join(...out)).report, 'utf8')) as Report;
 }
 
 export function assertBitwiseIdentical(found: Report, expected: Report): void {

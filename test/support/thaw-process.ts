@@ -1,6 +1,7 @@
 // Runs the CLI as a subprocess and tags its descendants, so that a test can kill a trainer and verify that no process
 // or temporary file is left.
 
+import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -104,6 +105,13 @@ export async function startThaw(args: readonly string[], options: ThawOptions): 
 
 export async function runThaw(args: readonly string[], options: ThawOptions): Promise<Ended> {
   return (await startThaw(args, options)).ended;
+}
+
+/** Runs a command that must succeed, and returns its stdout. */
+export async function thawOutput(args: readonly string[], options: ThawOptions): Promise<string> {
+  const { status, stdout, said } = await runThaw(args, options);
+  assert.equal(status, 0, said);
+  return stdout;
 }
 
 /** Waits for a condition. Throws if the process exits or ten minutes pass first. */

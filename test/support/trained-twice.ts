@@ -8,7 +8,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { reportIn } from './determinism.ts';
 import { holdAfterStep } from './pacing.ts';
 import { stepLog } from './step-log.ts';
-import { runThaw, startThaw, until } from './thaw-process.ts';
+import { startThaw, thawOutput, until } from './thaw-process.ts';
 
 /**
  * Trains a job into `out` with one trainer, then again with three, killing one halfway. Asserts that the
@@ -20,8 +20,7 @@ export async function trainedTwice(
   out: string,
 ): Promise<readonly [alone: Report, killed: Report]> {
   const options = ['run', job, '--fresh', '--json', '--out'];
-  const one = await runThaw([...options, out, '--trainers', '1'], { cwd: folder });
-  assert.equal(one.status, 0, one.said);
+  await thawOutput([...options, out, '--trainers', '1'], { cwd: folder });
   const alone = await reportIn(path.join(folder, out));
   const halfway = Math.ceil(alone.steps / 2);
   const { env, release } = await holdAfterStep(folder, halfway);

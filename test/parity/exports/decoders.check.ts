@@ -14,7 +14,7 @@ import { writeCausalLm } from '@thaw/models/onnx/causal-lm-files.ts';
 import { tinyDecoder, tinyGemma, writeTinyDecoder } from '../../support/fixtures/tiny-gemma.ts';
 import { aTinyJob } from '../../support/fixtures/tiny-job.ts';
 import { chatChanges, writeTinyChat } from '../../support/fixtures/tiny-texts.ts';
-import { runThaw } from '../../support/thaw-process.ts';
+import { runThaw, thawOutput } from '../../support/thaw-process.ts';
 
 const limits = { attn_logit_softcapping: 2, final_logit_softcapping: 4 };
 const configs = [
@@ -47,8 +47,7 @@ for (const config of chosen) {
     output: { metric: undefined, formats: ['safetensors', 'onnx', 'gguf'] },
   };
   await writeFile(path.join(cwd, `${type}.yaml`), aTinyJob({ spec }));
-  const { status, stdout, said } = await runThaw(['run', `${type}.yaml`, '--out', `out-${type}`, '--json'], { cwd });
-  assert.equal(status, 0, said);
+  const stdout = await thawOutput(['run', `${type}.yaml`, '--out', `out-${type}`, '--json'], { cwd });
   requireSame(type, JSON.parse(stdout.trim().split('\n').at(-1) ?? '').checks);
 }
 

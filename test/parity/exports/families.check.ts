@@ -23,7 +23,7 @@ import { writeImages } from '../../support/fixtures/tiny-images.ts';
 import { writeShapes } from '../../support/fixtures/tiny-shapes.ts';
 import { writeTinyEntities, writeTinyQuestions, writeTinyTexts } from '../../support/fixtures/tiny-texts.ts';
 import type { Python } from '../../support/python.ts';
-import { runThaw } from '../../support/thaw-process.ts';
+import { thawOutput } from '../../support/thaw-process.ts';
 import { peftPython } from '../../support/torch.ts';
 
 /** Tolerance for probabilities. Box coordinates are reported to a hundredth of a pixel. */
@@ -139,8 +139,6 @@ async function compareWriting(name: string, out: string): Promise<void> {
   console.log(`${name}: generates the same ${all.length - given.length} tokens in onnxruntime and tensorflow: ${text}`);
 }
 
-async function thaw(...args: string[]): Promise<string> {
-  const { status, stdout, said } = await runThaw(args, { cwd: folder, env });
-  assert.equal(status, 0, said);
-  return stdout;
+function thaw(...args: string[]): Promise<string> {
+  return thawOutput(args, { cwd: folder, env });
 }

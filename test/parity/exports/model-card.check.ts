@@ -15,7 +15,7 @@ import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-imag
 import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import sharp from 'sharp';
 import { type Python, pythonWith } from '../../support/python.ts';
-import { runThaw } from '../../support/thaw-process.ts';
+import { thawOutput } from '../../support/thaw-process.ts';
 import { peftPython } from '../../support/torch.ts';
 
 const largest = 1e-4;
@@ -86,8 +86,6 @@ function report(name: string, expected: Answers, found: Readonly<Record<'fromFil
   assert.ok(pixels <= largest, `${name}: difference exceeds ${largest}`);
 }
 
-async function thaw(...args: string[]): Promise<string> {
-  const { status, stdout, said } = await runThaw(args, { cwd: folder });
-  assert.equal(status, 0, said);
-  return stdout;
+function thaw(...args: string[]): Promise<string> {
+  return thawOutput(args, { cwd: folder });
 }

@@ -11,7 +11,7 @@ import { aTinyJob, type Fields } from '../../support/fixtures/tiny-job.ts';
 import { writeTinyEncoder } from '../../support/fixtures/tiny-pairs.ts';
 import { textChanges, textClassChanges, writeTinyTexts } from '../../support/fixtures/tiny-texts.ts';
 import { hubFolder } from '../../support/hub-logits.ts';
-import { runThaw } from '../../support/thaw-process.ts';
+import { thawOutput } from '../../support/thaw-process.ts';
 import { peftPython } from '../../support/torch.ts';
 
 const apartMax = 1e-3;
@@ -124,8 +124,7 @@ async function compare({ what, kind, source, spec, adapters, ...own }: Case, out
     path.join(folder, 'job.yaml'),
     aTinyJob({ spec: { ...spec, model, train, output: { ...(spec.output as Fields), metric: undefined } } }),
   );
-  const { status, said } = await runThaw(['run', 'job.yaml', '--out', out, '--fresh'], { cwd: folder });
-  assert.equal(status, 0, said);
+  await thawOutput(['run', 'job.yaml', '--out', out, '--fresh'], { cwd: folder });
   const result = path.join(folder, out, 'model');
   const adapter = isOfPeft ? path.join(folder, 'of-peft') : path.join(result, 'adapter');
   // Only Thaw's adapter includes the new head.

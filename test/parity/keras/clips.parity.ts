@@ -19,7 +19,7 @@ import { createRowSource } from '@thaw/trainer/data/row-source.ts';
 import '@tensorflow/tfjs-backend-cpu';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { kerasPython } from '../../support/keras.ts';
-import { runThaw } from '../../support/thaw-process.ts';
+import { thawOutput } from '../../support/thaw-process.ts';
 
 const steps = 60;
 const lossTolerance = 1e-3;
@@ -62,8 +62,7 @@ it(`the video example has Keras' loss in each of ${steps} steps, to ${lossTolera
     path.join(folder, 'request.json'),
     JSON.stringify({ steps, labels: [...manifest.sets.train.labels] }),
   );
-  const { status, said } = await runThaw(['run', 'job.yaml', '--trainers', '2', '--out', 'out'], { cwd: folder });
-  assert.equal(status, 0, said);
+  await thawOutput(['run', 'job.yaml', '--trainers', '2', '--out', 'out'], { cwd: folder });
   const losses = await trainedLosses(resultFiles(path.join(folder, 'out')).events);
   const expected = JSON.parse(await python.run(path.join(import.meta.dirname, 'clips.py'), [folder])) as number[];
   assert.deepEqual([losses.length, expected.length], [steps, steps]);

@@ -22,7 +22,7 @@ import { imageSettingsOf } from '../../support/fixtures/image-settings.ts';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { pythonWith } from '../../support/python.ts';
 import { relativeDistance } from '../../support/tensor-distance.ts';
-import { runThaw } from '../../support/thaw-process.ts';
+import { thawOutput } from '../../support/thaw-process.ts';
 
 const steps = 100;
 const lossTolerance = 1e-3;
@@ -55,8 +55,7 @@ for (const { example, hidden } of [
       const prepared = await prepareJob({ jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: cache });
       start = prepared.weights;
       await writeForKeras(prepared, { folder, hidden });
-      const { status, said } = await runThaw(['run', 'job.yaml', '--trainers', '2', '--out', 'out'], { cwd: folder });
-      assert.equal(status, 0, said);
+      await thawOutput(['run', 'job.yaml', '--trainers', '2', '--out', 'out'], { cwd: folder });
       const files = resultFiles(path.join(folder, 'out'));
       losses = await trainedLosses(files.events);
       end = readFloatTensors(await readFile(files.safetensors), 'model.safetensors');

@@ -17,7 +17,7 @@ import { pixelsOf } from '../../support/digits-job.ts';
 import { writeDiscs } from '../../support/fixtures/discs.ts';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { pythonWith } from '../../support/python.ts';
-import { runThaw } from '../../support/thaw-process.ts';
+import { thawOutput } from '../../support/thaw-process.ts';
 
 const steps = 60;
 const learningRate = 0.01;
@@ -66,11 +66,10 @@ before(async () => {
   const cache = cacheDirectory(process.env);
   prepared = await prepareJob({ jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: cache });
   await writeForKeras();
-  const { status, said } = await runThaw(['run', 'job.yaml', '--trainers', '2', '--out', 'out'], {
+  await thawOutput(['run', 'job.yaml', '--trainers', '2', '--out', 'out'], {
     cwd: folder,
     env: { THAW_CACHE: cache },
   });
-  assert.equal(status, 0, said);
   keras = JSON.parse(await python.run(path.join(import.meta.dirname, 'regression.py'), [folder])) as Keras;
 });
 
