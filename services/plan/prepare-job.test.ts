@@ -104,13 +104,10 @@ test('mixed pixels cost the feature cache, and the plan says so', async () => {
 
 test('CutMix at the boundary needs a spatial feature map', async () => {
   const cutmix = { at: 'boundary' };
-  await assert.rejects(prepare(train({ cutmix })), (thrown) => {
-    assert.ok(thrown instanceof ThawError && thrown.code === 'JobInvalid');
-    assert.match(
-      thrown.message,
+  await assert.rejects(prepare(train({ cutmix })), {
+    code: 'JobInvalid',
+    message:
       /^job\.yaml:\d+:\d+: spec\.train\.cutmix\.at: found boundary, but stage "head" trains on head\/global_average_pooling/,
-    );
-    return true;
   });
   const stages = [{ name: 'block', trainable: ['head/**', 'last(1)'], epochs: 1 }];
   assert.equal((await prepare(train({ cutmix, schedule: { stages } }))).stages.length, 1);
@@ -307,12 +304,7 @@ const refused: readonly (readonly [what: string, changes: Fields, code: ErrorCod
 
 for (const [what, changes, code, message] of refused) {
   test(`rejected with its location: ${what}`, async () => {
-    await assert.rejects(prepare(changes), (thrown) => {
-      assert.ok(thrown instanceof ThawError, String(thrown));
-      assert.match(thrown.message, message);
-      assert.equal(thrown.code, code);
-      return true;
-    });
+    await assert.rejects(prepare(changes), { code, message });
   });
 }
 

@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import { resolvedTinyJob, someLabels } from '../../../test/support/fixtures/resolved-tiny-job.ts';
 import type { Fields } from '../../../test/support/fixtures/tiny-job.ts';
 import { digestOf } from '../data/digest.ts';
-import { ThawError } from '../errors/thaw-error.ts';
 import { jobDigest } from './job-digest.ts';
 import { parseJobFile } from './parse.ts';
 import { resolveStages } from './resolve.ts';
@@ -115,15 +114,11 @@ test('more trainers than shards are taken where they share features', () => {
 });
 
 test('more trainers than shards are rejected, with the location of data.shards', () => {
-  assert.throws(
-    () => resolvedTinyJob({}, { overrides: { trainers: 9 } }),
-    (thrown) =>
-      thrown instanceof ThawError &&
-      thrown.code === 'JobInvalid' &&
-      /^--trainers: found 9 trainers for 8 shards; expected at most data\.shards \(job\.yaml:24:13: spec\.data\.shards\)/.test(
-        thrown.message,
-      ),
-  );
+  assert.throws(() => resolvedTinyJob({}, { overrides: { trainers: 9 } }), {
+    code: 'JobInvalid',
+    message:
+      /^--trainers: found 9 trainers for 8 shards; expected at most data\.shards \(job\.yaml:24:13: spec\.data\.shards\)/,
+  });
 });
 
 for (const [hasTensorflow, trainers, expected] of [
@@ -151,14 +146,10 @@ for (const engine of ['tensorflow', 'wasm', 'cpu'] as const) {
 
 test('engine auto with threads that wasm does not have is refused where it would be wasm', () => {
   const changes = { spec: { trainers: { engine: 'auto', threads: 2 } } };
-  assert.throws(
-    () => resolvedTinyJob(changes, { facts: { hasTensorflow: false } }),
-    (thrown) => {
-      assert.ok(thrown instanceof ThawError && thrown.code === 'JobInvalid');
-      assert.match(thrown.message, /^job\.yaml:\d+:\d+: spec\.trainers\.threads: found 2, .*auto.*wasm/);
-      return true;
-    },
-  );
+  assert.throws(() => resolvedTinyJob(changes, { facts: { hasTensorflow: false } }), {
+    code: 'JobInvalid',
+    message: /^job\.yaml:\d+:\d+: spec\.trainers\.threads: found 2, .*auto.*wasm/,
+  });
 });
 
 test('augmentation defaults to eight views, unless the job or the resumed run sets a number', () => {

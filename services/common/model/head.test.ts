@@ -4,7 +4,6 @@ import { readLayersModel } from '@thaw/models/keras/layers-model.ts';
 import { convolution, functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
 import { tinyGraph, tinyOutput } from '../../../test/support/fixtures/tiny-graph.ts';
 import type { ErrorCode } from '../errors/catalogue.ts';
-import { ThawError } from '../errors/thaw-error.ts';
 import { layerChain } from '../testing/layer-chain.ts';
 import type { Graph } from './graph.ts';
 import { type HeadLayer, headInput, headNames, initialHeadWeights, replaceHead } from './head.ts';
@@ -131,11 +130,7 @@ const refused: readonly (readonly [what: string, run: () => unknown, code: Error
 
 for (const [what, run, code, message] of refused) {
   test(`rejected: ${what}`, () => {
-    assert.throws(run, (thrown) => {
-      assert.ok(thrown instanceof ThawError && thrown.code === code, String(thrown));
-      assert.match(thrown.message, message);
-      return true;
-    });
+    assert.throws(run, { code, message });
   });
 }
 

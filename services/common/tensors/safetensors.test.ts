@@ -113,14 +113,7 @@ const refused: readonly (readonly [what: string, file: Uint8Array, message: RegE
 
 for (const [what, file, message] of refused) {
   test(`rejected: ${what}`, () => {
-    assert.throws(
-      () => readSafetensors(file, 'file'),
-      (thrown) => {
-        assert.ok(thrown instanceof ThawError && thrown.code === 'ModelInvalid', String(thrown));
-        assert.match(thrown.message, message);
-        return true;
-      },
-    );
+    assert.throws(() => readSafetensors(file, 'file'), { code: 'ModelInvalid', message });
   });
 }
 

@@ -81,10 +81,7 @@ it('never leaves its folder, whatever is asked for', async () => {
 it('reports the path when it cannot write', async () => {
   await writeFile(path.join(folder, 'file'), '');
   const misplaced = diskBlobStore(path.join(folder, 'file', 'blobs'));
-  await assert.rejects(misplaced.put('x'), (error: Error) => {
-    assert.match(error.message, /storing a blob.*file.*blobs: .*is a file/);
-    return true;
-  });
+  await assert.rejects(misplaced.put('x'), { message: /storing a blob.*file.*blobs: .*is a file/ });
 });
 
 it('stores an offered blob when it is first asked for, once for all who ask', async () => {

@@ -83,10 +83,7 @@ for (const { what, damage, said } of [
     const found = await findCheckpoint(diskBlobStore(folder), [newest, older]);
     assert.deepEqual([found.checkpoint?.step, found.restorePoints], [4, [older]]);
     assert.match(found.damaged.join(), said);
-    await assert.rejects(findCheckpoint(diskBlobStore(folder), [newest]), (error: Error) => {
-      assert.match(error.message, /step 9 .*--overwrite/);
-      return true;
-    });
+    await assert.rejects(findCheckpoint(diskBlobStore(folder), [newest]), { message: /step 9 .*--overwrite/ });
   });
 }
 

@@ -27,9 +27,8 @@ it('makes a folder that is not there, and marks it', async () => {
 it('refuses one that holds another job, unless it may be overwritten', async () => {
   await claimOutput(out, claim);
   const other = { ...claim, name: 'cats', jobDigest: 'sha256:b' };
-  await assert.rejects(claimOutput(out, other), (error: Error) => {
-    assert.match(error.message, /another job: found "digits" \(sha256:a\), expected "cats" \(sha256:b\)/);
-    return true;
+  await assert.rejects(claimOutput(out, other), {
+    message: /another job: found "digits" \(sha256:a\), expected "cats" \(sha256:b\)/,
   });
   await claimOutput(out, { ...other, overwrite: true });
 });

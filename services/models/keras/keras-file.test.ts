@@ -3,7 +3,6 @@ import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { File } from 'h5wasm';
 import {
   type Floats,
@@ -273,11 +272,7 @@ for (const [what, bytes, message] of refused) {
   test(`refused: ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     await writeFile(path.join(folder, 'm.h5'), await bytes());
-    await assert.rejects(openModelSource('file:m.h5', { baseDirectory: folder }), (thrown) => {
-      assert.ok(thrown instanceof ThawError && thrown.code === 'ModelInvalid', String(thrown));
-      assert.match(thrown.message, message);
-      return true;
-    });
+    await assert.rejects(openModelSource('file:m.h5', { baseDirectory: folder }), { code: 'ModelInvalid', message });
   });
 }
 

@@ -4,7 +4,6 @@ import { rm, symlink, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { tinyModel, writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
 import { readLayersModelFile } from './layers-model-file.ts';
@@ -68,12 +67,7 @@ for (const [what, change, code, message] of refused) {
   test(`refused: ${what}`, { timeout: 10_000 }, async (context) => {
     const folder = await writeTinyModel(await temporaryFolder(context));
     await change((name) => path.join(folder, name));
-    await assert.rejects(readLayersModelFile('model.json', folder), (thrown) => {
-      assert.ok(thrown instanceof ThawError, String(thrown));
-      assert.equal(thrown.code, code);
-      assert.match(thrown.message, message);
-      return true;
-    });
+    await assert.rejects(readLayersModelFile('model.json', folder), { code, message });
   });
 }
 

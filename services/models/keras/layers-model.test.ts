@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import {
   convolution,
   functional,
@@ -235,13 +234,6 @@ const refused: readonly (readonly [what: string, model: unknown, message: RegExp
 
 for (const [what, model, message] of refused) {
   test(`refused: ${what}`, () => {
-    assert.throws(
-      () => read(model),
-      (thrown) => {
-        assert.ok(thrown instanceof ThawError && thrown.code === 'ModelInvalid', String(thrown));
-        assert.match(thrown.message, message);
-        return true;
-      },
-    );
+    assert.throws(() => read(model), { code: 'ModelInvalid', message });
   });
 }

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fc } from '../../../test/support/fast-check.ts';
 import { convolution, functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
 import { readLayersModel } from './layers-model.ts';
@@ -107,17 +106,11 @@ test('arrays are matched by name, or by position if the names differ', () => {
 
 test('missing, unexpected and mismatched layers are reported together', () => {
   const layers = [stored('a', 1), stored('other', 2), stored(null, 3, { kind: 'dense', location: 'layers/dense' })];
-  assert.throws(
-    () => matchLayers(chainOf('a', 'b'), layers, 'm.h5'),
-    (thrown) => {
-      assert.ok(thrown instanceof ThawError && thrown.code === 'ModelInvalid');
-      assert.match(
-        thrown.message,
-        /^m\.h5: .*\n {2}backbone\/a\/kernel: .*\[3,3,4,4\].*\[3,3,3,4\]\n {2}backbone\/b .*missing \(kernel, bias\)\n {2}other .*no layer\n {2}layers\/dense .*no layer$/,
-      );
-      return true;
-    },
-  );
+  assert.throws(() => matchLayers(chainOf('a', 'b'), layers, 'm.h5'), {
+    code: 'ModelInvalid',
+    message:
+      /^m\.h5: .*\n {2}backbone\/a\/kernel: .*\[3,3,4,4\].*\[3,3,3,4\]\n {2}backbone\/b .*missing \(kernel, bias\)\n {2}other .*no layer\n {2}layers\/dense .*no layer$/,
+  });
 });
 
 test('unnamed layers with the same counter in several nested models are not matched', () => {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeWeights, type StoredWeight } from './weights-manifest.ts';
 
 const float = (name: string, ...shape: number[]): StoredWeight => ({ name, shape, dtype: 'float32' });
@@ -85,13 +84,6 @@ const refused: readonly (readonly [what: string, specs: unknown, bytes: Uint8Arr
 
 for (const [what, specs, bytes, message] of refused) {
   test(`refused: ${what}`, () => {
-    assert.throws(
-      () => decodeWeights(specs as StoredWeight[], bytes, 'w'),
-      (thrown) => {
-        assert.ok(thrown instanceof ThawError && thrown.code === 'ModelInvalid', String(thrown));
-        assert.match(thrown.message, message);
-        return true;
-      },
-    );
+    assert.throws(() => decodeWeights(specs as StoredWeight[], bytes, 'w'), { code: 'ModelInvalid', message });
   });
 }

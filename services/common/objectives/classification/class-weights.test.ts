@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import { fc } from '../../../../test/support/fast-check.ts';
 import { resolvedTinyJob, someLabels } from '../../../../test/support/fixtures/resolved-tiny-job.ts';
 import { aTinyJob, type Fields } from '../../../../test/support/fixtures/tiny-job.ts';
-import { ThawError } from '../../errors/thaw-error.ts';
 import { parseJobFile } from '../../job/parse.ts';
 import { resolveClassWeights } from './class-weights.ts';
 
@@ -82,10 +81,10 @@ const refused: readonly (readonly [what: string, weights: Fields, counts: readon
 for (const [what, classWeights, counts, message] of refused) {
   test(`rejected: ${what}`, () => {
     const labels = someLabels(counts);
-    assert.throws(
-      () => resolvedTinyJob(train({ classWeights }), { facts: { labels } }),
-      (thrown) => thrown instanceof ThawError && thrown.code === 'JobInvalid' && message.test(thrown.message),
-    );
+    assert.throws(() => resolvedTinyJob(train({ classWeights }), { facts: { labels } }), {
+      code: 'JobInvalid',
+      message,
+    });
   });
 }
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { unpackMetrics } from '@thaw/common/evaluation/step-metrics.ts';
 import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
 import { blockSize } from '@thaw/common/model/block-size.ts';
@@ -168,15 +167,11 @@ test('layerDecay halves the rate with every block further from the output', asyn
 test('a state that is not finite any more names its stage by number and name', async () => {
   const { stages } = await theStages();
   const runtime = stages.enter(1, { resetOptimizer: false, revision: 1 });
-  assert.throws(
-    () => apply(runtime, 1, { step: 12, rate: 1e41 }),
-    (thrown) => {
-      assert.ok(thrown instanceof ThawError && thrown.code === 'NonFinite');
-      assert.match(thrown.message, /^stage "whole", step 12: backbone\/block1_bn\/beta became NaN/);
-      assert.deepEqual(thrown.data, { stage: 1, step: 12, tensor: 'backbone/block1_bn/beta' });
-      return true;
-    },
-  );
+  assert.throws(() => apply(runtime, 1, { step: 12, rate: 1e41 }), {
+    code: 'NonFinite',
+    message: /^stage "whole", step 12: backbone\/block1_bn\/beta became NaN/,
+    data: { stage: 1, step: 12, tensor: 'backbone/block1_bn/beta' },
+  });
 });
 
 test('frozen tensors stay unchanged, and a change is detected', async () => {

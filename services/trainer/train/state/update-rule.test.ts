@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { WeightRole } from '@thaw/common/layers/layer.ts';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
@@ -188,15 +187,7 @@ const nonFinite: readonly { name: string; changes: Changes; tensor: string; mess
 
 for (const { name, changes, tensor, message } of nonFinite) {
   test(`${name} that is not finite any more fails the job and names stage, step and tensor`, () => {
-    assert.throws(
-      () => update(changes),
-      (thrown) => {
-        assert.ok(thrown instanceof ThawError && thrown.code === 'NonFinite');
-        assert.match(thrown.message, message);
-        assert.deepEqual(thrown.data, { stage: 1, step: 3, tensor });
-        return true;
-      },
-    );
+    assert.throws(() => update(changes), { code: 'NonFinite', message, data: { stage: 1, step: 3, tensor } });
   });
 }
 
