@@ -11,14 +11,12 @@ import { createRowSource, type RowSource } from '@thaw/trainer/data/row-source.t
 import { imageSettingsOf } from './fixtures/image-settings.ts';
 
 export interface DigitsJobOptions {
-  /** Extra lines of `spec.train`, without indentation. */
-  readonly train?: readonly string[];
   readonly microBatch?: number;
   readonly shards?: number;
 }
 
 /** Stage 0 trains the head, stage 1 the last two blocks as well. */
-export function digitsJob({ train = [], microBatch = 16, shards = 2 }: DigitsJobOptions = {}): Promise<PreparedJob> {
+export function digitsJob({ microBatch = 16, shards = 2 }: DigitsJobOptions = {}): Promise<PreparedJob> {
   const jobText = `
 apiVersion: thaw.dev/v1alpha1
 kind: FineTuneJob
@@ -33,7 +31,6 @@ spec:
   train:
     microBatch: ${microBatch}
     optimizer: {sgd: {learningRate: 0.01}}
-${train.map((line) => `    ${line}`).join('\n')}
     schedule:
       stages:
         - {name: head, trainable: [head/**], epochs: 1}

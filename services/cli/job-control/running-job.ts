@@ -107,11 +107,10 @@ export async function withRun<T>(world: World, run: FoundRun, work: (job: Runnin
  */
 export function callCoordinator<Reply>(
   call: (options: CallOptions, done: requestCallback<Reply>) => unknown,
-  milliseconds = deadlineMilliseconds,
 ): Promise<Reply> {
   return new Promise((resolve, reject) => {
-    call({ deadline: Date.now() + milliseconds }, (error, reply) => {
-      if (error) reject(rpcError(error, milliseconds));
+    call({ deadline: Date.now() + deadlineMilliseconds }, (error, reply) => {
+      if (error) reject(rpcError(error, deadlineMilliseconds));
       else resolve(reply as Reply);
     });
   });

@@ -14,14 +14,13 @@ export interface Convolution {
   readonly size?: number;
   readonly stride?: number;
   readonly groups?: number;
-  readonly hasBias?: boolean;
   /** Set for weights ported from TensorFlow, which uses asymmetric `same` padding and a different epsilon. */
   readonly isOfTensorflow?: boolean;
 }
 
 /** Adds a padded convolution whose output size is the input size divided by the stride. */
 export function convolution(net: TorchBuilder, input: string, how: Convolution): string {
-  const { name, module, filters, size = 1, stride = 1, groups = 1, hasBias = false, isOfTensorflow } = how;
+  const { name, module, filters, size = 1, stride = 1, groups = 1, isOfTensorflow } = how;
   const isPadded = stride > 1 && size > 1 && !isOfTensorflow;
   const x = isPadded
     ? net.add('ZeroPadding2D', input, { padding: symmetricPad([], size), name: `${name}_pad` })
@@ -32,7 +31,7 @@ export function convolution(net: TorchBuilder, input: string, how: Convolution):
     strides: [stride, stride],
     padding: isPadded ? 'valid' : 'same',
     ...(groups > 1 && { groups }),
-    use_bias: hasBias,
+    use_bias: false,
     name: `${name}_conv`,
     module,
   });

@@ -2,13 +2,9 @@ import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it, mock } from 'node:test';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
-import { ApiServer } from '../testing/api-server.ts';
+import { ApiServer, settled } from '../testing/api-server.ts';
 import { ApiRefusal, type KubernetesApi } from './kubernetes-api.ts';
 import { acquireLease } from './lease.ts';
-
-const settled = async (): Promise<void> => {
-  for (let i = 0; i < 10; i++) await new Promise((resolve) => setImmediate(resolve));
-};
 
 describe('the holder of a lease', () => {
   const ending = new AbortController();

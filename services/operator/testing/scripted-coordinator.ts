@@ -1,7 +1,6 @@
 // A fake coordinator for operator tests that reports a scripted status. It uses real gRPC and the job's real
 // certificates, on a Unix socket in a temporary folder, so no cluster DNS name is resolved.
 
-import { EventEmitter, once } from 'node:events';
 import type { TestContext } from 'node:test';
 import {
   Server,
@@ -40,8 +39,6 @@ export interface ScriptedCoordinator {
   report(status: JobStatus): void;
   /** Ends every watch. */
   hangUp(): void;
-  /** Resolves once this many requests have arrived. */
-  untilAsked(count: number): Promise<void>;
 }
 
 /** Starts the coordinator of a job from `servedIn`. Watchers without the job's token get no status. */
@@ -50,7 +47,6 @@ export async function scriptedCoordinator(context: TestContext, job: FineTuneJob
   const { stringData: secret = {} } = await credentials;
   const [ca, cert, key] = certificateKeys('coordinator').map((name) => Buffer.from(secret[name] ?? ''));
   const watchers = new Set<ServerWritableStream<unknown, JobUpdate>>();
-  const news = new EventEmitter();
   let current: JobStatus | null = null;
   const coordinator: ScriptedCoordinator = {
     asked: [],
@@ -63,14 +59,10 @@ export async function scriptedCoordinator(context: TestContext, job: FineTuneJob
       for (const watcher of watchers) watcher.end();
       watchers.clear();
     },
-    async untilAsked(count) {
-      while (coordinator.asked.length < count) await once(news, 'asked');
-    },
   };
   const answering = (name: string) => (call: ServerUnaryCall<object, object>, reply: sendUnaryData<object>) => {
     coordinator.asked.push(`${name} ${JSON.stringify(call.request)}`);
     reply(coordinator.refusal === null ? null : { details: coordinator.refusal }, {});
-    news.emit('asked');
   };
   const server = new Server();
   server.addService(Jobs.service, {

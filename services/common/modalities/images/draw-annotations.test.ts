@@ -58,18 +58,13 @@ test('a ground-truth box is white and dashed', async () => {
   assert.deepEqual([at(26, 7), at(26, 8), at(26, 11), at(26, 12)], [black, white, white, black]);
 });
 
-test('a caption may contain any characters', async () => {
-  const at = await drawn({ regions: ofBoxes(box), captions: ['<b> & "c\u0000'] });
-  assert.equal(at(60, 49), colorOf(3));
-});
-
-test('a box is named by its caption, else by its class, in at most 40 characters', async () => {
+test("a box's caption is its class name, with any characters and at most 40 of them", async () => {
   const blank = sharp({ create: { width: 500, height: 24, channels: 3, background: black } });
   const image = await blank.png().toBuffer();
-  const named = (name: string, more: Partial<Overlay> = {}) =>
-    drawAnnotations(image, [{ regions: ofBoxes(box), ...more }], ['', '', '', name]);
+  const named = (name: string) => drawAnnotations(image, [{ regions: ofBoxes(box) }], ['', '', '', name]);
+  await assert.doesNotReject(named('<b> & "c\u0000'));
   const forty = 'i'.repeat(40);
-  assert.equal(Buffer.compare(await named(forty), await named('dog', { captions: [`${forty}WW`] })), 0);
+  assert.equal(Buffer.compare(await named(forty), await named(`${forty}WW`)), 0);
 });
 
 test('confident keypoints are colored by side and connected by lines', async () => {

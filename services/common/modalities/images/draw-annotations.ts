@@ -61,7 +61,7 @@ function layersOf(overlay: Overlay, { size, names, open }: Canvas): (Buffer | Pr
 }
 
 function boxLayer(overlay: Overlay, { width, height }: Size, names: readonly string[]): Buffer {
-  const { regions, captions, isTruth } = overlay;
+  const { regions, isTruth } = overlay;
   const lineWidth = Math.max(1, Math.round(Math.max(width, height) / 250));
   const boxes = regions.kind === 'boxes' ? regions.boxes : [];
   const shapes = boxes.map(({ label, edges, instanceMask, score }, i) => {
@@ -71,7 +71,7 @@ function boxLayer(overlay: Overlay, { width, height }: Size, names: readonly str
       return `<rect ${position} fill="none" stroke="#fff" stroke-width="${lineWidth}" stroke-dasharray="${3 * lineWidth}"/>`;
     const color = colorOf(instanceMask ? instanceId(i) : label);
     const size = 6 * lineWidth + 6;
-    const name = escaped((captions?.[i] ?? names[label] ?? '').slice(0, captionCharactersMax));
+    const name = escaped((names[label] ?? '').slice(0, captionCharactersMax));
     const caption = score === undefined ? name : `${name} ${score.toFixed(2)}`;
     // A score ends the caption, so the caption must not run past the right edge.
     const leftMax = score === undefined ? width : Math.max(0, width - characterWidth * size * caption.length);

@@ -25,8 +25,6 @@ const shapeSchema = z.looseObject({
   mask: z.string().nullish(),
 });
 
-export type LabelmeShape = z.infer<typeof shapeSchema>;
-
 export const labelme = annotationFormat('LabelMe', [labelmeWriter], async (source) => {
   const { root, files, images } = source;
   const found = pairFiles(

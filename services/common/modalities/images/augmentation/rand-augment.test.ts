@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyedStream } from '../../../random/stream.ts';
-import { magnitudeMax, operations, randAugmented, warpOf } from './rand-augment.ts';
+import { applyOperation, magnitudeMax, operations, sampleOperations, warpOf } from './rand-augment.ts';
 import { identityWarp, rotation } from './warp.ts';
 
 const side = 8;
@@ -100,14 +100,11 @@ test('autocontrast spans the whole range in every channel, equalize evens the hi
 });
 
 test('sampling depends only on the stream, and covers every operation', () => {
-  const rule = { operations: 2, magnitude: magnitudeMax };
-  const of = (id: number) => randAugmented(noise, rule, { geometry, stream: keyedStream(1, 'augment', 0, id) });
-  assert.deepEqual(of(3), of(3));
-  const one = { operations: 1, magnitude: magnitudeMax };
-  const seen = new Set<string>();
-  for (let id = 0; id < 600; id++) {
-    seen.add(randAugmented(noise, one, { geometry, stream: keyedStream(1, 'augment', 0, id) }).join());
-  }
+  const sampled = (count: number, id: number) =>
+    sampleOperations({ operations: count, magnitude: magnitudeMax }, keyedStream(1, 'augment', 0, id));
+  assert.deepEqual(sampled(2, 3), sampled(2, 3));
+  const drawn = Array.from({ length: 600 }, (_, id) => sampled(1, id)).flat();
+  const seen = new Set(drawn.map((one) => applyOperation(noise, one, geometry).join()));
   // Nine operations have two directions: four that change tones, and five that move pixels. Equalizing so few pixels
   // changes nothing, so that its image is the one of the identity.
   assert.equal(seen.size, Object.keys(operations).length + 9 - 1);

@@ -96,14 +96,6 @@ export function warpOf({ name, ...sampled }: SampledOperation, geometry: ImageGe
   return warps[name]?.({ ...sampled, geometry }) ?? null;
 }
 
-export function randAugmented(
-  pixels: Uint8Array,
-  rule: RandAugmentOptions,
-  { geometry, stream }: { readonly geometry: ImageGeometry; readonly stream: RandomStream },
-): Uint8Array {
-  return sampleOperations(rule, stream).reduce((output, sampled) => applyOperation(output, sampled, geometry), pixels);
-}
-
 function factorOf({ strength, sign }: Magnitude): number {
   return 1 + 0.9 * strength * sign;
 }
