@@ -81,16 +81,6 @@ for (const [what, given, message, mayPass = false] of cases) {
   });
 }
 
-for (const [what, name, environment, url] of [
-  ['at AWS by host', 'models', {}, 'https://models.s3.us-east-1.amazonaws.com/'],
-  ['in its region', 'models', { region: 'eu-west-1' }, 'https://models.s3.eu-west-1.amazonaws.com/'],
-  ['in China', 'models', { region: 'cn-north-1' }, 'https://models.s3.cn-north-1.amazonaws.com.cn/'],
-  ['by path where a dot would break the certificate', 'my.models', {}, 'https://s3.us-east-1.amazonaws.com/my.models/'],
-  ['by path at an endpoint', 'models', { endpoint: 'https://minio:9000/s3/' }, 'https://minio:9000/s3/models/'],
-] as const) {
-  test(`a bucket is found ${what}`, () => assert.equal(s3Bucket(name, environment).url.href, url));
-}
-
 for (const [what, environment, message] of [
   [
     'half a pair of keys',

@@ -103,7 +103,7 @@ test('AWS buckets use virtual-hosted URLs, and dotted names and custom endpoints
   const urlOf = (name: string, environment = {}) => s3Bucket(name, environment).url.href;
   assert.equal(urlOf('photos'), 'https://photos.s3.us-east-1.amazonaws.com/');
   assert.equal(urlOf('my.photos', { region: 'eu-west-1' }), 'https://s3.eu-west-1.amazonaws.com/my.photos/');
-  assert.equal(urlOf('photos', { endpoint: 'http://minio:9000/' }), 'http://minio:9000/photos/');
+  assert.equal(urlOf('photos', { endpoint: 'http://minio:9000/s3/' }), 'http://minio:9000/s3/photos/');
   const wrong = [{ region: 'eu west' }, { endpoint: 'minio:9000' }, { accessKeyId: 'a' }, { secretAccessKey: 'a' }];
   for (const environment of wrong) assert.throws(() => s3Bucket('photos', environment), { code: 'SettingInvalid' });
   for (const endpoint of ['a b', 'http://u@minio', 'http://:p@minio', 'http://minio?a', 'http://minio#a']) {

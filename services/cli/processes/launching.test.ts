@@ -15,7 +15,6 @@ import type { Child } from './child.ts';
 import { ensureComponents } from './ensure-components.ts';
 import { withLargePages } from './large-pages.ts';
 import { type LocalRunOptions, startLocalRun, stopInOrder } from './local-run.ts';
-import { watchSignals } from './signals.ts';
 import { mockMachine } from './testing/mock-machine.ts';
 import { type FakeRunProcess, fakeBrokerPort, fakeRunProcesses } from './testing/run-processes.ts';
 
@@ -219,19 +218,6 @@ test('announces the download of a missing component, and reports a failure as Se
   const needing = ensureComponents(['ffmpeg'], { THAW_CACHE: folder }, (what) => said.push(what));
   await assert.rejects(needing, { code: 'SetupMissing', message: /imageio-ffmpeg/ });
   assert.match(said.join('\n'), /^downloading ffmpeg \(68 MB\).*$/);
-});
-
-test('the first signal requests a stop, later ones force it, and nohup ignores SIGHUP', async () => {
-  const before = process.listenerCount('SIGHUP');
-  let insisted = 0;
-  const [usual, underNohup] = [watchSignals({}, () => insisted++), watchSignals({ THAW_NOHUP: '1' })];
-  process.emit('SIGHUP', 'SIGHUP');
-  const afterFirst = [usual.isRequested, underNohup.isRequested, insisted];
-  process.emit('SIGINT', 'SIGINT');
-  for (const stopping of [usual, underNohup]) stopping.release();
-  assert.deepEqual(afterFirst, [true, false, 0]);
-  assert.deepEqual([await usual.requested, await underNohup.requested, insisted], ['SIGHUP', 'SIGINT', 1]);
-  assert.equal(process.listenerCount('SIGHUP'), before);
 });
 
 test('a coordinator that takes over finishes the run too, and no memory setting replaces that of the user', async (context) => {

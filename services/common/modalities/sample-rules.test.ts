@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import sharp from 'sharp';
-import { sampleClipCrop } from './clips/augment-clip.ts';
 import { resizeFilters } from './clips/frame-size.ts';
 import { firstErrorOf, loggedTimestamps, videoSeconds, videoStreamsOf } from './ffmpeg/ffmpeg-cli.ts';
 import { identityWarp, rotation, warped } from './images/augmentation/warp.ts';
 import { tiffTag } from './images/decoding/open-image.ts';
 import { colorOf } from './images/draw-annotations.ts';
 import { imageFingerprints } from './images/fingerprint.ts';
-import { gridInput } from './images/grid-input.ts';
 import { imageProblems } from './images/input-problems.ts';
 import { imageThumbnail } from './images/thumbnail.ts';
 import { withoutResampling } from './resampling.ts';
@@ -41,18 +39,6 @@ test('separates the logged timestamps of several videos in one run', () => {
     [0, 1, 2, 3].map((video) => loggedTimestamps(said, video)),
     [[1.5, -0.04], [0.25], [3], []],
   );
-});
-
-test('a clip uses the sampled crop area, aspect ratio and temporal offset', () => {
-  const drawn = [0.25, 0.5, 0.5, 0.1, 0.9];
-  const stream = { uniform: () => drawn.shift() ?? 0, uint32: () => 0, below: () => 0 };
-  const crop = { kind: 'crop', area: [0.2, 0.6], aspect: [0.5, 2] } as const;
-  const { moment, window } = sampleClipCrop({ augment: [crop, { kind: 'moment' }], stream });
-  assert.equal(moment, 0.25);
-  // Halfway from 0.2 to 0.6, and halfway from 1:2 to 2:1 on a log scale.
-  assert.deepEqual([window?.area, window?.left, window?.top], [0.4, 0.1, 0.9]);
-  assert.ok(Math.abs((window?.aspect ?? 0) - 1) < 1e-12);
-  assert.deepEqual(sampleClipCrop({ augment: [], stream }), {});
 });
 
 test('video frames are resized like images', () => {
@@ -91,19 +77,6 @@ test("a number of a TIFF is read in the file's own byte order", () => {
     );
   }
   assert.equal(tiffTag(Uint8Array.of(0x49, 0x49), 274), undefined);
-});
-
-test('dense prediction uses the median image shape unless the job sets a size', () => {
-  const [wide, high, square] = [
-    { width: 4, height: 3 },
-    { width: 3, height: 4 },
-    { width: 8, height: 7 },
-  ];
-  assert.deepEqual(gridInput({}, [wide, wide, high]), { resize: 'squash', width: 448, height: 336 });
-  assert.deepEqual(gridInput({}, [wide, high, high]), { resize: 'squash', width: 336, height: 448 });
-  assert.deepEqual(gridInput({}, [square]), { resize: 'squash', size: 448 });
-  assert.deepEqual(gridInput({}, []), { resize: 'squash', size: 448 });
-  assert.deepEqual(gridInput({ size: 100, resize: 'pad' }, [wide]), { size: 100, resize: 'pad' });
 });
 
 test('conflicting image settings are reported at their field paths', () => {

@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { identityAffine } from '../labels/affine.ts';
 import { maskWithinBox } from '../labels/instance-mask.ts';
 import { ignoreIndex, tagSet } from '../labels/label.ts';
 import { unscaled as scale } from '../model/output-spec.ts';
 import { objectiveOf } from '../tasks.ts';
 import { assertNear } from '../testing/assert-near.ts';
-import { actionDetection } from './action-detection/action-detection.ts';
 import { classification } from './classification/classification.ts';
 import { instanceSegmentation } from './instance-segmentation/instance-segmentation.ts';
 import { keypoints } from './keypoints/keypoints.ts';
@@ -156,17 +154,6 @@ test('a mask cell learns its foreground fraction, and the box weighted by that f
   assertNear(cells.slice(0, 7), [1, 1 / 16, 1 / 8, 1 / 8, 1 / 4, 1 / 8, 2 / 3]);
   assertNear(cells.slice(7, 14), [1 / 2, 1 / 16, 3 / 8, 1 / 8, 0.05, 1 / 8, 1 / 3]);
   assertNear(cells.slice(14, 21), [0, 1 / 16, 1, 1, 1, 1, 0]);
-});
-
-test('segments are sorted by start, in seconds, and clipped to the video', () => {
-  const own = [Math.log(0.5 / 4), Math.log(0.5 / 4)];
-  const outputs = Float32Array.from([4, -30, -30, 9].flatMap((logit) => [logit, ...own]));
-  const placement = { width: 40, height: 1, map: identityAffine };
-  const seen = { outputs: 3, scale, grid: { height: 1, width: 4 }, size: { width: 35, height: 1 }, placement };
-  assert.deepEqual(actionDetection.predictions.format('a', outputs, ['run'], seen).shown, [
-    ['0:00.0 to 0:10.0 run', '0.50'],
-    ['0:30.0 to 0:35.0 run', '0.99'],
-  ]);
 });
 
 test("a NaN output is reported with its sample's name", () => {

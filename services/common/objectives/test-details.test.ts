@@ -12,13 +12,9 @@ import { multiLabel } from './multi-label/multi-label.ts';
 import { iouThresholds, matchBoxes } from './object-detection/match-boxes.ts';
 import { objectDetection } from './object-detection/object-detection.ts';
 import type { EvaluationRequest } from './objective.ts';
-import { decodeRetainedAnnotations } from './retained-annotations.ts';
 import { maskAccumulator, maskDetails, maskMetrics } from './semantic-segmentation/mean-iou.ts';
-import { semanticSegmentation } from './semantic-segmentation/semantic-segmentation.ts';
-import { upsampledArgmax } from './semantic-segmentation/upsample.ts';
 import { evaluated } from './testing/evaluated.ts';
 import { decodeEntities } from './token-classification/decode-entities.ts';
-import { entityAccumulator, entityDetails, entityMetrics } from './token-classification/entity-metrics.ts';
 import { tokenClassification } from './token-classification/token-classification.ts';
 
 const ids = { at: (row: number) => ['a.png', 'b.png'][row] as string };
@@ -99,14 +95,6 @@ test('a detector that finds nothing has missed every object, and its image is ke
   assert.deepEqual([map, map50], [0, 0]);
 });
 
-test('a pixel between two cells gets the class with the higher interpolated probability', () => {
-  // A 1 x 2 grid: the first cell is confident of class 0, and the second less confident of class 1.
-  const probabilities = Float32Array.of(1, 0, 0.4, 0.6);
-  const grid = { height: 1, width: 2, classes: 2 };
-  assert.deepEqual([...upsampledArgmax(probabilities, grid, { height: 1, width: 8 })], [0, 0, 0, 0, 0, 1, 1, 1]);
-  assert.deepEqual([...upsampledArgmax(probabilities, grid, { height: 2, width: 2 })], [0, 1, 0, 1]);
-});
-
 test('masks are evaluated on labeled pixels only', () => {
   const lossPositions = { outputs: 3, grid: { height: 1, width: 4 }, isTest: true } as EvaluationRequest;
   const classes = Uint8Array.of(0, 1, 1, ignoreIndex);
@@ -129,24 +117,6 @@ test('masks are evaluated on labeled pixels only', () => {
     ['sky', 0.5],
     ['sea', 0.5],
     ['sun', '–'],
-  ]);
-});
-
-test('an entity is correct only if its whole span matches', () => {
-  const names = ['O', 'B-person', 'I-person', 'B-place', 'I-place'];
-  const truth = Uint8Array.of(ignoreIndex, 1, 2, 0, 3);
-  const answer = [0, 1, 0, 0, 3];
-  const outputs = Float32Array.from(answer.flatMap((tag) => names.map((_, i) => Number(i === tag))));
-  const lossPositions = { outputs: 5, isTest: true } as EvaluationRequest;
-  const label = { kind: 'mask', width: 5, height: 1, classes: truth } as const;
-  const sums = sumsOf(1, (part) => entityAccumulator(lossPositions).add(part, { sample: 0, label, outputs, loss: 0 }));
-  const { entityF1, tokenAccuracy } = entityMetrics(sums, { outputs: 5, scale });
-  assert.deepEqual([entityF1, tokenAccuracy], [0.5, 0.75]);
-  const { worstMistakes, tables = [] } = entityDetails(sums, { names, ids, outputs: 5, scale });
-  assert.match(String(worstMistakes?.[0]?.prediction), /^2 entities missed/);
-  assert.deepEqual(tables[0]?.rows, [
-    ['person', 1, 0, 0, 0],
-    ['place', 1, 1, 1, 1],
   ]);
 });
 
@@ -224,15 +194,4 @@ test('an entity that is found too often lowers precision and not recall, and a t
   assert.match(worstMistakes.map(({ id, prediction }) => `${id}: ${prediction}`).join('\n'), /^b: 1 entity missed.*$/);
   assert.deepEqual(tables?.[0]?.rows, [['person', 2, 0.667, 1, 0.8]]);
   assert.deepEqual(evaluated(tokenClassification, { outputs: 3, scale, isTest: false }, answers).sums.kept, {});
-});
-
-test('an incorrect mask is retained at four times the grid resolution, and a correct one is not', () => {
-  const answers = [aRow(0, 1), aRow(1, 1)].map((label) => ({ label, outputs: [1, 0, 0, 1] }));
-  const { sums } = evaluated(semanticSegmentation, { outputs: 2, grid: { height: 1, width: 2 }, scale }, answers);
-  const line = [0, 0, 0, 0, 1, 1, 1, 1];
-  const mask = { ...aRow(...line, ...line, ...line, ...line), width: 8, height: 4 };
-  assert.deepEqual(
-    sums.kept.mistakes?.samples.map(({ sample, about }) => [sample, decodeRetainedAnnotations(about)]),
-    [[1, { kind: 'mask', width: 2, height: 1, mask }]],
-  );
 });

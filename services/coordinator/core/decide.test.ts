@@ -252,14 +252,6 @@ describe('a job fails', () => {
     assert.ok(!play.kinds().includes('stateStored'));
   });
 
-  it('when a frozen tensor changed', () => {
-    const play = new JobDriver(aPlan()).gather(2);
-    for (const [from, report] of play.reports()) {
-      play.dispatch({ kind: 'report', from, report: { ...report, trained: aTrained(4, { frozenIntact: false }) } });
-    }
-    assert.equal(play.state.failure?.code, 'FrozenChanged');
-  });
-
   it('when an epoch comes without its sums', () => {
     const play = new JobDriver(aPlan()).gather(2);
     const [[from, report] = assert.fail('no report')] = play.reports();

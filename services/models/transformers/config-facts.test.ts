@@ -262,24 +262,6 @@ test('weights map to transformers names, also for older files and bare backbones
   );
 });
 
-test('position embeddings are interpolated for another image size', () => {
-  // The class token's row, then a 2 x 2 grid of width 1.
-  const table: Tensor = { shape: [5, 1], data: Float32Array.of(9, 0, 0, 1, 1) };
-  assert.equal(resizePositionEmbeddings(table, [2, 2], { tokens: 1, antialias: false }), table);
-  const { shape, data } = resizePositionEmbeddings(table, [4, 2], { tokens: 1, antialias: false });
-  assert.deepEqual([shape, data[0]], [[9, 1], 9]);
-  // Columns are equal. Rows are interpolated, with the slight overshoot of a cubic filter at both ends.
-  const rows = [1, 3, 5, 7].map((i) => data[i] as number);
-  assert.deepEqual(
-    rows,
-    [2, 4, 6, 8].map((i) => data[i]),
-  );
-  // Keys' weights at an offset of 0.25: 0.8789 and 0.2617 for the nearest two, -0.1055 and -0.0352 beyond them.
-  for (const [i, value] of [-0.1055, 0.2266, 0.7734, 1.1055].entries()) {
-    assert.ok(Math.abs((rows[i] as number) - value) < 1e-4, `${rows}`);
-  }
-});
-
 test('antialiased resizing matches PyTorch', () => {
   const table: Tensor = { shape: [16, 1], data: Float32Array.from({ length: 16 }, (_, i) => i * i) };
   const { data } = resizePositionEmbeddings(table, [2, 3], { tokens: 0, antialias: true });

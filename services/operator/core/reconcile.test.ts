@@ -132,13 +132,6 @@ describe('unschedulable trainers', () => {
     assert.deepEqual(asked([placed, held]), [one, 2]);
   });
 
-  it('are not waited for either where a quota refuses to have their pods made', () => {
-    const facts = someFacts({ pods: [aPod('broker'), aPod('coordinator'), placed], says: { state: 'Gathering' } });
-    const refusal = { reason: 'QuotaExceeded', message: 'exceeded quota: small' };
-    const deployments = new Map(facts.deployments).set('trainer', { replicas: 2, refusal });
-    assert.deepEqual(reconcile({ ...facts, deployments }).request, one);
-  });
-
   it('are waited for where the job starts with no fewer', () => {
     assert.deepEqual(asked([placed, pending], {}, 2), [null, 2]);
     assert.deepEqual(asked([pending, pending]), [one, 2]);

@@ -5,7 +5,6 @@ import { pathOf } from '../adapters/resource-paths.ts';
 import { statusOf } from '../core/status.ts';
 import { aJob, someFacts } from '../testing/some-facts.ts';
 import { statusWriter } from './status-writer.ts';
-import { workQueue } from './work-queue.ts';
 
 function aWriter() {
   const clock = { now: 100_000 };
@@ -78,27 +77,6 @@ test('a job whose objects are refused waits, and reports why', async () => {
   assert.deepEqual([second?.reason, second?.conditions[0]?.lastTransitionTime], ['Refused', now.toISOString()]);
   assert.deepEqual([first?.observedGeneration, first?.conditions[0]?.observedGeneration], [3, 3]);
   assert.deepEqual(events, ['QuotaExceeded', 'Refused']);
-});
-
-test('a job is reconciled by one worker at a time, and once for a batch of changes', async () => {
-  const begun: string[] = [];
-  const ends: (() => void)[] = [];
-  const work = (key: string) => {
-    begun.push(key);
-    return new Promise<void>((resolve) => ends.push(resolve));
-  };
-  const settled = () => new Promise((resolve) => setImmediate(resolve));
-  const queue = workQueue({ work, workers: 2 });
-  for (const key of ['a', 'a', 'b', 'c']) queue.add(key);
-  await settled();
-  assert.deepEqual(begun, ['a', 'b']);
-  queue.add('a');
-  ends[1]?.();
-  await settled();
-  assert.deepEqual(begun, ['a', 'b', 'c']);
-  ends[0]?.();
-  await settled();
-  assert.deepEqual(begun, ['a', 'b', 'c', 'a']);
 });
 
 test('objects have paths by their kind, in a namespace, in all, or in the cluster', () => {

@@ -9,6 +9,7 @@ test('uses the median aspect ratio, and a rectangular input from 7:6', () => {
     [[84, 21, 84], wide],
     [[21, 84, 21], high],
     [[84, 21, 42, 420, 30], square],
+    [[], square],
     [[49], wide],
     [[48], square],
     [[37], square],
@@ -19,7 +20,8 @@ test('uses the median aspect ratio, and a rectangular input from 7:6', () => {
   }
 });
 
-test("keeps the job's height and width", () => {
+test("keeps the job's size and resize mode", () => {
   const said = { height: 64, width: 96 };
   assert.deepEqual(gridInput(said, [high]), { resize: 'squash', ...said });
+  assert.deepEqual(gridInput({ size: 100, resize: 'pad' }, [wide]), { size: 100, resize: 'pad' });
 });

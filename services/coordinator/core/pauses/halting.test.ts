@@ -12,6 +12,7 @@ it('halted members have to agree on their sums from the first step on, and not b
   };
   assert.equal(haltedAfter(0).work('train').train.firstStep, 1);
   const { failure } = haltedAfter(1).state;
+  assert.equal(failure?.code, 'StateDiverged');
   assert.match(failure?.message ?? '', /step 1, .*differ: trainer-0: .*; trainer-2: /);
 });
 

@@ -94,13 +94,6 @@ describe('a trainer that is lost while it trains', () => {
     }
   });
 
-  it('fails the job if members at the same step have different sums', () => {
-    const play = setSteps(lose(training(3), 1), { 0: 2, 2: 2 });
-    play.positions.set(incarnationOf(2), { appliedStep: 2, sums: sumsAfter(3) });
-    play.reportAll();
-    assert.equal(play.state.failure?.code, 'StateDiverged');
-  });
-
   it('halts once more when another one is lost before all have answered, and when the state is handed over', () => {
     const play = lose(training(4), 1);
     setSteps(play, { 0: 2, 2: 3, 3: 3 });
