@@ -8,6 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
+import { jsonLines } from '../support/json-lines.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { eventsOf, startThaw, until } from '../support/thaw-process.ts';
 
@@ -70,10 +71,7 @@ async function metricsPorts(out: string): Promise<Map<string, number>> {
   const ports = new Map<string, number>();
   for (const name of ['coordinator', 'trainer-0', 'trainer-1']) {
     const log = await readFile(path.join(resultFiles(out).logs, `${name}.jsonl`), 'utf8');
-    const lines = log
-      .trim()
-      .split('\n')
-      .map((line) => JSON.parse(line) as { msg: string; metricsPort?: number });
+    const lines = jsonLines<{ msg: string; metricsPort?: number }>(log);
     const port = lines.find(({ msg }) => msg === 'ready')?.metricsPort;
     assert.ok(port, `${name} did not log its metrics port`);
     ports.set(name, port);

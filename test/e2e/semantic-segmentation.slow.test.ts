@@ -16,6 +16,7 @@ import {
   shapeWidth,
   writeShapes,
 } from '../support/fixtures/tiny-shapes.ts';
+import { jsonLines } from '../support/json-lines.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { assertReportMatchesPredictions } from '../support/operating-point.ts';
 import { runThaw, thawOutput } from '../support/thaw-process.ts';
@@ -60,10 +61,7 @@ describe('spatial labels', { skip: await skipWithoutEngine() }, () => {
 
   it('predicts boxes in the pixel coordinates of the image, and draws them', async () => {
     const stdout = await thaw('predict', 'boxes-1', 'shapes', '--json', '--score', '0.3', '--draw', 'drawn');
-    const predictions = stdout
-      .trim()
-      .split('\n')
-      .map((line) => JSON.parse(line) as { objects: FoundObject[] });
+    const predictions = jsonLines<{ objects: FoundObject[] }>(stdout);
     const objects = predictions.flatMap((prediction) => prediction.objects);
     assert.equal(predictions.length, 60);
     assert.ok(objects.length > 30, `${objects.length} objects`);

@@ -13,6 +13,7 @@ import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
 import { textClassChanges, writeTinyTexts } from '../support/fixtures/tiny-texts.ts';
+import { jsonLines } from '../support/json-lines.ts';
 import { runThaw, thawOutput } from '../support/thaw-process.ts';
 
 const folder = await temporaryFolder({ after });
@@ -53,10 +54,11 @@ it('predicts the labels above their thresholds, and evaluates with the same thre
     'out-1/thresholds.json',
   );
   const { stdout } = await runThaw(['predict', 'out-1', 'spots', '--json'], { cwd: folder });
-  const predictions = stdout
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line) as { readonly file: string; readonly labels: readonly string[]; readonly probabilities: Readonly<Record<string, number>> }); // biome-ignore format: a type
+  const predictions = jsonLines<{
+    readonly file: string;
+    readonly labels: readonly string[];
+    readonly probabilities: Readonly<Record<string, number>>;
+  }>(stdout);
   const csv = await readFile(path.join(folder, 'spots.csv'), 'utf8');
   let [correct, predicted, support] = [0, 0, 0];
   for (const { file, labels, probabilities } of predictions) {

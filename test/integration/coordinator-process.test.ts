@@ -12,6 +12,7 @@ import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { compiledProgram } from '../support/compiled-program.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../support/fixtures/tiny-job.ts';
+import { jsonLines } from '../support/json-lines.ts';
 
 const run = promisify(execFile);
 const main = await compiledProgram('coordinator');
@@ -82,10 +83,7 @@ describe('a coordinator that waits for its broker', () => {
     const env = { PATH: folder, THAW_JOB_FILE: jobFile, THAW_OUT: folder, THAW_CACHE: path.join(folder, 'cache') };
     const options = { env: { ...env, THAW_NATS_URL: 'nats://nowhere' } };
     const { stdout } = await run(process.execPath, [main], options).catch((failed: { stdout: string }) => failed);
-    const [first, last] = stdout
-      .trim()
-      .split('\n')
-      .map((line) => JSON.parse(line) as Coordinator['lines'][number]);
+    const [first, last] = jsonLines<Coordinator['lines'][number]>(stdout);
     assert.deepEqual(first, { fetching: 'emoji-datasource-google 16.0.0 from npm for example:emoji' });
     assert.equal(last?.code, 'SourceNotFound');
   });

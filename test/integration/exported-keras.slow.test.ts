@@ -24,6 +24,7 @@ import { writeKerasH5 } from '@thaw/models/keras/write-h5.ts';
 import { clipCases } from '../support/clip-cases.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { type TinyResult, writeTinyResult } from '../support/fixtures/tiny-result.ts';
+import { jsonLines } from '../support/json-lines.ts';
 import { kerasPython } from '../support/keras.ts';
 import { frozenCases, type LayerCase, layerCases } from '../support/layer-cases.ts';
 import { caseValues, layerOutput } from '../support/layer-gradients.ts';
@@ -151,7 +152,7 @@ async function predictTiny({ out, images, prepared }: TinyResult, folder: string
   await writeFile(path.join(folder, 'tiny.input'), batch);
   const run = await runThaw(['predict', out, ...files, '--json', '--engine', 'cpu'], { cwd: images });
   assert.deepEqual([run.status, run.stderr], [0, '']);
-  const rows = run.stdout.trimEnd().split('\n').map((line) => JSON.parse(line) as { probabilities: Record<string, number> }); // biome-ignore format: one chain
+  const rows = jsonLines<{ probabilities: Record<string, number> }>(run.stdout);
   return rows.flatMap(({ probabilities }) => prepared.manifest.classes.map((label) => probabilities[label] as number));
 }
 

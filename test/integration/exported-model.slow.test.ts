@@ -19,6 +19,7 @@ import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';
 import { type TinyResult, writeTinyResult } from '../support/fixtures/tiny-result.ts';
+import { jsonLines } from '../support/json-lines.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { pythonWith } from '../support/python.ts';
 import { runThaw } from '../support/thaw-process.ts';
@@ -49,7 +50,7 @@ before(async () => {
   const preprocessing = imageSettingsOf(result.prepared.job);
   const decoded = files.map(async (file) => decodeImage(await readFile(path.join(folder, file)), preprocessing));
   pixels = Uint8Array.from(Buffer.concat(await Promise.all(decoded)));
-  const lines = stdout.trimEnd().split('\n').map((line) => JSON.parse(line) as Record<string, unknown>); // biome-ignore format: one chain
+  const lines = jsonLines(stdout);
   assert.deepEqual(
     lines.map(({ file }) => file),
     files,

@@ -7,6 +7,7 @@ import { before, describe, it } from 'node:test';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { listSamplesAt } from '@thaw/datasets/list-samples.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
+import { jsonLines } from '../../../test/support/json-lines.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { chosenWriter, labelCommand } from './label.ts';
 import { predictCommand } from './predict.ts';
@@ -38,7 +39,7 @@ interface Predicted {
 /** The model's predictions, with the smallest margin between two classes first. */
 async function predictedInOrder(): Promise<Predicted[]> {
   const said = await run(predictCommand, 'job/out', 'job/images', '--json');
-  const lines = said.stdoutText().trimEnd().split('\n').map((line) => JSON.parse(line) as Predicted); // biome-ignore format: one chain
+  const lines = jsonLines<Predicted>(said.stdoutText());
   const marginOf = ({ probabilities }: Predicted): number => {
     const [first = 0, second = 0] = Object.values(probabilities).sort((a, b) => b - a);
     return first - second;

@@ -5,6 +5,7 @@ import { after, before, it } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { textClassChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
+import { jsonLines } from '../../../test/support/json-lines.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { evaluateCommand } from './evaluate.ts';
@@ -44,8 +45,7 @@ it('classifies texts in folders and on stdin, with the accuracy that thaw evalua
 it('classifies texts in a table like the same texts in files', async () => {
   const rows = ['text,label', '"This is text 3. It says little.\n",calm', '"This is text 4! It says little!\n",loud'];
   await writeFile(path.join(folder, 'list.csv'), rows.join('\n'));
-  const answers = (world: CapturedWorld) =>
-    world.stdoutText().trim().split('\n').map((line) => JSON.parse(line) as Record<string, unknown>); // biome-ignore format: one chain
+  const answers = (world: CapturedWorld) => jsonLines(world.stdoutText());
   const listed = answers(await predict(['list.csv']));
   assert.deepEqual(listed.map(({ file }) => file), ['list.csv:2', 'list.csv:4']); // biome-ignore format: one line
   const files = answers(await predict(['texts/calm/3.txt', 'texts/loud/4.txt']));

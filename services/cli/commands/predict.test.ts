@@ -5,6 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { shapeChanges, writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
+import { jsonLines } from '../../../test/support/json-lines.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { watchScratch } from '../testing/scratch-folders.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
@@ -35,7 +36,7 @@ interface Line {
 }
 
 function linesOf(world: CapturedWorld): Line[] {
-  return world.stdoutText().trimEnd().split('\n').map((line) => JSON.parse(line) as Line); // biome-ignore format: one chain
+  return jsonLines<Line>(world.stdoutText());
 }
 
 it('predicts files and folders, more than one block of them, and writes a line each', async () => {

@@ -110,15 +110,15 @@ export function callCoordinator<Reply>(
 ): Promise<Reply> {
   return new Promise((resolve, reject) => {
     call({ deadline: Date.now() + deadlineMilliseconds }, (error, reply) => {
-      if (error) reject(rpcError(error, deadlineMilliseconds));
+      if (error) reject(rpcError(error));
       else resolve(reply as Reply);
     });
   });
 }
 
-function rpcError(error: ServiceError, milliseconds: number): ThawError {
+function rpcError(error: ServiceError): ThawError {
   const { code, details } = error;
-  const seconds = milliseconds / 1000;
+  const seconds = deadlineMilliseconds / 1000;
   switch (code) {
     case grpcStatus.INVALID_ARGUMENT:
       return new ThawError('JobInvalid', details);

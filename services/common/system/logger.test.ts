@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { jsonLines } from '../../../test/support/json-lines.ts';
 import { createLogger, logLevelOf } from './logger.ts';
 
 it('appends one JSON object a line, at once, with the name and the process', async (context) => {
@@ -11,10 +12,7 @@ it('appends one JSON object a line, at once, with the name and the process', asy
   const file = path.join(folder, 'logs', 'trainer-0.jsonl');
   createLogger({ name: 'trainer-0', file }).info({ step: 3 }, 'ready');
   createLogger({ name: 'trainer-0', file }).warn('again');
-  const lines = (await readFile(file, 'utf8'))
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line) as Record<string, unknown>);
+  const lines = jsonLines(await readFile(file, 'utf8'));
   assert.deepEqual(
     lines.map(({ msg, name, pid }) => [msg, name, pid]),
     [

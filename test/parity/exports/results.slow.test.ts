@@ -15,6 +15,7 @@ import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { type TinyResultOptions, writeTinyResult } from '../../support/fixtures/tiny-result.ts';
 import { shapeChanges, writeShapes } from '../../support/fixtures/tiny-shapes.ts';
 import { textClassChanges, writeTinyTexts } from '../../support/fixtures/tiny-texts.ts';
+import { jsonLines } from '../../support/json-lines.ts';
 
 const distanceMax = 1e-4;
 
@@ -45,7 +46,7 @@ const folder = await temporaryFolder({ after });
 async function predicted(own: string, files: readonly string[]): Promise<object[]> {
   const world = capturedWorld({ cwd: own, cacheDirectory: path.join(folder, 'cache') });
   await predictCommand(world).parseAsync(['out', ...files, '--json', '--engine', 'cpu'], { from: 'user' });
-  const lines = world.stdoutText().trim().split('\n').map((line) => JSON.parse(line) as { file: string }); // biome-ignore format: one chain
+  const lines = jsonLines<{ file: string }>(world.stdoutText());
   return lines.map(({ file: _, ...fields }) => fields);
 }
 

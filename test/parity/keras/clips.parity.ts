@@ -3,15 +3,13 @@
 // the comparison is end to end. Part of `npm run test:parity`.
 
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { blockSize } from '@thaw/common/model/block-size.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { anySample, modalityOf } from '@thaw/common/tasks.ts';
-import { indexDataset } from '@thaw/datasets/index-dataset.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
 import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
@@ -20,6 +18,7 @@ import '@tensorflow/tfjs-backend-cpu';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { kerasPython } from '../../support/keras.ts';
 import { thawOutput } from '../../support/thaw-process.ts';
+import { balancedCsv, trainedLosses } from './full-batch.ts';
 
 const steps = 60;
 const lossTolerance = 1e-3;
@@ -51,7 +50,7 @@ if (typeof python === 'string') throw new Error(python);
 const folder = await temporaryFolder({ after });
 
 it(`the video example has Keras' loss in each of ${steps} steps, to ${lossTolerance}`, async (context) => {
-  await writeFile(path.join(folder, 'clips.csv'), await fewClips());
+  await writeFile(path.join(folder, 'clips.csv'), await balancedCsv('example:camera-moves', trainSamples));
   await writeFile(path.join(folder, 'job.yaml'), jobText);
   const cache = cacheDirectory(process.env);
   const prepared = await prepareJob({ jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: cache });
@@ -63,7 +62,7 @@ it(`the video example has Keras' loss in each of ${steps} steps, to ${lossTolera
     JSON.stringify({ steps, labels: [...manifest.sets.train.labels] }),
   );
   await thawOutput(['run', 'job.yaml', '--trainers', '2', '--out', 'out'], { cwd: folder });
-  const losses = await trainedLosses(resultFiles(path.join(folder, 'out')).events);
+  const losses = await trainedLosses(folder);
   const expected = JSON.parse(await python.run(path.join(import.meta.dirname, 'clips.py'), [folder])) as number[];
   assert.deepEqual([losses.length, expected.length], [steps, steps]);
   const apart = Math.max(...losses.map((loss, step) => Math.abs(loss / (expected[step] as number) - 1)));
@@ -71,24 +70,6 @@ it(`the video example has Keras' loss in each of ${steps} steps, to ${lossTolera
   assert.ok((losses.at(-1) as number) < (losses[0] as number) / 2, 'hardly anything was learnt');
   assert.ok(apart <= lossTolerance, `${apart}`);
 });
-
-/** Writes a class-balanced CSV with a split column. */
-async function fewClips(): Promise<string> {
-  const split = { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 } as const;
-  const places = { baseDirectory: folder, cacheDirectory: cacheDirectory(process.env) };
-  const { manifest, root } = await indexDataset({ source: 'example:camera-moves', split, of: anySample }, places);
-  const { paths, labels } = manifest.sets.train;
-  const perClass = trainSamples / manifest.classes.length;
-  const rows = manifest.classes.flatMap((name, label) => {
-    const ofClass = [...paths].filter((_, row) => labels[row] === label).slice(0, perClass + 2);
-    return ofClass.map((file, i) => [
-      path.join(root, file),
-      name,
-      i < perClass ? 'train' : i === perClass ? 'validation' : 'test',
-    ]);
-  });
-  return `${[['path', 'label', 'split'], ...rows].map((row) => row.join()).join('\n')}\n`;
-}
 
 /** The training set as float32 model inputs. */
 async function decoded({ job, manifest, dataRoot }: PreparedJob): Promise<Float32Array> {
@@ -116,13 +97,4 @@ async function decoded({ job, manifest, dataRoot }: PreparedJob): Promise<Float3
     clips.set(values.subarray(0, count * floats), first * floats);
   }
   return clips;
-}
-
-/** Reads the loss of each step: an epoch has one. */
-async function trainedLosses(events: string): Promise<number[]> {
-  const lines = (await readFile(events, 'utf8')).trim().split('\n');
-  return lines
-    .map((line) => JSON.parse(line) as { kind: string; loss: number })
-    .filter(({ kind }) => kind === 'epochTrained')
-    .map(({ loss }) => loss);
 }

@@ -9,10 +9,8 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { anySample } from '@thaw/common/tasks.ts';
 import { readFloatTensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
-import { indexDataset } from '@thaw/datasets/index-dataset.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { parse, stringify } from 'yaml';
@@ -23,6 +21,7 @@ import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { pythonWith } from '../../support/python.ts';
 import { relativeDistance } from '../../support/tensor-distance.ts';
 import { thawOutput } from '../../support/thaw-process.ts';
+import { balancedCsv, trainedLosses } from './full-batch.ts';
 
 const steps = 100;
 const lossTolerance = 1e-3;
@@ -57,7 +56,7 @@ for (const { example, hidden } of [
       await writeForKeras(prepared, { folder, hidden });
       await thawOutput(['run', 'job.yaml', '--trainers', '2', '--out', 'out'], { cwd: folder });
       const files = resultFiles(path.join(folder, 'out'));
-      losses = await trainedLosses(files.events);
+      losses = await trainedLosses(folder);
       end = readFloatTensors(await readFile(files.safetensors), 'model.safetensors');
       await python.run(path.join(import.meta.dirname, 'listings.py'), [path.join(folder, 'request.json'), folder]);
     });
@@ -94,30 +93,12 @@ async function fullBatchJob(example: string, folder: string): Promise<unknown> {
     };
   };
   const { model, data, train } = job.spec;
-  await writeFile(path.join(folder, 'pictures.csv'), await fewImages(data.source));
+  await writeFile(path.join(folder, 'pictures.csv'), await balancedCsv(data.source, trainSamples));
   model.input.size = imageSize;
   Object.assign(data, { source: 'file:pictures.csv', split: {}, shards });
   train.microBatch = microBatch;
   for (const stage of train.schedule.stages) stage.epochs = steps;
   return job;
-}
-
-/** Writes a class-balanced CSV with a split column. */
-async function fewImages(source: string): Promise<string> {
-  const split = { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 } as const;
-  const places = { baseDirectory: '.', cacheDirectory: cacheDirectory(process.env) };
-  const { manifest, root } = await indexDataset({ source, split, of: anySample }, places);
-  const { paths, labels } = manifest.sets.train;
-  const rows = ['path,label,split'];
-  for (const [label, name] of manifest.classes.entries()) {
-    const perClass = trainSamples / manifest.classes.length;
-    const ofClass = [...paths].filter((_, row) => labels[row] === label).slice(0, perClass + 2);
-    for (const [i, file] of ofClass.entries()) {
-      const set = i < perClass ? 'train' : i === perClass ? 'validation' : 'test';
-      rows.push(`${path.join(root, file)},${name},${set}`);
-    }
-  }
-  return `${rows.join('\n')}\n`;
 }
 
 async function writeForKeras(
@@ -146,15 +127,6 @@ async function writeForKeras(
   await writeFile(path.join(folder, 'request.json'), JSON.stringify(request));
   await writeFile(path.join(folder, 'start.safetensors'), writeSafetensors(weights));
   await writeFile(path.join(folder, 'batch.safetensors'), writeSafetensors(batch));
-}
-
-/** Reads the loss of each step: an epoch has one. */
-async function trainedLosses(events: string): Promise<number[]> {
-  const lines = (await readFile(events, 'utf8')).trim().split('\n');
-  return lines
-    .map((line) => JSON.parse(line) as { kind: string; loss: number })
-    .filter(({ kind }) => kind === 'epochTrained')
-    .map(({ loss }) => loss);
 }
 
 /** End minus start, all tensors in one vector. */

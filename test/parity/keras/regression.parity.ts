@@ -8,7 +8,6 @@ import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
@@ -18,6 +17,7 @@ import { writeDiscs } from '../../support/fixtures/discs.ts';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { pythonWith } from '../../support/python.ts';
 import { thawOutput } from '../../support/thaw-process.ts';
+import { trainedLosses } from './full-batch.ts';
 
 const steps = 60;
 const learningRate = 0.01;
@@ -93,11 +93,7 @@ async function writeForKeras(): Promise<void> {
 }
 
 it(`has Keras' loss in each of ${steps} steps, to ${lossTolerance}`, async (context) => {
-  const events = (await readFile(resultFiles(path.join(folder, 'out')).events, 'utf8')).trim().split('\n');
-  const losses = events
-    .map((line) => JSON.parse(line) as { readonly kind: string; readonly loss: number })
-    .filter(({ kind }) => kind === 'epochTrained')
-    .map(({ loss }) => loss);
+  const losses = await trainedLosses(folder);
   const apart = losses.map((loss, step) => Math.abs(loss / (keras.losses[step] as number) - 1));
   context.diagnostic(`loss ${losses[0]} to ${losses.at(-1)}; at most ${Math.max(...apart).toExponential(1)} apart`);
   assert.equal(losses.length, steps);

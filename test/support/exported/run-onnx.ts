@@ -3,6 +3,7 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import { type Fields, fieldsOf, floatOf, messagesOf, numbersOf, textsOf } from './protobuf-fields.ts';
+import { numbersIn, one, sharedOperations, two } from './shared-operations.ts';
 import { tensorOf } from './stored-tensor.ts';
 
 type Attributes = (name: string) => { readonly numbers: readonly number[]; readonly float: number };
@@ -42,8 +43,6 @@ function attributesOf(node: Fields): Attributes {
     return { numbers, float: found?.(2)[0] === undefined ? Number.NaN : floatOf(found(2)[0]) };
   };
 }
-
-const numbersIn = (tensor: tf.Tensor | undefined): number[] => Array.from(tensor?.dataSync() ?? []);
 
 /**
  * Pads height and width, slides a window of the kernel's extent, and gives images with channels last to `compute`.
@@ -88,44 +87,22 @@ function sliced([x, starts, ends, axes]: readonly tf.Tensor[]): tf.Tensor {
   return tf.slice(x as tf.Tensor, begin, size);
 }
 
-const one =
-  (compute: (x: tf.Tensor) => tf.Tensor): Operator =>
-  ([x]) =>
-    compute(x as tf.Tensor);
-const two =
-  (compute: (a: tf.Tensor, b: tf.Tensor) => tf.Tensor): Operator =>
-  ([a, b]) =>
-    compute(a as tf.Tensor, b as tf.Tensor);
 const reduced =
   (reduce: typeof tf.mean | typeof tf.max): Operator =>
   ([x], attributes) =>
     reduce(x as tf.Tensor, [...attributes('axes').numbers], attributes('keepdims').numbers[0] === 1);
 
 const operators: Readonly<Record<string, Operator>> = {
+  ...sharedOperations,
   Conv: sliding(convolved, 0),
   MaxPool: sliding((x, at) => tf.maxPool(x, pair(at, 'kernel_shape'), pair(at, 'strides'), 'valid'), -1e30),
   AveragePool: sliding((x, at) => tf.avgPool(x, pair(at, 'kernel_shape'), pair(at, 'strides'), 'valid'), 0),
-  Relu: one(tf.relu),
-  Sigmoid: one(tf.sigmoid),
-  Tanh: one(tf.tanh),
-  Elu: one(tf.elu),
-  Erf: one(tf.erf),
-  Abs: one(tf.abs),
-  Exp: one(tf.exp),
-  Log: one(tf.log),
-  Softplus: one(tf.softplus),
-  Sqrt: one(tf.sqrt),
-  Neg: one(tf.neg),
   Sin: one(tf.sin),
   Cos: one(tf.cos),
-  Identity: one((x) => x),
   Add: two(tf.add),
-  Sub: two(tf.sub),
-  Mul: two(tf.mul),
   Div: two(tf.div),
   Max: two(tf.maximum),
   Min: two(tf.minimum),
-  Greater: two(tf.greater),
   MatMul: two((a, b) => tf.matMul(a, b)),
   Gemm: ([a, b], at) => tf.matMul(a as tf.Tensor, b as tf.Tensor, false, at('transB').numbers[0] === 1),
   Softmax([x], at) {
@@ -142,8 +119,6 @@ const operators: Readonly<Record<string, Operator>> = {
   ReduceMean: reduced(tf.mean),
   ReduceMax: reduced(tf.max),
   Concat: (parts, at) => tf.concat([...parts], at('axis').numbers[0]),
-  Shape: ([x]) => tf.tensor1d((x as tf.Tensor).shape, 'int32'),
-  Reshape: ([x, shape]) => tf.reshape(x as tf.Tensor, numbersIn(shape)),
   Transpose: ([x], at) => tf.transpose(x as tf.Tensor, [...at('perm').numbers]),
   Slice: sliced,
   Pad([x, pads]) {

@@ -2,6 +2,7 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import { type Fields, fieldsOf, floatOf, messagesOf, numbersOf, textsOf } from './protobuf-fields.ts';
+import { numbersIn, one, sharedOperations, two } from './shared-operations.ts';
 import { tensorOf } from './stored-tensor.ts';
 
 type Attributes = (name: string) => Fields;
@@ -50,7 +51,6 @@ function constantOf(attribute: Fields): tf.Tensor {
   return tensorOf({ shape: sizes, type: tensor(1)[0], bytes: tensor(4)[0], whole: [3, 9] });
 }
 
-const numbersIn = (tensor: tf.Tensor | undefined): number[] => Array.from(tensor?.dataSync() ?? []);
 const isTrue = (attribute: Fields): boolean => attribute(5)[0] === 1;
 
 /** Returns the height and width entries of a per-axis attribute, [batch, height, width, channels]. */
@@ -65,14 +65,6 @@ function paddingIn(attributes: Attributes): 'same' | 'valid' {
   return padding === 'SAME' ? 'same' : 'valid';
 }
 
-const one =
-  (compute: (x: tf.Tensor) => tf.Tensor): Operation =>
-  ([x]) =>
-    compute(x as tf.Tensor);
-const two =
-  (compute: (a: tf.Tensor, b: tf.Tensor) => tf.Tensor): Operation =>
-  ([a, b]) =>
-    compute(a as tf.Tensor, b as tf.Tensor);
 const pooled =
   (pool: typeof tf.maxPool | typeof tf.avgPool): Operation =>
   ([x], at) =>
@@ -83,6 +75,7 @@ const reduced =
     reduce(x as tf.Tensor, numbersIn(axes), isTrue(at('keep_dims')));
 
 const operations: Readonly<Record<string, Operation>> = {
+  ...sharedOperations,
   Conv2D: ([x, kernel], at) => {
     const groups = (x?.shape[3] as number) / (kernel?.shape[2] as number);
     const [parts = [], kernels = []] = [x, kernel].map((whole) => tf.split<tf.Tensor4D>(whole as tf.Tensor, groups, 3));
@@ -96,26 +89,11 @@ const operations: Readonly<Record<string, Operation>> = {
     tf.depthwiseConv2d(x as tf.Tensor4D, kernel as tf.Tensor4D, ofImage(at('strides')), paddingIn(at)),
   MaxPool: pooled(tf.maxPool),
   AvgPool: pooled(tf.avgPool),
-  Relu: one(tf.relu),
-  Sigmoid: one(tf.sigmoid),
-  Tanh: one(tf.tanh),
-  Elu: one(tf.elu),
-  Erf: one(tf.erf),
-  Abs: one(tf.abs),
-  Exp: one(tf.exp),
-  Log: one(tf.log),
-  Softplus: one(tf.softplus),
-  Sqrt: one(tf.sqrt),
-  Neg: one(tf.neg),
   Softmax: one((x) => tf.softmax(x)),
-  Identity: one((x) => x),
   AddV2: two(tf.add),
-  Sub: two(tf.sub),
-  Mul: two(tf.mul),
   RealDiv: two(tf.div),
   Maximum: two(tf.maximum),
   Minimum: two(tf.minimum),
-  Greater: two(tf.greater),
   MatMul: ([a, b], at) => tf.matMul(a as tf.Tensor, b as tf.Tensor, false, isTrue(at('transpose_b'))),
   BatchMatMulV2: ([a, b], at) => tf.matMul(a as tf.Tensor, b as tf.Tensor, false, isTrue(at('adj_y'))),
   LeakyRelu: ([x], at) => tf.leakyRelu(x as tf.Tensor, floatOf(at('alpha')(4)[0])),
@@ -124,8 +102,6 @@ const operations: Readonly<Record<string, Operation>> = {
   Cast: ([x], at) => tf.cast(x as tf.Tensor, at('DstT')(6)[0] === 1 ? 'float32' : 'int32'),
   Mean: reduced(tf.mean),
   Max: reduced(tf.max),
-  Shape: ([x]) => tf.tensor1d((x as tf.Tensor).shape, 'int32'),
-  Reshape: ([x, shape]) => tf.reshape(x as tf.Tensor, numbersIn(shape)),
   Transpose: ([x, order]) => tf.transpose(x as tf.Tensor, numbersIn(order)),
   Slice: ([x, begin, size]) => tf.slice(x as tf.Tensor, numbersIn(begin), numbersIn(size)),
   ConcatV2: (parts) => tf.concat(parts.slice(0, -1), numbersIn(parts.at(-1))[0]),
