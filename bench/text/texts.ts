@@ -4,8 +4,10 @@
 // the same weights, texts, learning rates and step count. Dropout is off. Tokenization is not measured: both sides read
 // the sequences from a file.
 
+import { type ChildProcess, fork } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
@@ -13,13 +15,14 @@ import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { stringify } from 'yaml';
 import { freePorts } from '../../test/support/free-ports.ts';
+import { natsServerFile, startNatsServer } from '../../test/support/nats-server.ts';
 import type { Python } from '../../test/support/python.ts';
 import { peftPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { type Spread, spreadOf } from '../harness/statistics.ts';
 import { timedRun } from '../harness/thaw-run.ts';
-import { processes, thawSteps } from './timed-steps.ts';
+import type { StepMemberOptions, StepTimes } from './step-member.ts';
 
 const source = 'distilbert/distilgpt2';
 const [microBatch, tokens, warmSteps] = [4, 128, 2];
@@ -203,4 +206,37 @@ async function rowsOf({ manifest, dataRoot }: PreparedJob, set: SplitName): Prom
     readSampleFile(sampleFile(manifest, dataRoot, { set, index })),
   );
   return Buffer.concat(await Promise.all(rows));
+}
+
+/** Times training steps in two single-thread processes, with the engine, collective and optimizer of real trainers. */
+const processes = 2;
+
+/** Times the first stage of the folder's job on two trainers, taking the slower one for each step. */
+async function thawSteps(folder: string, how: Pick<StepMemberOptions, 'steps' | 'warmSteps'>): Promise<StepTimes> {
+  const file = natsServerFile();
+  if (!file) throw new Error('nats-server is missing: run ./thaw once to install it');
+  const server = await startNatsServer(file);
+  const children: ChildProcess[] = [];
+  try {
+    for (let rank = 0; rank < processes; rank++) {
+      const options: StepMemberOptions = { natsUrl: server.url, rank, members: processes, folder, ...how };
+      const member = fileURLToPath(new URL('./step-member.ts', import.meta.url));
+      children.push(fork(member, [JSON.stringify(options)], { execArgv: ['--import', 'tsx'] }));
+    }
+    const [first, ...others] = await Promise.all(children.map(timesOf));
+    const slower = (times: readonly number[], pick: (of: StepTimes) => readonly number[]): number[] =>
+      times.map((time, step) => Math.max(time, ...others.map((other) => pick(other)[step] as number)));
+    const { prefix = [], rest = [] } = first ?? {};
+    return { prefix: slower(prefix, (of) => of.prefix), rest: slower(rest, (of) => of.rest) };
+  } finally {
+    for (const child of children) child.kill('SIGKILL');
+    await server.stop();
+  }
+}
+
+function timesOf(child: ChildProcess): Promise<StepTimes> {
+  return new Promise((resolve, reject) => {
+    child.once('exit', (code) => reject(new Error(`a member exited with ${code}`)));
+    child.once('message', (message) => resolve(message as StepTimes));
+  });
 }

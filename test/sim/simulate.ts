@@ -4,7 +4,6 @@
 import type { JobState } from '@thaw/coordinator/core/state/state.ts';
 import { Checks } from './checks.ts';
 import { CoordinatorProcess } from './coordinator-process.ts';
-import { firstDifference } from './difference.ts';
 import { Disk } from './disk.ts';
 import { startFaults } from './faults.ts';
 import { FrameNetwork } from './frame-network.ts';
@@ -132,4 +131,19 @@ function outcomeOf({ phase, failure, stages, test, latestState, cursor, result, 
       }),
     ),
   };
+}
+
+/** Describes the first difference between two plain values. Returns null if they are equal. */
+function firstDifference(found: unknown, expected: unknown, path = 'result'): string | null {
+  if (Object.is(found, expected)) return null;
+  if (!isObject(found) || !isObject(expected)) return `${path}: found ${found}; expected ${expected}`;
+  for (const key of new Set([...Object.keys(expected), ...Object.keys(found)])) {
+    const difference = firstDifference(found[key], expected[key], `${path}.${key}`);
+    if (difference) return difference;
+  }
+  return null;
+}
+
+function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null;
 }

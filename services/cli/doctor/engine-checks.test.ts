@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
+import { mkdir, truncate, writeFile } from 'node:fs/promises';
+import path from 'node:path';
 import { it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { makeStubEngine } from '../../../test/support/fixtures/stub-engine.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { engineUnavailableReason } from '../../setup/engine.mjs';
+import { chosenTensorflow, engineDirectory, platformName } from '../../setup/locations.mjs';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { imageAdvice } from './check.ts';
 import { checkEngines, checkImageEngines } from './engine-checks.ts';
@@ -51,3 +53,14 @@ it('names the version of the engine wasm, and the device on which TensorFlow com
   assert.match(wasm?.found ?? '', /^4\.22, simd; /);
   assert.match(gpu?.found ?? '', /^one, visible/);
 });
+
+/** Makes a stub engine of sparse files with the right sizes, in the cache folder that `env` names. */
+async function makeStubEngine(env: NodeJS.ProcessEnv): Promise<void> {
+  const engine = engineDirectory(env);
+  for (const [name, bytes] of Object.entries(chosenTensorflow(env).wheels[platformName()]?.libraryBytes ?? {})) {
+    const library = path.join(engine, 'tensorflow', name);
+    await mkdir(path.dirname(library), { recursive: true });
+    await writeFile(library, '');
+    await truncate(library, bytes);
+  }
+}

@@ -1,12 +1,13 @@
 // One video on the action segments page: a player, a timeline with a track per class, and a table of segments. The
 // page's script draws the table's segments on the tracks.
 
+import path from 'node:path';
 import type { ActionSegment, PredictedSegment } from '@thaw/common/objectives/action-detection/action-segment.ts';
 import { timeText } from '@thaw/common/text/number-text.ts';
+import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { type Markup, markup } from '../markup.ts';
 import { type Column, collapsible, note, tableMarkup } from '../parts.ts';
-import { playerMarkup } from './player.ts';
-import type { VideoSegments } from './video-segments.ts';
+import type { ShownVideo, VideoSegments } from './video-segments.ts';
 
 /** Returns the anchor id of a video's section from its zero-based index. */
 export const idOf = (index: number): string => `video-${index + 1}`;
@@ -73,3 +74,22 @@ const scoreColumn: Column<PredictedSegment> = {
   cell: ({ score }) => score.toFixed(2),
   value: ({ score }) => score,
 };
+
+/** The video player, with instructions in case the browser cannot play the file. */
+function playerMarkup({ name, path: file }: ShownVideo): Markup {
+  const source = file === null ? null : markup` src="${urlOf(file)}"`;
+  const copy = `${path.basename(name, path.extname(name))}.h264.mp4`;
+  const command = `ffmpeg -i ${shellWord(name)} -pix_fmt yuv420p ${shellWord(copy)}`;
+  const why =
+    file === null
+      ? markup`The video was read from stdin and was not saved. Choose its file to play it:`
+      : markup`This browser cannot play <code>${file}</code>. If the file was moved, choose it here. Otherwise its format is
+unsupported: convert it with <code>${command}</code> and choose the copy.`;
+  return markup`<div class="player"><video controls playsinline preload="none"${source} aria-label="${name}"></video>
+<div class="unplayed"${file === null ? null : markup` hidden`}><p>${why}</p><p><input type="file" accept="video/*" aria-label="Video file"></p></div></div>`;
+}
+
+/** Converts a path to a URL, escaping characters such as # and %. */
+function urlOf(file: string): string {
+  return file.split(path.sep).map(encodeURIComponent).join('/');
+}

@@ -6,7 +6,6 @@ import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { EngineClass, EngineOptions } from './engine.ts';
 import { runtimeVersions } from './runtime-versions.ts';
 import { composeConvolutionGradients } from './wasm/convolution-gradients.ts';
-import { composeDepthwiseGradients } from './wasm/depthwise-gradients.ts';
 import { replaceLeadingSum } from './wasm/leading-sum.ts';
 import { replaceMatmul } from './wasm/matmul.ts';
 import { composeMaxPoolGradient } from './wasm/max-pool-gradient.ts';
@@ -41,7 +40,6 @@ function composeKernels(): void {
   replaceMatmul();
   replaceLeadingSum();
   composeConvolutionGradients();
-  composeDepthwiseGradients();
   composeMaxPoolGradient();
   composeSegmentSum();
 }

@@ -4,8 +4,10 @@
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { escaped } from '@thaw/common/text/escaped.ts';
 import { parseXml, type XmlElement } from '@thaw/common/text/xml.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
+import { type LabelWriter, labelOf } from '../label-writer.ts';
 import { FileFinder } from '../shared/find-file.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import { annotationFormat } from './annotation-format.ts';
@@ -14,10 +16,36 @@ import { rotatedBoxBounds } from './object-bounds.ts';
 import { commonSplitOfPath, pairFiles, splitOfPath } from './pair-files.ts';
 import { readXml, requireClosed } from './read-xml.ts';
 import { haveSplits, predefinedSplitWarnings } from './splits/predefined-splits.ts';
-import { cvatWriter } from './write-cvat.ts';
 
 /** Maximum number of XML files to try if none is named annotations.xml. */
 const openedMax = 16;
+
+/** Writes bounding boxes as "CVAT for images" XML. The source "auto" marks a shape as a model prediction. */
+const cvatWriter: LabelWriter = {
+  name: 'cvat',
+  of: 'boxes',
+  copyTo: ({ name }) => `images/${name}`,
+  write(samples, { classes }) {
+    const labels = classes.map((name) => `<label><name>${escaped(name)}</name></label>`);
+    const images = samples.map((sample, id) => {
+      const { boxes, width, height } = labelOf(sample, 'boxes');
+      const shapes = boxes.map(({ name, edges: [left, top, right, bottom] }) => {
+        const edges = `xtl="${left}" ytl="${top}" xbr="${right}" ybr="${bottom}"`;
+        return `
+    <box label="${escaped(name)}" source="auto" occluded="0" ${edges} z_order="0"></box>`;
+      });
+      return `
+  <image id="${id}" name="${escaped(sample.name)}" width="${width}" height="${height}">${shapes.join('')}
+  </image>`;
+    });
+    const text = `<annotations>
+  <version>1.1</version>
+  <meta><task><labels>${labels.join('')}</labels></task></meta>${images.join('')}
+</annotations>
+`;
+    return [{ path: 'annotations.xml', content: `<?xml version="1.0" encoding="utf-8"?>\n${text}` }];
+  },
+};
 
 export const cvat = annotationFormat('CVAT', [cvatWriter], async (source) => {
   const lists = await openCvatFiles(source);

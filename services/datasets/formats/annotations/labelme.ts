@@ -6,6 +6,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { pMapIterable } from 'p-map';
 import { z } from 'zod';
 import type { InputLedger } from '../accounting/input-ledger.ts';
+import { type LabelWriter, labelOf, stemOf } from '../label-writer.ts';
 import { FileFinder } from '../shared/find-file.ts';
 import { skipFiles } from '../shared/skip-files.ts';
 import { annotationFormat } from './annotation-format.ts';
@@ -15,7 +16,6 @@ import { shapeObject } from './labelme-shape.ts';
 import { type AnnotationSource, filesAtOnce, type ListedObject, type ListedObjects } from './listed-image.ts';
 import { type Pairs, pairFiles } from './pair-files.ts';
 import { numberSchema, parseWithSchema } from './parse-labels.ts';
-import { labelmeWriter } from './write-labelme.ts';
 
 const shapeSchema = z.looseObject({
   label: z.union([z.string(), z.number()]).transform(String),
@@ -24,6 +24,30 @@ const shapeSchema = z.looseObject({
   group_id: z.union([z.number(), z.string()]).nullish(),
   mask: z.string().nullish(),
 });
+
+/**
+ * Writes bounding boxes as LabelMe JSON, one file next to each image. A shape's description contains its confidence.
+ */
+const labelmeWriter: LabelWriter = {
+  name: 'labelme',
+  of: 'boxes',
+  copyTo: ({ name }) => name,
+  *write(samples) {
+    for (const sample of samples) {
+      const { boxes, width, height } = labelOf(sample, 'boxes');
+      const shapes = boxes.map(({ name: label, score, edges: [left, top, right, bottom] }) => ({
+        ...{ label, shape_type: 'rectangle', group_id: null, flags: {}, description: `score ${score.toFixed(2)}` },
+        points: [
+          [left, top],
+          [right, bottom],
+        ],
+      }));
+      const image = { imagePath: path.posix.basename(sample.name), imageData: null };
+      const written = { version: '5.0.0', flags: {}, shapes, ...image, imageHeight: height, imageWidth: width };
+      yield { path: `${stemOf(sample.name)}.json`, content: `${JSON.stringify(written, null, 2)}\n` };
+    }
+  },
+};
 
 export const labelme = annotationFormat('LabelMe', [labelmeWriter], async (source) => {
   const { root, files, images } = source;

@@ -5,8 +5,10 @@ import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
+import { escaped } from '@thaw/common/text/escaped.ts';
 import { findElement, findElements, findText, parseXml, type XmlElement } from '@thaw/common/text/xml.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
+import { type LabelWriter, labelOf, type SuggestedSample, stemOf } from '../label-writer.ts';
 import { booleanIn, numberIn } from '../shared/cell-values.ts';
 import { annotationFormat } from './annotation-format.ts';
 import { cvatAttributes } from './coco/coco-fields.ts';
@@ -16,10 +18,46 @@ import { rotatedBoxBounds } from './object-bounds.ts';
 import { pairFiles } from './pair-files.ts';
 import { readXml, requireClosed } from './read-xml.ts';
 import { readImageSets } from './splits/image-sets.ts';
-import { vocWriter } from './write-voc.ts';
 
 /** Folders of masks and visualizations, whose files have the same names as the photographs. */
 const drawnFolder = /(^|\/)(Segmentation(Class|Object)\w*|\w+Visualization)\//i;
+
+/**
+ * Writes bounding boxes as Pascal VOC XML in VOC's folder layout. Coordinates are 0-based, as in most annotation tools.
+ */
+const vocWriter: LabelWriter = {
+  name: 'voc',
+  of: 'boxes',
+  copyTo: ({ name }) => `JPEGImages/${name}`,
+  *write(samples) {
+    const stems = samples.map(({ name }) => `${stemOf(name)}\n`);
+    yield { path: 'ImageSets/Main/default.txt', content: stems.join('') };
+    for (const sample of samples) {
+      yield { path: `Annotations/${stemOf(sample.name)}.xml`, content: annotationOf(sample) };
+    }
+  },
+};
+
+function annotationOf(sample: SuggestedSample): string {
+  const { boxes, width, height } = labelOf(sample, 'boxes');
+  const objects = boxes.map(({ name, score, edges: [left, top, right, bottom] }) => {
+    const box = `<xmin>${left}</xmin><ymin>${top}</ymin><xmax>${right}</xmax><ymax>${bottom}</ymax>`;
+    return `
+  <object>
+    <name>${escaped(name)}</name>
+    <difficult>0</difficult>
+    <score>${score}</score>
+    <bndbox>${box}</bndbox>
+  </object>`;
+  });
+  return `<annotation>
+  <folder>${escaped(path.posix.dirname(sample.name))}</folder>
+  <filename>${escaped(sample.name)}</filename>
+  <size><width>${width}</width><height>${height}</height><depth>3</depth></size>
+  <segmented>0</segmented>${objects.join('')}
+</annotation>
+`;
+}
 
 export const voc = annotationFormat('Pascal VOC', [vocWriter], async (source) => {
   const { root, files } = source;

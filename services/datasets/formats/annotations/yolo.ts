@@ -9,6 +9,8 @@ import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import type { Keypoint } from '@thaw/common/labels/label.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { pMapIterable } from 'p-map';
+import { stringify } from 'yaml';
+import { type LabelWriter, labelOf, stemOf } from '../label-writer.ts';
 import { annotationFormat } from './annotation-format.ts';
 import { type ClassList, findClassList, isClassList } from './classes/class-list.ts';
 import { imageList } from './image-list.ts';
@@ -17,7 +19,37 @@ import { pairFiles } from './pair-files.ts';
 import { accountForYaml, type SplitPath, splitPathsIn } from './splits/data-yaml.ts';
 import { readImageSets } from './splits/image-sets.ts';
 import { haveSplits } from './splits/predefined-splits.ts';
-import { yoloWriter } from './write-yolo.ts';
+
+/** Decimals of a normalized coordinate. Six resolve a hundredth of a pixel in the largest images. */
+const decimals = 6;
+
+/**
+ * Writes bounding boxes as YOLO label files in the layout of Ultralytics and CVAT. Confidences are omitted, because
+ * some readers would interpret a fifth number as part of a polygon.
+ */
+const yoloWriter: LabelWriter = {
+  name: 'yolo',
+  of: 'boxes',
+  copyTo: ({ name }) => `images/train/${name}`,
+  *write(samples, { classes }) {
+    const names = new Map(classes.entries());
+    yield { path: 'data.yaml', content: stringify({ path: '.', train: 'train.txt', names }) };
+    yield { path: 'train.txt', content: linesOf(samples.map(({ name }) => path.posix.join('images/train', name))) };
+    for (const sample of samples) {
+      const { boxes, width, height } = labelOf(sample, 'boxes');
+      const lines = boxes.map(({ name, edges: [left, top, right, bottom] }) => {
+        const [x, y] = [(left + right) / 2 / width, (top + bottom) / 2 / height];
+        const normalized = [x, y, (right - left) / width, (bottom - top) / height];
+        return [classes.indexOf(name), ...normalized.map((coordinate) => coordinate.toFixed(decimals))].join(' ');
+      });
+      yield { path: `labels/train/${stemOf(sample.name)}.txt`, content: linesOf(lines) };
+    }
+  },
+};
+
+function linesOf(lines: readonly string[]): string {
+  return lines.map((line) => `${line}\n`).join('');
+}
 
 export const yolo = annotationFormat('YOLO', [yoloWriter], async (source) => {
   const { root, files, images, field, ledger } = source;

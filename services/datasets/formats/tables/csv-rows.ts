@@ -14,15 +14,15 @@ import { knownFile } from '@thaw/common/text/known-files.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
-import { findDatasetCard } from '../records/dataset-card.ts';
+import { type DatasetCard, findDatasetCard, withClassNames } from '../records/dataset-card.ts';
 import { parquetFileNames, readParquet } from '../records/parquet-file.ts';
 import { withoutIgnoredColumns } from './account-columns.ts';
-import { withCardNames } from './card-rows.ts';
 import { withEnclosedRows } from './enclosed-rows.ts';
 import { objectRows, parquetRows } from './json-rows.ts';
 import { headerlessTable } from './missing-header.ts';
 import { separatedRows } from './separated-rows.ts';
-import { type CsvRows, pathLabelRows, type Row } from './table-rows.ts';
+import type { CsvRows, Row } from './table-rows.ts';
+import { pathLabelRows } from './table-rows.ts';
 
 interface CsvSource {
   readonly file: string;
@@ -206,4 +206,25 @@ function matchHeaderWidth({ values, line }: Row, header: readonly string[], file
     'DataInvalid',
     `${file}:${line}: found ${plural(values.length, 'value')}; expected ${header.length}, ${remedy}`,
   );
+}
+
+/** Replaces the class indices in a table's cells by the names in its dataset card. */
+function withCardNames(table: CsvRows, { columns }: DatasetCard): CsvRows {
+  const named = [...table.header.entries()].filter(([, column]) => columns.has(column));
+  if (named.length === 0) return table;
+  const renamed = (row: Row): Row => {
+    const [values, structures] = [[...row.values], new Map(row.structures)];
+    for (const [index, column] of named) {
+      const value = withClassNames(structures.get(index) ?? values[index], columns.get(column));
+      if (structures.has(index)) structures.set(index, value as object);
+      else values[index] = typeof value === 'string' ? value : JSON.stringify(value);
+    }
+    return { ...row, values, ...(row.structures && { structures }) };
+  };
+  const rows = {
+    *[Symbol.iterator]() {
+      for (const row of table.rows) yield renamed(row);
+    },
+  };
+  return { ...table, rows };
 }
