@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { eventsOf, type ThawProcess } from '../../test/support/thaw-process.ts';
 
 export interface Machine {
@@ -85,8 +86,4 @@ function aboutProcess(pid: number, file: string): string {
   } catch {
     return '';
   }
-}
-
-function sumOf(numbers: readonly number[]): number {
-  return numbers.reduce((sum, one) => sum + one, 0);
 }

@@ -208,7 +208,7 @@ async function rowsOf({ manifest, dataRoot }: PreparedJob, set: SplitName): Prom
   return Buffer.concat(await Promise.all(rows));
 }
 
-/** Times training steps in two single-thread processes, with the engine, collective and optimizer of real trainers. */
+/** Training steps are timed in single-thread processes, with the engine, collective and optimizer of real trainers. */
 const processes = 2;
 
 /** Times the first stage of the folder's job on two trainers, taking the slower one for each step. */

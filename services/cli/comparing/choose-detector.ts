@@ -2,6 +2,7 @@
 // locate, and far worse than a new head on others, so it is tried on a few training images.
 
 import { sampleFile } from '@thaw/common/data/sample-file.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
@@ -134,5 +135,4 @@ function normalizedBoxes({ width, height, boxes }: LabeledImage): Box[] {
   ]);
 }
 
-const sumOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0);
 const meanOf = (values: readonly number[]): number => sumOf(values) / Math.max(1, values.length);

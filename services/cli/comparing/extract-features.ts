@@ -2,6 +2,7 @@
 // each computing like a trainer of the job.
 
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
@@ -100,8 +101,4 @@ function partsOf<T>(samples: readonly T[], blockSize: number, partsMax: number):
   const count = Math.max(1, Math.min(partsMax, Math.floor(blocks / processBlocksMin)));
   const startOf = (part: number): number => blockSize * Math.floor((part * blocks) / count);
   return Array.from({ length: count }, (_, part) => samples.slice(startOf(part), startOf(part + 1)));
-}
-
-function sumOf(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0);
 }

@@ -1,5 +1,6 @@
 // The mean and standard deviation of each test metric, for a sweep that tests every trial.
 
+import { sumOf } from '../data/sum.ts';
 import { metricText, metricTitle, namedMetricsIn } from '../results/metric-text.ts';
 import type { Trial } from './compare-trials.ts';
 
@@ -24,10 +25,6 @@ export function spreadOf(values: readonly number[]): Omit<TestedMetric, 'name'> 
   const mean = sumOf(values) / values.length;
   const squares = sumOf(values.map((value) => (value - mean) ** 2));
   return { mean, deviation: Math.sqrt(squares / (values.length - 1)) };
-}
-
-function sumOf(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0);
 }
 
 /** "93.1 % ± 1.2 %" */

@@ -1,6 +1,6 @@
-// Reads a part of an open file, of any size.
+// Reads or writes a part of an open file, of any size.
 
-import { readSync } from 'node:fs';
+import { readSync, writeSync } from 'node:fs';
 
 /** Most bytes that Node reads in one call. */
 const readBytesMax = 2 ** 30;
@@ -13,4 +13,11 @@ export function readAt(descriptor: number, bytes: Uint8Array, begin: number): bo
     done += read;
   }
   return true;
+}
+
+/** Writes all of `bytes`, starting at byte `begin` of the file. */
+export function writeAt(descriptor: number, bytes: Uint8Array, begin: number): void {
+  for (let done = 0; done < bytes.length; ) {
+    done += writeSync(descriptor, bytes, done, bytes.length - done, begin + done);
+  }
 }

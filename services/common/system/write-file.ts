@@ -30,7 +30,7 @@ export async function writeAtomicWith(
   try {
     await makeFolder(path.dirname(file));
     await write(temporary);
-    await syncFile(temporary);
+    await sync(temporary, 'r+');
     await putInPlace(temporary, file);
   } catch (thrown) {
     await rm(temporary, { force: true }).catch(() => undefined);
@@ -45,20 +45,11 @@ export function temporaryName(file: string): string {
 /** Gives a temporary file its final name. The file must have been synced. */
 export async function putInPlace(temporary: string, file: string): Promise<void> {
   await rename(temporary, file);
-  await syncFolder(path.dirname(file));
+  await sync(path.dirname(file), 'r');
 }
 
-async function syncFile(file: string): Promise<void> {
-  const handle = await open(file, 'r+');
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
-
-async function syncFolder(folder: string): Promise<void> {
-  const handle = await open(folder, 'r');
+async function sync(fileOrFolder: string, flags: 'r+' | 'r'): Promise<void> {
+  const handle = await open(fileOrFolder, flags);
   try {
     await handle.sync();
   } finally {

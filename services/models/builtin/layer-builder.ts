@@ -5,7 +5,7 @@ import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Layer } from '@thaw/common/layers/layer.ts';
 import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
-import { snakeCase } from '../keras/stored-layer.ts';
+import { autoName } from '../keras/stored-layer.ts';
 
 export interface BuildOptions {
   readonly height: number;
@@ -49,14 +49,6 @@ export function layerBuilder({ height, width, onLayer }: BuildOptions): LayerBui
     shapeOf: (path) => layers.get(path)?.outputShape ?? [],
     graph: (output) => ({ version: graphVersion, layers: [...layers.values()], input, output }),
   };
-}
-
-/** The name that Keras gives to a layer without one, as keras.src.utils.naming.auto_name does. */
-function autoName(counts: Map<string, number>, kind: string): string {
-  const base = snakeCase(kind);
-  const count = counts.get(base) ?? 0;
-  counts.set(base, count + 1);
-  return count === 0 ? base : `${base}_${count}`;
 }
 
 /** Zero padding before a `valid` stride-2 convolution, as in Keras' imagenet_utils.correct_pad. */

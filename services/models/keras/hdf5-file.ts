@@ -1,8 +1,9 @@
 // Writes an HDF5 file. The HDF5 library writes to an open file descriptor and has no access to other files. Only one
 // array is in memory at a time.
 
-import { ftruncateSync, readSync, writeSync } from 'node:fs';
+import { ftruncateSync, readSync } from 'node:fs';
 import { open } from 'node:fs/promises';
+import { writeAt } from '@thaw/common/system/read-at.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type * as hdf5 from 'h5wasm';
 
@@ -118,7 +119,7 @@ function mount({ FS }: typeof hdf5.Module, descriptor: number): { name: string; 
       orFailure(() => readSync(descriptor, bytesOf(heap, offset, length), 0, length, position)),
     write: (...[, heap, offset, length, position]: Call) =>
       orFailure(() => {
-        writeAll(descriptor, bytesOf(heap, offset, length), position);
+        writeAt(descriptor, bytesOf(heap, offset, length), position);
         node.usedBytes = Math.max(node.usedBytes, position + length);
         return length;
       }),
@@ -136,9 +137,3 @@ function mount({ FS }: typeof hdf5.Module, descriptor: number): { name: string; 
 
 /** The error number EIO in the library's own C library. */
 const inputOutputError = 29;
-
-function writeAll(descriptor: number, bytes: Uint8Array, position: number): void {
-  for (let done = 0; done < bytes.length; ) {
-    done += writeSync(descriptor, bytes, done, bytes.length - done, position + done);
-  }
-}

@@ -2,7 +2,7 @@
 // and numbers each class within its model.
 
 import type { GroupNames } from './keras-3-weights.ts';
-import { snakeCase } from './stored-layer.ts';
+import { autoName } from './stored-layer.ts';
 
 /** A layer or nested model in a Keras model config. */
 interface Listed {
@@ -22,10 +22,7 @@ function nameGroups({ config }: Listed, groupPath: string, names: Map<string, st
   const counters = new Map<string, number>();
   for (const layer of Array.isArray(config.layers) ? (config.layers as unknown[]) : []) {
     if (!isListed(layer)) continue;
-    const kind = snakeCase(layer.class_name);
-    const counter = counters.get(kind) ?? 0;
-    counters.set(kind, counter + 1);
-    const group = `${groupPath}/${kind}${counter > 0 ? `_${counter}` : ''}`;
+    const group = `${groupPath}/${autoName(counters, layer.class_name)}`;
     names.set(group, String(layer.name ?? layer.config.name));
     nameGroups(layer, `${group}/layers`, names);
   }

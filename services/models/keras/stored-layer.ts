@@ -35,6 +35,14 @@ export function snakeCase(className: string): string {
     .toLowerCase();
 }
 
+/** The name that Keras gives to a layer without one, as keras.src.utils.naming.auto_name does. */
+export function autoName(counts: Map<string, number>, kind: string): string {
+  const base = snakeCase(kind);
+  const count = counts.get(base) ?? 0;
+  counts.set(base, count + 1);
+  return count === 0 ? base : `${base}_${count}`;
+}
+
 /** Splits a name into base and counter: `conv2d_3` is `conv2d` and 3, `conv2d` is `conv2d` and 0. */
 export function splitCounter(name: string): { readonly base: string; readonly counter: number } {
   const [, base = name, counter = '0'] = /^(.*?)_(\d+)$/.exec(name) ?? [];

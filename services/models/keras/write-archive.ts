@@ -13,7 +13,7 @@ import yazl from 'yazl';
 import { type GroupWriter, writeHdf5File } from './hdf5-file.ts';
 import { inKerasLayers } from './in-keras-layers.ts';
 import { kerasOrder } from './keras-order.ts';
-import { snakeCase } from './stored-layer.ts';
+import { autoName } from './stored-layer.ts';
 import { keras3Topology } from './topology.ts';
 import { arraysOf, type KerasModelContent } from './write-h5.ts';
 
@@ -47,15 +47,8 @@ function writeWeights(file: string, graph: Graph, weights: Weights): Promise<voi
     root.group('vars').text('name', 'thaw');
     const layers = root.group('layers');
     const counts = new Map<string, number>();
-    for (const layer of kerasOrder(graph)) writeLayer(layers.group(autoName(layer, counts)), layer, weights);
+    for (const layer of kerasOrder(graph)) writeLayer(layers.group(autoName(counts, layer.kind)), layer, weights);
   });
-}
-
-function autoName({ kind }: Layer, counts: Map<string, number>): string {
-  const base = snakeCase(kind);
-  const count = counts.get(base) ?? 0;
-  counts.set(base, count + 1);
-  return count === 0 ? base : `${base}_${count}`;
 }
 
 function writeLayer(group: GroupWriter, layer: Layer, weights: Weights): void {

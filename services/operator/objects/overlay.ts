@@ -1,10 +1,10 @@
 // Merges the user's pod fields into the operator's, like a strategic merge patch: maps are merged, lists of named items
 // are merged by name, other lists are replaced, and null removes a field.
 
-type Tree = Readonly<Record<string, unknown>>;
+import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 
 export function overlaid(base: unknown, over: unknown): unknown {
-  if (isTree(base) && isTree(over)) {
+  if (isFields(base) && isFields(over)) {
     const merged: Record<string, unknown> = { ...base };
     for (const [key, value] of Object.entries(over)) {
       if (value === null) delete merged[key];
@@ -23,12 +23,8 @@ export function overlaid(base: unknown, over: unknown): unknown {
   return over;
 }
 
-type Named = Tree & { readonly name: string };
-
-function isTree(value: unknown): value is Tree {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
+type Named = Fields & { readonly name: string };
 
 function isNamedList(value: unknown): value is readonly Named[] {
-  return Array.isArray(value) && value.every((one) => isTree(one) && typeof one.name === 'string');
+  return Array.isArray(value) && value.every((one) => isFields(one) && typeof one.name === 'string');
 }

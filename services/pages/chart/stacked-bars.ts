@@ -1,5 +1,6 @@
 // Horizontal stacked bar chart, used for the time breakdown per stage. All rows share one scale.
 
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { type Insert, type Markup, markup } from '../markup.ts';
 import { scaleOf } from './axis.ts';
 
@@ -46,8 +47,4 @@ function barMarkup(values: readonly number[], top: number, { name, parts, width,
 
 function shortened(name: string): string {
   return name.length <= nameCharactersMax ? name : `${name.slice(0, nameCharactersMax - 1)}…`;
-}
-
-function sumOf(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0);
 }

@@ -2,6 +2,7 @@
 // measured stage using the plan's cost estimates, because a later stage can be much more expensive. A stage's first
 // epoch is not representative, because it also fills the feature cache.
 
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { type EstimatedTimes, epochsOf, type JobPlan, type StagePlan, totalSteps } from '@thaw/common/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobState, StageRecord } from '../state/state.ts';
@@ -172,7 +173,3 @@ function secondsPerStep({ epochs }: StageRecord): number {
 }
 
 const newestEpochs = 3;
-
-function sumOf(numbers: readonly number[]): number {
-  return numbers.reduce((sum, one) => sum + one, 0);
-}

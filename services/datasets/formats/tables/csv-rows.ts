@@ -21,8 +21,7 @@ import { withEnclosedRows } from './enclosed-rows.ts';
 import { objectRows, parquetRows } from './json-rows.ts';
 import { headerlessTable } from './missing-header.ts';
 import { separatedRows } from './separated-rows.ts';
-import type { CsvRows, Row } from './table-rows.ts';
-import { pathLabelRows } from './table-rows.ts';
+import { type CsvRows, pathLabelRows, type Row } from './table-rows.ts';
 
 interface CsvSource {
   readonly file: string;

@@ -8,6 +8,7 @@ import { closeSync, fstatSync, ftruncateSync, openSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { packEnding } from '@thaw/common/data/feature-files.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { writeAt } from '@thaw/common/system/read-at.ts';
 import { isRunning } from '@thaw/common/system/running-process.ts';
 import type { FeatureCounts } from '../feature-counts.ts';
 import type { DiskRows } from '../feature-store.ts';
@@ -23,7 +24,6 @@ import {
   packHeader,
   packHeaderBytes,
   readPackRow,
-  writeFully,
   writePackBlock,
 } from './pack-file.ts';
 import { levelDirectory, markUsed, packsOf, removeLevel, storedLevels } from './pack-folder.ts';
@@ -343,7 +343,7 @@ function newPack(opened: OpenLevel, { root, now }: DiskRowsOptions): OpenPack {
     `${process.pid}-${randomBytes(8).toString('hex')}${packEnding}`,
   );
   const file = openSync(name, 'wx+');
-  writeFully(file, packHeader({ levelKey: opened.level.key, rowBytes: opened.level.rowBytes }), 0);
+  writeAt(file, packHeader({ levelKey: opened.level.key, rowBytes: opened.level.rowBytes }), 0);
   const pack = { name, file, end: packHeaderBytes, isDamaged: false };
   opened.packs.set(name, pack);
   return pack;

@@ -5,7 +5,8 @@
 // or zeros at the end; the preceding blocks remain valid. pack-folder.ts describes the folder layout.
 
 import { createHash } from 'node:crypto';
-import { readSync, writeSync, writevSync } from 'node:fs';
+import { readSync, writevSync } from 'node:fs';
+import { writeAt } from '@thaw/common/system/read-at.ts';
 import { sampleKeyBytes } from '../sample-key.ts';
 
 const packVersion = 1;
@@ -97,15 +98,9 @@ export function writePackBlock(
   const parts = rows.map(({ row }) => row);
   const written = writevSync(file, parts, start + index.length);
   if (written < parts.reduce((sum, { length }) => sum + length, 0))
-    writeFully(file, Buffer.concat(parts).subarray(written), start + index.length + written);
-  writeFully(file, index, start);
+    writeAt(file, Buffer.concat(parts).subarray(written), start + index.length + written);
+  writeAt(file, index, start);
   return locations;
-}
-
-export function writeFully(file: number, bytes: Uint8Array, position: number): void {
-  for (let done = 0; done < bytes.length; ) {
-    done += writeSync(file, bytes, done, bytes.length - done, position + done);
-  }
 }
 
 /** Reads bytes of a pack; null past its end. */

@@ -14,8 +14,9 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import { packEnding } from '@thaw/common/data/feature-files.ts';
+import { writeAt } from '@thaw/common/system/read-at.ts';
 import { openFiles } from '../disk/open-files.ts';
-import { bytesOfFile, readPackRow, writeFully } from '../disk/pack-file.ts';
+import { bytesOfFile, readPackRow } from '../disk/pack-file.ts';
 import { levelDirectory, markUsed } from '../disk/pack-folder.ts';
 import type { Level } from '../level.ts';
 import { indexSharedFile } from './shared-file.ts';
@@ -76,7 +77,7 @@ function writeAtomically(directory: string, name: string, bytes: Uint8Array): vo
   const temporary = path.join(directory, `.${process.pid}-${randomBytes(8).toString('hex')}.part`);
   const file = openSync(temporary, 'wx');
   try {
-    writeFully(file, bytes, 0);
+    writeAt(file, bytes, 0);
     fsyncSync(file);
     renameSync(temporary, path.join(directory, name));
   } catch (thrown) {
