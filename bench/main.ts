@@ -1,6 +1,7 @@
 // `npm run bench -- NAME [options]`: runs one benchmark and writes bench/results/NAME.json.
 
 import path from 'node:path';
+import packageFile from '../package.json' with { type: 'json' };
 import { parseCommand } from './command-line.ts';
 import { UsageError } from './harness/benchmark.ts';
 import { writeResults } from './harness/result-file.ts';
@@ -25,6 +26,7 @@ async function main(args: readonly string[]): Promise<void> {
   const recorded = entry.accumulates ? {} : { ...options, folder: options.folder && 'FOLDER' };
   const file = await writeResults(name + (entry.fileSuffix?.(options) ?? ''), {
     benchmark: name,
+    version: entry.accumulates ? undefined : packageFile.version,
     options: recorded,
     results,
   });

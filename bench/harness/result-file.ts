@@ -9,6 +9,8 @@ import type { BenchmarkOptions } from './benchmark.ts';
 
 interface Contents {
   readonly benchmark: string;
+  /** Thaw's version. Absent if the results come from several invocations. */
+  readonly version?: string | undefined;
   readonly options: BenchmarkOptions;
   readonly results: readonly object[];
 }
@@ -16,11 +18,11 @@ interface Contents {
 const fileOf = (name: string): string => path.join(repositoryRoot, 'bench', 'results', `${name}.json`);
 
 /** Returns the file's path. */
-export async function writeResults(name: string, { benchmark, options, results }: Contents): Promise<string> {
+export async function writeResults(name: string, { benchmark, version, options, results }: Contents): Promise<string> {
   const machine = { cpu: os.cpus()[0]?.model ?? 'unknown', cores: os.availableParallelism(), node: process.version };
   const file = fileOf(name);
   await mkdir(path.dirname(file), { recursive: true });
-  await writeFile(file, `${JSON.stringify({ benchmark, machine, options, results }, null, 2)}\n`);
+  await writeFile(file, `${JSON.stringify({ benchmark, version, machine, options, results }, null, 2)}\n`);
   return file;
 }
 

@@ -22,6 +22,7 @@ import { type Summary, summaries } from './summary-tables.ts';
 
 interface BenchmarkFile {
   readonly benchmark: string;
+  readonly version?: string;
   readonly machine: { readonly cpu: string; readonly cores: number };
   readonly options: BenchmarkOptions;
   readonly results: readonly never[];
@@ -146,7 +147,8 @@ function sourcesText(files: readonly BenchmarkFile[]): string {
     `\`${['npm run bench --', benchmark, ...Object.entries(options).map(optionText)].join(' ')}\``;
   const machines = rowsByGroup(
     files,
-    ({ machine }) => `${machine.cores} cores (${machine.cpu.replace(/\(R\)| Processor/g, '')})`,
+    ({ machine, version }) =>
+      `${version ? `Thaw ${version} on ` : ''}${machine.cores} cores (${machine.cpu.replace(/\(R\)| Processor/g, '')})`,
     (machine, all) => [...all.map(command), machine],
   );
   return `${machines.map((words) => words.join(', ')).join('; ')}\n`;
