@@ -60,7 +60,7 @@ describe('the events of a run', () => {
   });
 
   it('may be of a kind that this view does not know', () => {
-    const text = JSON.stringify({ kind: 'checkpointTaken', sequence: 1, id: '1.1', at: new Date(0).toISOString() });
+    const text = JSON.stringify({ kind: 'snapshotTaken', sequence: 1, id: '1.1', at: new Date(0).toISOString() });
     const { history } = foldUpdate(start, { status: null, events: [text] });
     assert.deepEqual(history[0]?.content, {
       kind: 'line',

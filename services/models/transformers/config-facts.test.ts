@@ -131,7 +131,7 @@ test('key/value head count and head size have per-family defaults', () => {
 });
 
 test('the sequence length is capped at the sliding window', () => {
-  const longest = (config: object) => some({ ...llama, ...config }, 'places')[0];
+  const longest = (config: object) => some({ ...llama, ...config }, 'positions')[0];
   const window = { sliding_window: 300 };
   assert.deepEqual(
     [longest({}), longest(window), longest({ ...window, use_sliding_window: true })],
@@ -156,18 +156,18 @@ test('RoPE settings are read from old and new configs', () => {
   });
   assert.deepEqual(rotary({ rope_scaling: { rope_type: 'llama3', factor: 8 } }), {
     base: 10_000,
-    scaling: { kind: 'llama3', factor: 8, low: 1, high: 4, positions: 8192 },
+    scaling: { kind: 'llama3', factor: 8, low: 1, high: 4, places: 8192 },
   });
   const own = { factor: 8, low_freq_factor: 2, high_freq_factor: 3, original_max_position_embeddings: 64 };
   assert.deepEqual(rotary({ rope_scaling: { rope_type: 'llama3', ...own } }), {
     base: 10_000,
-    scaling: { kind: 'llama3', factor: 8, low: 2, high: 3, positions: 64 },
+    scaling: { kind: 'llama3', factor: 8, low: 2, high: 3, places: 64 },
   });
 });
 
 test('Gemma 3 has its windows and both rotary bases from the fields of its first published configs too', () => {
   const gemma = { ...llama, model_type: 'gemma3_text', num_hidden_layers: 7, sliding_window: 512 };
-  const said = (config: object) => some({ ...gemma, ...config }, 'places', 'rotary', 'sliding');
+  const said = (config: object) => some({ ...gemma, ...config }, 'positions', 'rotary', 'sliding');
   const sliding = { blocks: [0, 1, 2, 3, 4, 6], window: 512, rotary: { base: 10_000 } };
   assert.deepEqual(said({}), [10_000, { base: 1e6 }, sliding]);
   const scaling = { rope_type: 'linear', factor: 8 };

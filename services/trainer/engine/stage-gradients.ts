@@ -46,7 +46,7 @@ export function stageGradients(program: Program, prefix: StagePrefix): StageGrad
     options: { microBatch, residency },
   } = program;
   const byLength = new Map<number | undefined, TensorFunction<PredictedBatch>>();
-  const general = (batch: MicroBatch): TensorFunction<PredictedBatch> => {
+  const unfused = (batch: MicroBatch): TensorFunction<PredictedBatch> => {
     const length = trimmedLength(program, batch.length);
     const pass = byLength.get(length) ?? compileGradients(program, prefix, { isFused: false, length });
     byLength.set(length, pass);
@@ -61,7 +61,7 @@ export function stageGradients(program: Program, prefix: StagePrefix): StageGrad
 
   const gradientsOnDevice = (batch: MicroBatch): DeviceGradient => {
     invariant(!!residency, 'this engine has no device');
-    const pass = fused && hasLeadingSamples(batch) ? fused : general(batch);
+    const pass = fused && hasLeadingSamples(batch) ? fused : unfused(batch);
     const tensors = withTrainingRemedies(microBatch, () => pass.call(predicted(batch)));
     const [gradient, losses, logits, moments] = tensors as Outputs<tf.Tensor>;
     return {
@@ -77,7 +77,7 @@ export function stageGradients(program: Program, prefix: StagePrefix): StageGrad
     gradientsOnDevice,
     gradients(batch, gradient = new Float32Array(layout.length)) {
       if (residency) return download(residency.device, gradientsOnDevice(batch), layout, gradient);
-      const [, losses, outputs, moments = new Float32Array(0)] = general(batch).run(predicted(batch), [
+      const [, losses, outputs, moments = new Float32Array(0)] = unfused(batch).run(predicted(batch), [
         gradient,
       ]) as Outputs<Float32Array>;
       return { gradient, ...lossSums(program, batch, { losses, outputs }), moments };

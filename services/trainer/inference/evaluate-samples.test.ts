@@ -22,7 +22,7 @@ test('each sample is read from its byte and time range, and scored against its o
   const program = {
     partition: { prefix: [], boundary: ['input'], boundaryFloats: 1 },
     startFeatures: (rows: Uint8Array) => () => [Float32Array.from(rows)],
-    evaluate: (features: Float32Array) => ({ answers: features, losses: features }),
+    evaluate: (features: Float32Array) => ({ outputs: features, losses: features }),
     counting: () => ({ add: (_: unknown, { label }: { label: unknown }) => judged.push(label), counts: () => ({}) }),
   };
   const networks = { usual: { reader, blockSize: 2, program: () => program } } as unknown as SizedModels;

@@ -21,13 +21,13 @@ export function assignShards(previous: Owners | null, members: readonly string[]
 }
 
 /**
- * Number of shards per member: floor(V/N) for V shards and N members. The remainder goes to the members that hosted the
+ * Number of shards per member: floor(V/N) for V shards and N members. The remainder goes to the members that owned the
  * most shards before, with ties broken by member order.
  */
 function targetLoads(previous: Owners | null, members: readonly string[], shards: number): Map<string, number> {
   const base = Math.floor(shards / members.length);
   const extra = shards % members.length;
-  const hosted = (member: string): number => (previous ?? []).filter((owner) => owner === member).length;
-  const byOwned = [...members].sort((a, b) => hosted(b) - hosted(a) || (a < b ? -1 : 1));
+  const owned = (member: string): number => (previous ?? []).filter((owner) => owner === member).length;
+  const byOwned = [...members].sort((a, b) => owned(b) - owned(a) || (a < b ? -1 : 1));
   return new Map(byOwned.map((member, i) => [member, base + (i < extra ? 1 : 0)]));
 }

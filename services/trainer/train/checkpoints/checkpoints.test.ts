@@ -55,7 +55,7 @@ test('a plan runs once, after all members acknowledge it, and the chosen member 
   const { checkpoints, after, open, finish, sent, seen } = aTrainer();
   await after(1);
   open(7, 1);
-  assert.equal(checkpoints.known(), 7);
+  assert.equal(checkpoints.newestSyncPoint(), 7);
   await after(2, { acknowledgedSyncPoint: 0 });
   await after(3);
   await after(4);

@@ -14,7 +14,7 @@ import type { StateCopy, Uploads } from './uploads.ts';
 
 export interface Checkpoints {
   /** The number of the highest sync point that this member knows, and acknowledges. */
-  known(): number;
+  newestSyncPoint(): number;
   /** Takes a checkpoint if one is due. It replaces an earlier one whose upload has not started. */
   afterStep(done: StepDone): Promise<void>;
   /** Whether training halts after this step. It is derived from the announcements, so all members agree. */
@@ -70,14 +70,15 @@ export function createCheckpoints({ link, stages, uploads, best, now }: Checkpoi
   };
 
   return {
-    known: () => link.syncPoint()?.number ?? 0,
+    newestSyncPoint: () => link.syncPoint()?.number ?? 0,
     async afterStep(done) {
       const { acknowledgedSyncPoint, endStoredBy, rank } = done;
       const syncPoint = acknowledgedSyncPoint > lastSyncPoint ? link.syncPoint() : null;
       lastSyncPoint = Math.max(lastSyncPoint, acknowledgedSyncPoint);
+      // This member may already have received a newer sync point than the one that all have acknowledged.
+      const agreed = syncPoint?.number === acknowledgedSyncPoint ? syncPoint : null;
       if (endStoredBy !== null) await take(done, endStoredBy === rank);
-      else if (syncPoint && !(syncPoint.halt && syncPoint.number === acknowledgedSyncPoint))
-        await take(done, syncPoint.number === acknowledgedSyncPoint && syncPoint.checkpoint?.member === rank);
+      else if (syncPoint && !agreed?.halt) await take(done, agreed?.checkpoint?.member === rank);
     },
     isHaltAgreed: (done) => isHaltAgreed(link.syncPoint(), done),
     async store() {
@@ -97,8 +98,8 @@ function isHaltAgreed(
 }
 
 /** Disables checkpoints, for training outside a job. */
-export const noCheckpoints: Pick<Checkpoints, 'known' | 'afterStep' | 'isHaltAgreed'> = {
-  known: () => 0,
+export const noCheckpoints: Pick<Checkpoints, 'newestSyncPoint' | 'afterStep' | 'isHaltAgreed'> = {
+  newestSyncPoint: () => 0,
   afterStep: async () => undefined,
   isHaltAgreed: () => false,
 };

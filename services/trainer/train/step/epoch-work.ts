@@ -41,7 +41,7 @@ export interface EpochWork extends Assignment {
   readonly collective: Pick<Collective, 'exchange'>;
   readonly gradients: StepGradients;
   readonly link: Pick<CommsLink, 'board' | 'check' | 'interruptible' | 'observe'>;
-  readonly checkpoints: Pick<Checkpoints, 'known' | 'afterStep' | 'isHaltAgreed'>;
+  readonly checkpoints: Pick<Checkpoints, 'newestSyncPoint' | 'afterStep' | 'isHaltAgreed'>;
   readonly log: Pick<Logger, 'debug'>;
   /** Monotonic milliseconds. */
   readonly now: () => number;

@@ -51,7 +51,9 @@ export async function startEpoch(work: EpochWork): Promise<RunningEpoch> {
     allReduce(round, local) {
       enter('exchange');
       const step = exchangeNumber(work, round);
-      return link.interruptible(collective.exchange({ step, acknowledgedSyncPoint: checkpoints.known(), ...local }));
+      return link.interruptible(
+        collective.exchange({ step, acknowledgedSyncPoint: checkpoints.newestSyncPoint(), ...local }),
+      );
     },
   };
 }

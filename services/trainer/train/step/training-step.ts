@@ -1,4 +1,4 @@
-// The arithmetic of a training step, around the all-reduce. The host step computes in this process's memory, and the
+// The arithmetic of a training step, around the all-reduce. The CPU step computes in this process's memory, and the
 // device step keeps weights, optimizer state and gradients on a GPU. test/parity/training-step.test.ts is the contract
 // of both.
 

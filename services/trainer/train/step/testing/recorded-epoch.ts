@@ -159,7 +159,7 @@ export function anEpoch(options: Options = {}) {
   const done: StepDone[] = [];
   const checkpoints: EpochWork['checkpoints'] = {
     isHaltAgreed: ({ acknowledgedSyncPoint }) => acknowledgedSyncPoint === haltingPlan,
-    known: () => options.plan?.(done.length + 1) ?? 0,
+    newestSyncPoint: () => options.plan?.(done.length + 1) ?? 0,
     afterStep: async (step) => void done.push(step),
   };
   const positions: (readonly [step: number, samples: number])[] = [];
