@@ -2,16 +2,16 @@
 
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 
-/** Returns a message for each violation. `history` contains the versions of one job, in order. */
+/** Returns a message for each violation. `history` contains the versions of one or more jobs, in order. */
 export function brokenRules(history: readonly FineTuneJob[]): string[] {
   const problems: string[] = [];
-  let isOver = false;
+  const ended = new Set<string | undefined>();
   for (const job of history) {
     const { status } = job;
     if (!status) continue;
     const isEnded = ['Complete', 'Failed'].some((type) => conditionOf(job, type as 'Complete')?.status === 'True');
-    if (isOver && !isEnded) problems.push('a terminal condition was reverted');
-    isOver ||= isEnded;
+    if (ended.has(job.metadata.uid) && !isEnded) problems.push('a terminal condition was reverted');
+    if (isEnded) ended.add(job.metadata.uid);
     const { ready, replicas } = status.trainers;
     if (ready > replicas) problems.push(`${ready} trainers were ready in ${replicas} pods`);
     const running = conditionOf(job, 'Running');

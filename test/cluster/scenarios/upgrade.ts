@@ -15,7 +15,7 @@ import { thaw } from './install/methods.ts';
 import { specs, sweepSpec, trialSpecs } from './upgrade/jobs.ts';
 import { type Release, releaseOf } from './upgrade/release.ts';
 
-const commits = process.argv.length > 2 ? process.argv.slice(2) : ['d6c2b690', 'caf7187'];
+const commits = process.argv.length > 2 ? process.argv.slice(2) : ['d6c2b690', 'caf7187', 'f1b0eacd'];
 const namespace = 'proof-upgrade';
 const today = ['--overlay', path.join(repositoryRoot, 'deploy', 'k8s', 'overlays', 'dev')];
 const secondsMax = 600;
@@ -136,8 +136,6 @@ for (const commit of commits) {
   } finally {
     changes.stop();
   }
-  for (const name of new Set(changes.seen.map(({ metadata }) => metadata.name))) {
-    assert.deepEqual(brokenRules(changes.seen.filter(({ metadata }) => metadata.name === name)), [], name);
-  }
+  assert.deepEqual(brokenRules(changes.seen), []);
 }
 await clear();
