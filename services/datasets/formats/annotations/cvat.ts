@@ -1,4 +1,4 @@
-// Reads the "CVAT for images" export: one XML file that lists all images with their shapes. See
+// Reads and writes the "CVAT for images" export: one XML file that lists all images with their shapes. See
 // https://docs.cvat.ai/docs/other/xml_format.
 
 import path from 'node:path';

@@ -1,4 +1,4 @@
-// Reads LabelMe JSON: one file of shapes per image. Embedded image data is skipped.
+// Reads and writes LabelMe JSON: one file of shapes per image. Embedded image data is skipped.
 
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';

@@ -1,5 +1,5 @@
-// Reads Pascal VOC XML: one file per image with a bounding box per object, and tags in any order. Two LabelMe variants
-// and Roboflow's variant also contain polygons.
+// Reads and writes Pascal VOC XML: one file per image with a bounding box per object, and tags in any order. Two
+// LabelMe variants and Roboflow's variant also contain polygons.
 
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';

@@ -1,5 +1,5 @@
-// Reads YOLO label files. Each line contains a class index and a box or polygon in normalized coordinates; keypoints
-// follow the box. An image with a missing or empty label file is a background image.
+// Reads and writes YOLO label files. Each line contains a class index and a box or polygon in normalized coordinates;
+// keypoints follow the box. An image with a missing or empty label file is a background image.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
