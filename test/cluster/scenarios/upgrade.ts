@@ -60,7 +60,9 @@ async function before(release: Release): Promise<void> {
 
 async function update(release: Release): Promise<void> {
   await thaw(['k8s', 'install', ...today]);
-  const taken = await when('training', 'is taken over', ({ status }) => status?.reason === 'NewCredentials');
+  const taken = release.hasOperatorKey
+    ? await trains('training')
+    : await when('training', 'is taken over', ({ status }) => status?.reason === 'NewCredentials');
   say(`upgraded; at step ${stepOf(taken)}: ${conditionOf(taken, 'Running')?.message}`);
   if (release.hasSweeps)
     assert.equal((await readSweep()).status?.completionTime, undefined, 'the sweep must still be running');

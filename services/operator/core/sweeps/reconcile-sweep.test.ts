@@ -5,6 +5,7 @@ import { describe, it } from 'node:test';
 import type { Condition, FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep, FineTuneSweepStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { annotations } from '@thaw/common/cluster/names.ts';
+import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
 import { parse } from 'yaml';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
@@ -265,6 +266,21 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual([status.reason, status.trials.length, changes], ['Changed', 1, []]);
     cluster.sweep = aSweep({ atOnce: 4 }, cluster.sweep.status);
     assert.equal((await cluster.play()).state, 'Complete');
+  });
+
+  it('continues a sweep that 0.2.0 started, unless that release found it changed', async () => {
+    const cluster = new Cluster(aSweep({ atOnce: 1 }));
+    const started = { ...(await cluster.look()).status, begunWith: `sha256:${'0'.repeat(64)}` };
+    cluster.sweep = aSweep({ atOnce: 1 }, { ...started, reason: 'Changed' });
+    assert.equal((await cluster.look()).status.reason, 'Changed');
+    cluster.sweep = aSweep({ atOnce: 1 }, started);
+    assert.equal((await cluster.play()).state, 'Complete');
+  });
+
+  it('identifies its spec without the defaults of this release', async () => {
+    const spec = { job: { task: 'imageClassification', model: 'file:m', data: 'file:d' }, parameters: seeds };
+    const { status } = await new Cluster({ ...aSweep(), spec } as FineTuneSweep).look();
+    assert.equal(status.begunWith, `spec:${digestOfJson({ ...spec, halving: null })}`);
   });
 
   it('fits a thousand trials with many parameters in its status', async () => {

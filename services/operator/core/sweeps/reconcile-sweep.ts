@@ -9,7 +9,7 @@ import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
 import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
 import { activeSeconds } from '../active-time.ts';
 import type { Outcome } from '../outcome.ts';
-import { immutableSpecDigest, jobOfTrial, type SweepFacts } from './sweep-facts.ts';
+import { isChanged, jobOfTrial, type SweepFacts } from './sweep-facts.ts';
 import { sweepStatus } from './sweep-status.ts';
 import { trialOf, updateFromJob } from './trial-record.ts';
 import { type TrialChange, trialChanges } from './wanted-trials.ts';
@@ -23,7 +23,7 @@ export interface SweepDecision {
 export function reconcileSweep(facts: SweepFacts): SweepDecision {
   const { sweep, read } = facts;
   const end = recorded(facts);
-  if (end || !('parsed' in read) || isChanged(facts, read)) {
+  if (end || !('parsed' in read) || isChanged(sweep)) {
     const outcome = end ?? (sweep.status?.begunWith === undefined && !('parsed' in read) ? refused(read) : null);
     // A failed or cancelled sweep does not test its best trial.
     const chosen = outcome?.type === 'Complete' ? (sweep.status?.winner ?? null) : null;
@@ -49,11 +49,6 @@ function recorded({ sweep }: SweepFacts): Outcome | null {
 
 function refused(problem: { readonly reason: string; readonly message: string }): Outcome {
   return { type: 'Failed', reason: problem.reason, message: problem.message };
-}
-
-/** Whether the sweep's spec has changed since its start in a way that would produce different trials. */
-function isChanged({ sweep }: SweepFacts, plan: SweepPlan): boolean {
-  return sweep.status?.begunWith !== undefined && sweep.status.begunWith !== immutableSpecDigest(plan);
 }
 
 function stateOf(facts: SweepFacts, plan: SweepPlan): SweepState {

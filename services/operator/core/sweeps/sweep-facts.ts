@@ -19,17 +19,24 @@ export interface SweepFacts {
   readonly now: number;
 }
 
-/** Digest of the fields that determine the trials and must not change during the sweep. */
-export function immutableSpecDigest({ parsed }: SweepPlan): string {
-  const {
-    halving,
-    failuresMax: _failures,
-    suspend: _suspend,
-    minutes: _minutes,
-    atOnce: _atOnce,
-    ...lasting
-  } = parsed.sweep.spec;
-  return digestOfJson({ ...lasting, halving: halving ?? null });
+const digestPrefix = 'spec:';
+
+/**
+ * Digest of the fields that determine the trials and must not change during the sweep. It covers the job as written,
+ * because its defaults differ between releases.
+ */
+export function immutableSpecDigest({ spec }: FineTuneSweep): string {
+  const { halving, failuresMax: _failures, suspend: _suspend, minutes: _minutes, atOnce: _atOnce, ...lasting } = spec;
+  return digestPrefix + digestOfJson({ ...lasting, halving: halving ?? null });
+}
+
+/** Whether the sweep's spec has changed since its start in a way that would produce different trials. */
+export function isChanged(sweep: FineTuneSweep): boolean {
+  const { begunWith, reason, observedGeneration } = sweep.status ?? {};
+  if (begunWith === undefined) return false;
+  if (begunWith.startsWith(digestPrefix)) return begunWith !== immutableSpecDigest(sweep);
+  // The digests of 0.2.0 include its defaults and cannot be recomputed. Its verdict holds until the next edit.
+  return reason === 'Changed' && observedGeneration === sweep.metadata.generation;
 }
 
 /** The job of a trial; undefined if there is none, or where the name belongs to another job. */

@@ -79,7 +79,7 @@ function recordsOf(facts: SweepFacts, { plan, trials, winner }: PlannedState): T
   const { tried, best, tested } = sweepProgress(plan, { trials, winner });
   const result = winner === null ? undefined : jobOfTrial(facts, winner)?.status?.result;
   return {
-    begunWith: immutableSpecDigest(plan),
+    begunWith: immutableSpecDigest(facts.sweep),
     tried,
     ...(best && { best: { ...best, settings: shortened(best.settings) } }),
     ...(tested !== undefined && { tested }),

@@ -16,7 +16,7 @@ function aSpec(seed: number, epochs: number, learningRate = 0.002): object {
   return (parse(aTinyJob({ spec: changes })) as { readonly spec: object }).spec;
 }
 
-export const specs = { finished: aSpec(1, 2), suspended: aSpec(2, 200), training: aSpec(3, 800) };
+export const specs = { finished: aSpec(1, 2), suspended: aSpec(2, 200), training: aSpec(3, 1600) };
 
 const rates = [0.002, 0.0002];
 
