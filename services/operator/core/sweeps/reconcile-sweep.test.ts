@@ -279,7 +279,7 @@ describe('a sweep on a cluster', () => {
 
   it('identifies its spec without the defaults of this release', async () => {
     const spec = { job: { task: 'imageClassification', model: 'file:m', data: 'file:d' }, parameters: seeds };
-    const { status } = await new Cluster({ ...aSweep(), spec } as FineTuneSweep).look();
+    const { status } = await new Cluster({ ...aSweep(), spec: spec as never }).look();
     assert.equal(status.begunWith, `spec:${digestOfJson({ ...spec, halving: null })}`);
   });
 
