@@ -258,6 +258,21 @@ describe('a sweep on a cluster', () => {
     );
   });
 
+  it('fits a thousand trials with many parameters in its status', async () => {
+    const range = { logUniform: { min: 1e-5, max: 1e-1 } };
+    const names = ['train.l2', 'train.schedule.stages[0].learningRate', 'train.schedule.stages[1].learningRate'];
+    const parameters = Object.fromEntries(names.map((name) => [name, range]));
+    const cluster = new Cluster(aSweep({ parameters, trials: 1000, search: { random: {} } }));
+    const { status } = await cluster.look();
+    const standing = { epochs: 123, value: 1 / 7, loss: 1 / 7 };
+    const [trial] = status.trials;
+    const full = { ...trial, standings: new Array(6).fill(standing) };
+    assert.equal(trial?.places?.length, 3);
+    assert.ok(1000 * JSON.stringify(full).length < 1_000_000, `${JSON.stringify(full).length} bytes each`);
+  });
+});
+
+describe('a running sweep', () => {
   it('pauses while its spec differs from the original', async () => {
     const cluster = new Cluster(aSweep({ atOnce: 1 }));
     await cluster.look();
@@ -281,19 +296,6 @@ describe('a sweep on a cluster', () => {
     const spec = { job: { task: 'imageClassification', model: 'file:m', data: 'file:d' }, parameters: seeds };
     const { status } = await new Cluster({ ...aSweep(), spec: spec as never }).look();
     assert.equal(status.begunWith, `spec:${digestOfJson({ ...spec, halving: null })}`);
-  });
-
-  it('fits a thousand trials with many parameters in its status', async () => {
-    const range = { logUniform: { min: 1e-5, max: 1e-1 } };
-    const names = ['train.l2', 'train.schedule.stages[0].learningRate', 'train.schedule.stages[1].learningRate'];
-    const parameters = Object.fromEntries(names.map((name) => [name, range]));
-    const cluster = new Cluster(aSweep({ parameters, trials: 1000, search: { random: {} } }));
-    const { status } = await cluster.look();
-    const standing = { epochs: 123, value: 1 / 7, loss: 1 / 7 };
-    const [trial] = status.trials;
-    const full = { ...trial, standings: new Array(6).fill(standing) };
-    assert.equal(trial?.places?.length, 3);
-    assert.ok(1000 * JSON.stringify(full).length < 1_000_000, `${JSON.stringify(full).length} bytes each`);
   });
 });
 
