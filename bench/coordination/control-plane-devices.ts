@@ -5,6 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { MessageChannel } from 'node:worker_threads';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
+import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
 import { collectiveClient } from '@thaw/trainer/collective/client.ts';
 import type { Collective, Generation } from '@thaw/trainer/collective/collective.ts';
@@ -46,7 +47,7 @@ function startDevice(index: number): void {
       const own = train || halt || finish ? ++newest : newest;
       if (halt) return { halted: { appliedStep, sums: appliedStep === 0 ? null : sums() } };
       if (store) {
-        const rank = placeIn(directive, trainer.incarnation);
+        const rank = rankIn(directive, trainer.incarnation);
         return { stored: rank === store.member ? await trainer.store(Buffer.from(`${appliedStep}`)) : noBlob };
       }
       if (finish) {
@@ -55,24 +56,25 @@ function startDevice(index: number): void {
       }
       if (!train || !generation) return null;
       collective ??= await openCollective(trainer);
-      await trainSteps(
+      const isHalted = await trainSteps(
         collective,
-        { train, generation, rank: placeIn(directive, trainer.incarnation) },
+        { train, generation, revision: directive.revision, rank: rankIn(directive, trainer.incarnation) },
         {
           isNewest: () => own === newest,
+          syncPoint: () => trainer.received.findLast(({ syncPoint }) => syncPoint)?.syncPoint ?? null,
           applied: (step) => {
             appliedStep = step;
           },
         },
       );
-      return null;
+      return isHalted ? { halted: { appliedStep, sums: sums() } } : null;
     },
   });
 }
 
 const noBlob = { digest: '', bytes: 0 };
 
-function placeIn({ generation }: Directive__Output, own: string): number {
+function rankIn({ generation }: Directive__Output, own: string): number {
   return generation?.members.findIndex(({ incarnation }) => incarnation === own) ?? -1;
 }
 
@@ -88,30 +90,40 @@ async function openCollective({ welcome, incarnation, name }: ScriptedTrainer): 
 interface Work {
   readonly train: Train__Output;
   readonly generation: Generation;
+  readonly revision: number;
   readonly rank: number;
 }
 
-/** Runs until the next directive, which aborts any exchange in progress. */
+interface Device {
+  isNewest(): boolean;
+  syncPoint(): SyncPoint__Output | null;
+  applied(step: number): void;
+}
+
+/** Returns true once all devices agree to halt, and false if the next directive arrives first. */
 async function trainSteps(
   collective: Collective,
-  { train, generation, rank }: Work,
-  { isNewest, applied }: { isNewest(): boolean; applied(step: number): void },
-): Promise<void> {
-  const hosted = [...generation.shardOwners.keys()].filter((shard) => generation.shardOwners[shard] === rank);
+  { train, generation, revision, rank }: Work,
+  { isNewest, syncPoint, applied }: Device,
+): Promise<boolean> {
+  const owned = [...generation.shardOwners.keys()].filter((shard) => generation.shardOwners[shard] === rank);
   try {
     await collective.open({ generation, stage: 0, rank, layout, tensorSet, shards: options.shards });
     for (let step = train.firstStep; step <= train.lastStep; step++) {
       await delay(options.stepMilliseconds);
-      if (!isNewest()) return;
-      const shards = hosted.map((shard) => ({ shard, gradient: null, count: 1, weight: 1, loss: 1 }));
-      const { seconds } = await collective.exchange({ step, acknowledgedSyncPoint: 0, shards });
+      if (!isNewest()) return false;
+      const shards = owned.map((shard) => ({ shard, gradient: null, count: 1, weight: 1, loss: 1 }));
+      const received = syncPoint();
+      const result = await collective.exchange({ step, acknowledgedSyncPoint: received?.number ?? 0, shards });
       applied(step);
-      announced.set(step, Math.max(announced.get(step) ?? 0, seconds.announce * 1000));
+      announced.set(step, Math.max(announced.get(step) ?? 0, result.seconds.announce * 1000));
       if (step === train.firstStep) noteFirstStep(generation.number);
+      if (received?.halt?.revision === revision && received.number === result.acknowledgedSyncPoint) return true;
     }
   } catch (thrown) {
     if (isNewest()) throw thrown;
   }
+  return false;
 }
 
 function noteFirstStep(generation: number): void {

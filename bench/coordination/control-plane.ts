@@ -84,7 +84,9 @@ async function measure(setting: Setting, children: ChildProcess[]): Promise<Cont
     const some: ControlPlaneDevices = { address, first: i * each, count: each, shards, stepMilliseconds };
     return start('./control-plane-devices.ts', some, children);
   });
-  await seen(hosts, (figures) => stepsOf(figures).size > warmSteps);
+  // Training starts before the last devices have joined.
+  const joined = stepsOf(await seen(hosts, (figures) => newest(figures, 0).devices >= devices));
+  await seen(hosts, (figures) => stepsOf(figures).size > joined.size + warmSteps);
   const before = { cpu: cpuSeconds([coordinator.pid ?? 0]), at: performance.now(), steps: stepsOf(await ask(hosts)) };
   await delay(seconds * 1000);
   const cpu = cpuSeconds([coordinator.pid ?? 0]) - before.cpu;
