@@ -35,7 +35,7 @@ function otherJobsWarnings({ trainers }: ResolvedJob, graph: Graph): string[] {
 }
 
 /** CPU time of wasm relative to TensorFlow, measured by `npm run bench -- engines`. */
-const wasmSlowness = '1.3 to 11 times';
+const wasmSlowness = '3 to 24 times';
 
 function engineWarnings(parsed: ParsedJob, { trainers }: ResolvedJob): string[] {
   if (trainers.engine !== 'wasm') return [];
