@@ -146,7 +146,7 @@ async function claim(options: ServeOptions, { job, jobDigest }: PreparedJob) {
 }
 
 /**
- * Shutdown functions for a job that is still being prepared. After either is called, `asked` rejects and `check`
+ * Shutdown functions for a job that is still being prepared. After either is called, `requested` rejects and `check`
  * throws, both with Cancelled.
  */
 function cancelledEarly(): ShutdownHandle & { readonly requested: Promise<never>; check(): void } {

@@ -10,7 +10,7 @@ import { watchSignals } from './signals.ts';
 
 const option = '--detach';
 
-/** The outcome of starting. If the command exited early, `status` is its exit status and `said` is its output. */
+/** The outcome of starting. If the command exited early, `status` is its exit status and `output` is what it printed. */
 export type Detached =
   | { readonly isUnderWay: true }
   | { readonly isUnderWay: false; readonly status: number; readonly output: string };

@@ -1,6 +1,6 @@
 // The job's key in JetStream KV. Every write is a compare-and-set against this coordinator's last revision, so a
 // superseded coordinator detects the conflict. After a failed or timed-out write, the key is read back. Ownership is
-// decided by `reign` (a random id per process), because coordinators that take over simultaneously claim the same term.
+// decided by `coordinatorId`, which is random, because coordinators that take over simultaneously claim the same term.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { jetstream, StorageType } from '@nats-io/jetstream';

@@ -29,7 +29,7 @@ export interface Workloads {
   /** The job's Kueue state, or null if Kueue does not manage it. Throws ApiRefusal. */
   facts(job: FineTuneJob): Promise<QueueFacts | null>;
   carryOut(job: FineTuneJob, step: QueueStep): Promise<void>;
-  /** The placement patch for the pod template of `held`, the role's Deployment. Null without a Kueue admission. */
+  /** The placement patch for the pod template of `current`, the role's Deployment. Null without a Kueue admission. */
   template(job: FineTuneJob, role: PodRole, current: Deployment | undefined): Promise<object | null>;
 }
 

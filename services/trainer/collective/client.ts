@@ -80,7 +80,7 @@ interface State extends ClientSystem {
 }
 
 /**
- * The collective over a port; startCollectiveHost serves the other end. Throws EngineUnavailable, see
+ * The collective over a port; startCollectiveServer serves the other end. Throws EngineUnavailable, see
  * loadVectorKernels.
  */
 export function collectiveClient(port: ClientPort, system = nodeSystem): Collective {

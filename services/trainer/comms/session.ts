@@ -171,7 +171,7 @@ function unready({ incarnation, isWelcome, isReady, directive }: ReadinessState)
     const { outcome, reason } = directive.finish;
     return outcome === 'Released' ? `released: ${reason}` : `the job has ended: ${outcome}: ${reason}`;
   }
-  // `isDealt` marks the first pass over the data. All trainers take part in it, so it does not count as preparing.
+  // All trainers take part in the first pass over the data, so it does not count as preparing.
   if (directive.prepare && !directive.prepare.isFirstPass) return 'preparing to join the trainer group';
   const isMember = directive.generation?.members.some((member) => member.incarnation === incarnation);
   return isMember ? null : 'waiting to join the trainer group';

@@ -185,7 +185,7 @@ export type Notice =
   | { readonly kind: 'written'; readonly text: string }
   /** The prompt exceeded the context length, so only its last `kept` tokens were used. */
   | { readonly kind: 'textCut'; readonly tokens: number; readonly kept: number }
-  /** A conversation exceeded the context length (`places`), so its earliest non-system turns were dropped. */
+  /** A conversation exceeded the context length, so its earliest non-system turns were dropped. */
   | { readonly kind: 'turnsForgotten'; readonly turns: number; readonly contextLength: number }
   /** Evaluation truncated `texts` samples, out of a total of `of`, to their first `read` tokens. */
   | { readonly kind: 'textsCut'; readonly texts: number; readonly of: number; readonly read: number };

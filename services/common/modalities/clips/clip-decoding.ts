@@ -39,7 +39,7 @@ async function readHeaderBatch(
   return inputs.map((input) => (videoStreamsOf(input).length > 0 ? (videoSeconds(input) ?? 'unsaid') : null));
 }
 
-/** Reads the header of the shell's video. `said` is ffmpeg's stderr. Throws BadSample if there is no video stream. */
+/** Reads the header of the shell's video. Throws BadSample if there is no video stream. */
 export async function probeVideo(
   shell: DecodingShell,
 ): Promise<{ readonly stderr: string; readonly seconds: number | null }> {

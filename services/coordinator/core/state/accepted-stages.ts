@@ -28,7 +28,7 @@ export function entryOf(
 }
 
 /**
- * Number of a finished stage's last epoch, counted over the whole job. `held`: the state at the stage's end, which is
+ * Number of a finished stage's last epoch, counted over the whole job. `latestState` is the state at its end, which is
  * older if it was rolled back.
  */
 export function lastEpochOf({ rolledBack, epochs }: StageRecord, latestState: StoredState): number {

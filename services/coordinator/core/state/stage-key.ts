@@ -61,7 +61,7 @@ function keyOf(
   });
 }
 
-/** The input of the stage after these finished ones (at least one). `held` is the state after them. */
+/** The input of the stage after these finished ones (at least one). `latestState` is the state after them. */
 export function inputAfter(stages: readonly StageRecord[], latestState: StoredState): StageInput {
   const last = stages.at(-1);
   const best = lastAcceptedStage(stages) ? lastAcceptedStage(stages)?.best?.stored : latestState;
