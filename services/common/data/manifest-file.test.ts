@@ -116,5 +116,6 @@ test('a manifest is rewritten byte for byte, including its skeleton and stamp di
   const written = writeManifest({ ...manifest, ...more, sets: { ...manifest.sets, train } });
   const read = readManifest(written);
   assert.deepEqual({ skeleton: read.skeleton, stampsDigest: read.stampsDigest }, more);
+  assert.ok(written.includes('"looksDigest":"sha256:looks"'), 'the stored name is that of manifest version 2');
   assert.deepEqual([[...(read.sets.train.contents ?? [])], writeManifest(read)], [train.contents, written]);
 });
