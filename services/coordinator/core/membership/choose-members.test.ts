@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { aHello, aPlan, aReady, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { training } from '../../testing/driver-actions.ts';
-import type { Member } from '../state/state.ts';
+import { decide } from '../decide.ts';
+import type { JobState, Member } from '../state/state.ts';
 import { areAllLeaving, chosenMembers, isGeneration, surplusMembers, wantedMembers } from './choose-members.ts';
 
 const namesOf = (members: readonly Member[]): string[] => members.map(({ name }) => name);
@@ -46,3 +47,44 @@ it('"all leaving" requires at least one member and none that stays', () => {
   const leaving = { ...staying, leaving: 'SIGTERM' };
   assert.deepEqual([[leaving], [leaving, staying], []].map(areAllLeaving), [true, false, false]);
 });
+
+/** Counts how often one decision reads a field of a member, or an entry of a list of incarnations. */
+function readsOfDecision(state: JobState): number {
+  let reads = 0;
+  const counted = (value: unknown): unknown => {
+    if (typeof value !== 'object' || value === null) return value;
+    const entries = Object.entries(value).map(([key, part]) => [key, counted(part)] as const);
+    const copy = Array.isArray(value) ? entries.map(([, part]) => part) : Object.fromEntries(entries);
+    return new Proxy(copy, {
+      get(target, key) {
+        reads += 1;
+        return Reflect.get(target, key);
+      },
+    });
+  };
+  const { members, generation, directive, preparation } = state;
+  const parts = counted({ members, generation, directive, preparation }) as Partial<JobState>;
+  decide({ ...state, ...parts }, { kind: 'published', sequence: 1 }, 0);
+  return reads;
+}
+
+const situations: Record<string, (play: JobDriver, trainers: number) => JobDriver> = {
+  'all trainers train': (play) => play,
+  'as many trainers prepare to join': doubled,
+  'training halts for them': (play, trainers) => doubled(play, trainers).prepared(),
+  'they receive the state': (play, trainers) => doubled(play, trainers).prepared().reportAll(),
+};
+
+function doubled(play: JobDriver, trainers: number): JobDriver {
+  play.dispatch({ kind: 'scale', replicas: 2 * trainers });
+  return play.join(trainers, trainers);
+}
+
+for (const [situation, reach] of Object.entries(situations)) {
+  it(`the work of a decision is linear in the number of trainers while ${situation}`, () => {
+    const reads = (trainers: number) =>
+      readsOfDecision(reach(training(trainers, { shards: 256, trainersMax: 256 }), trainers).state);
+    const growth = reads(128) / reads(16);
+    assert.ok(growth > 4 && growth < 9, `eight times the trainers take ${growth} times the reads`);
+  });
+}

@@ -1,10 +1,12 @@
 // Selects the requested number of trainers from those that are ready. Current members come first, to avoid churn. Ties
 // go to the lower name, so scaling down releases the highest numbers. A trainer that asked to leave is released once
 // another one holds the state. A new trainer must prepare first if others are training.
+// This runs after every event, and each trainer causes events, so it must take linear time in the number of trainers.
 
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { holdsBest, unstoredBestEpoch } from '../state/best-epoch.ts';
-import type { JobState, Member } from '../state/state.ts';
+import { isListed, memoized } from '../state/memoized.ts';
+import type { Generation, JobState, Member } from '../state/state.ts';
 import { isPassDue, usableTrainers } from './first-pass.ts';
 import { isReceivingState } from './state-transfer.ts';
 
@@ -49,9 +51,8 @@ function stayingMembers(state: MembershipState): readonly Member[] {
 
 /** Ready trainers that are not training yet, up to the number of free slots. */
 export function joiningMembers(state: MembershipState): readonly Member[] {
-  const staying = stayingMembers(state);
   const others = readyMembers(state).filter((member) => !isTraining(state, member));
-  return wantedOf(state, [...staying, ...others]).filter((member) => !staying.includes(member));
+  return wantedOf(state, [...stayingMembers(state), ...others]).filter((member) => !isTraining(state, member));
 }
 
 /** The first members that are not leaving, up to the requested number, plus guests. */
@@ -63,8 +64,12 @@ function wantedOf(state: MembershipState, members: readonly Member[]): readonly 
 }
 
 function readyMembers({ members }: Pick<JobState, 'members'>): readonly Member[] {
-  return members.filter(({ ready }) => ready).sort((a, b) => compareNumbered(a.name, b.name));
+  return readyByName(members);
 }
+
+const readyByName = memoized((members: readonly Member[]): readonly Member[] =>
+  members.filter(({ ready }) => ready).sort((a, b) => compareNumbered(a.name, b.name)),
+);
 
 /**
  * Whether new trainers may join now. While training runs, all of them must be prepared. They also wait for any state
@@ -75,14 +80,14 @@ function mayJoin(state: MembershipState): boolean {
   const staying = stayingMembers(state);
   if (directive === null || isPassDue(state) || staying.length < plan.trainersMin) return true;
   if (directive.work.kind === 'train' && staying.some((member) => !holdsState(state, member))) return false;
-  return joiningMembers(state).every(({ incarnation }) => preparation?.prepared.includes(incarnation));
+  return joiningMembers(state).every(({ incarnation }) => isListed(preparation?.prepared, incarnation));
 }
 
 /** Whether a member holds the state. In halted training, only members that did the interrupted work do. */
 function holdsState({ directive }: MembershipState, { incarnation }: Member): boolean {
   const work = directive?.work;
   if (!work || !('train' in work)) return true;
-  return 'from' in work ? work.from.includes(incarnation) : !isReceivingState(work.train, incarnation);
+  return 'from' in work ? isListed(work.from, incarnation) : !isReceivingState(work.train, incarnation);
 }
 
 /** Whether a member also has a copy of the best epoch, unless that is stored. */
@@ -92,11 +97,11 @@ function holdsAllStates(state: MembershipState, member: Member): boolean {
 
 /** Members to release: they are ready and not wanted, or want to leave and are not needed. */
 export function surplusMembers(state: MembershipState): readonly Member[] {
-  const chosen = state.suspended === null ? chosenMembers(state) : [];
-  const wanted = wantedMembers(state);
-  return state.members.filter((one) => {
-    return !chosen.includes(one) && (one.leaving !== undefined || (one.ready && !wanted.includes(one)));
-  });
+  const chosen = new Set(state.suspended === null ? chosenMembers(state) : []);
+  const wanted = new Set(wantedMembers(state));
+  return state.members.filter(
+    (one) => !chosen.has(one) && (one.leaving !== undefined || (one.ready && !wanted.has(one))),
+  );
 }
 
 /** Number of trainers that the job should have now, excluding guests. */
@@ -113,8 +118,10 @@ export function isTraining(
   { generation }: Pick<JobState, 'generation'>,
   { incarnation }: Pick<Member, 'incarnation'>,
 ): boolean {
-  return generation?.members.some((member) => member.incarnation === incarnation) ?? false;
+  return generation !== null && incarnationsIn(generation).has(incarnation);
 }
+
+const incarnationsIn = memoized(({ members }: Generation) => new Set(members.map(({ incarnation }) => incarnation)));
 
 /** Whether the generation consists of exactly these members. */
 export function isGeneration({ generation }: Pick<JobState, 'generation'>, members: readonly Member[]): boolean {

@@ -3,12 +3,13 @@
 
 import type { StateTransfer as TransferMessage } from '@thaw/proto/gen/thaw/v1/StateTransfer.ts';
 import type { Decision } from '../state/events.ts';
+import { isListed } from '../state/memoized.ts';
 import type { Generation, JobState, StateTransfer, TrainWork } from '../state/state.ts';
 
 /** Whether a member has yet to confirm that it has received the state. */
 export function isReceivingState({ transfer }: Pick<TrainWork, 'transfer'>, incarnation: string): boolean {
   if (transfer === null) return false;
-  return transfer.to.includes(incarnation) && !transfer.done.includes(incarnation);
+  return isListed(transfer.to, incarnation) && !isListed(transfer.done, incarnation);
 }
 
 export function onStateTransferred(state: JobState, train: TrainWork, from: string): Decision {

@@ -5,6 +5,7 @@
 import { joiningMembers, wantedMembers } from '../membership/choose-members.ts';
 import { formGeneration } from '../membership/generation.ts';
 import type { Decision } from '../state/events.ts';
+import { isListed } from '../state/memoized.ts';
 import type { Generation, JobState, Member, TrainWork } from '../state/state.ts';
 import { interruptedBy } from './halting.ts';
 
@@ -30,7 +31,7 @@ export function reconcileCacheWarmup(state: JobState): Decision {
  */
 function isPreparationCurrent({ preparation }: JobState, { stage }: TrainWork, joining: readonly Member[]): boolean {
   if (preparation === null) return false;
-  const includesAll = joining.every(({ incarnation }) => preparation.joining.includes(incarnation));
+  const includesAll = joining.every(({ incarnation }) => isListed(preparation.joining, incarnation));
   return (
     includesAll && (preparation.train.stage === stage || preparation.prepared.length === preparation.joining.length)
   );

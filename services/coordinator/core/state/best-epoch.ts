@@ -3,6 +3,7 @@
 // back. In the last stage, the members also keep its weights for the test.
 
 import type { BestEpoch } from '@thaw/proto/gen/thaw/v1/BestEpoch.ts';
+import { isListed } from './memoized.ts';
 import type { JobState, StoredState } from './state.ts';
 
 type Progress = Pick<JobState, 'stages' | 'latestState'>;
@@ -22,7 +23,7 @@ export function withStoredBest<T extends Progress>(progress: T, stored: StoredSt
 }
 
 export function holdsBest({ bestHolders }: Pick<JobState, 'bestHolders'>, incarnation: string): boolean {
-  return bestHolders?.includes(incarnation) ?? false;
+  return isListed(bestHolders, incarnation);
 }
 
 /** Whether the test would use the members' copies of the current stage's best weights. */
