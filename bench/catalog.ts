@@ -11,7 +11,7 @@ export interface Entry {
   load(options: BenchmarkOptions): Promise<Benchmark>;
   /** Gives a variant a result file of its own. */
   fileSuffix?(options: BenchmarkOptions): string;
-  /** Results accumulate over invocations, so the options of the last one do not describe them. */
+  /** The benchmark saves each result when it is measured, and keeps the results of other cases. */
   readonly accumulates?: boolean;
 }
 

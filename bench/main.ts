@@ -4,7 +4,7 @@ import path from 'node:path';
 import packageFile from '../package.json' with { type: 'json' };
 import { parseCommand } from './command-line.ts';
 import { UsageError } from './harness/benchmark.ts';
-import { writeResults } from './harness/result-file.ts';
+import { resultFile, writeResults } from './harness/result-file.ts';
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -22,12 +22,12 @@ async function main(args: readonly string[]): Promise<void> {
   const { name, entry, options } = command;
   const run = await entry.load(options);
   const results = await run(options, print);
-  // The docs show these options, so they must not contain a local path.
-  const recorded = entry.accumulates ? {} : { ...options, folder: options.folder && 'FOLDER' };
+  if (entry.accumulates) return print(`written to ${path.relative(process.cwd(), resultFile(name))}`);
   const file = await writeResults(name + (entry.fileSuffix?.(options) ?? ''), {
     benchmark: name,
-    version: entry.accumulates ? undefined : packageFile.version,
-    options: recorded,
+    version: packageFile.version,
+    // The docs show these options, so they must not contain a local path.
+    options: { ...options, folder: options.folder && 'FOLDER' },
     results,
   });
   print(`written to ${path.relative(process.cwd(), file)}`);
