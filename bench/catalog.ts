@@ -62,7 +62,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     rcnn: {
       summary: 'Instance masks and keypoints vs. torchvision',
-      note: 'Takes 30 minutes of CPU time per case.',
+      note: 'Takes 20 minutes of CPU time per case.',
       options: { cases: 'object-masks,poses' },
       load: async () => (await import('./detection/rcnn.ts')).benchRcnn,
     },
@@ -96,7 +96,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     texts: {
       summary: 'Steps and epochs of distilgpt2 vs. PyTorch',
       options: {
-        networks: "'the last 2 blocks,all blocks,adapters' (trained layers)",
+        networks: "'the last 2 blocks,all blocks' (trained layers)",
         steps: '10',
         passes: '2',
         epochs: '3 (0: steps only)',

@@ -10,6 +10,7 @@ import { natsServerFile, startNatsServer } from '../../test/support/nats-server.
 import { torchPython } from '../../test/support/torch.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
 import { compileProgram } from '../harness/compile-program.ts';
+import { nextMessage } from '../harness/next-message.ts';
 import { requirePython } from '../harness/peer.ts';
 import { type Spread, spreadOf } from '../harness/statistics.ts';
 import type { Answer, MemberOptions, Order } from './allreduce-member.ts';
@@ -152,16 +153,7 @@ function pidOf({ pid }: ChildProcess): number {
   return pid ?? 0;
 }
 
-export function answer(child: ChildProcess): Promise<Answer> {
-  return new Promise((resolve, reject) => {
-    const exited = (code: number | null): void => reject(new Error(`a member exited with ${code}`));
-    child.once('exit', exited);
-    child.once('message', (message: Answer) => {
-      child.off('exit', exited);
-      resolve(message);
-    });
-  });
-}
+export const answer = nextMessage<Answer>;
 
 export async function tell(children: readonly ChildProcess[], order: Order): Promise<Answer[]> {
   const answers = Promise.all(children.map(answer));

@@ -13,6 +13,7 @@ import type { Announcement } from '@thaw/coordinator/run-job.ts';
 import { cpuSeconds } from '../../test/support/cpu-seconds.ts';
 import { type NatsServer, natsServerFile, startNatsServer } from '../../test/support/nats-server.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';
+import { nextMessage } from '../harness/next-message.ts';
 import { type Spread, spreadOf } from '../harness/statistics.ts';
 import type { ControlPlaneCoordinator } from './control-plane-coordinator.ts';
 import type { ControlPlaneDevices, DeviceFigures } from './control-plane-devices.ts';
@@ -77,7 +78,7 @@ async function measure(setting: Setting, children: ChildProcess[]): Promise<Cont
   const cache = path.join(folder, 'cache');
   const options: ControlPlaneCoordinator = { out, cache, natsUrl: nats.url, devices, shards };
   const coordinator = start('./control-plane-coordinator.ts', options, children);
-  const { grpcPort } = await answer<Announcement>(coordinator);
+  const { grpcPort } = await nextMessage<Announcement>(coordinator);
   const address = `127.0.0.1:${grpcPort}`;
   const each = devices / deviceProcesses;
   const hosts = Array.from({ length: deviceProcesses }, (_, i): ChildProcess => {
@@ -154,7 +155,7 @@ async function seen(
 function ask(hosts: readonly ChildProcess[]): Promise<readonly DeviceFigures[]> {
   return Promise.all(
     hosts.map((host) => {
-      const answered = answer<DeviceFigures>(host);
+      const answered = nextMessage<DeviceFigures>(host);
       host.send('figures');
       return answered;
     }),
@@ -167,17 +168,6 @@ function start(file: string, options: object, children: ChildProcess[]): ChildPr
   });
   children.push(child);
   return child;
-}
-
-function answer<T>(child: ChildProcess): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const exited = (code: number | null): void => reject(new Error(`a process exited with ${code}`));
-    child.once('exit', exited);
-    child.once('message', (message: unknown) => {
-      child.off('exit', exited);
-      resolve(message as T);
-    });
-  });
 }
 
 const header =

@@ -1,8 +1,7 @@
-"""rcnn.py segm|keypoints DATA PREDICTIONS BACKBONE SECONDS: scores Thaw's test predictions, a simple baseline and
-torchvision.
+"""rcnn.py segm|keypoints DATA PREDICTIONS BACKBONE SECONDS: scores Thaw's test predictions and torchvision.
 
-The baseline fits the training set's mean mask or mean pose into Thaw's boxes. The R-CNN's backbone is frozen like
-Thaw's, and it uses fewer region proposals than the default, which gives it more steps in its time.
+The R-CNN's backbone is frozen like Thaw's, and it uses fewer region proposals than the default, which gives it more
+steps in its time.
 """
 
 import contextlib
@@ -56,27 +55,6 @@ def objects_of_thaw():
 def of_thaw(image, category, one):
     shape = mask.decode(one["segmentation"]) if kind == "segm" else [(at["x"], at["y"]) for at in one["points"]]
     return result(image["id"], category, one["score"], shape)
-
-
-def mean_shape():
-    shapes = []
-    for one in train.anns.values():
-        x, y, width, height = one["bbox"]
-        if kind == "segm":
-            shapes.append(np.asarray(Image.fromarray(train.annToMask(one)[y : y + height, x : x + width]).resize((28, 28)), float))
-        else:
-            points = np.reshape(one["keypoints"], (-1, 3))
-            shapes.append(np.where(points[:, 2:] > 0, (points[:, :2] - (x, y)) / (width, height), np.nan))
-    return np.nanmean(shapes, 0)
-
-
-def of_baseline(mean, image, category, one):
-    x, y, width, height = one["box"]
-    if kind == "keypoints":
-        return result(image["id"], category, one["score"], mean * (width, height) + (x, y))
-    whole = Image.new("F", (image["width"], image["height"]))
-    whole.paste(Image.fromarray(mean.astype("float32")).resize((max(1, round(width)), max(1, round(height)))), (round(x), round(y)))
-    return result(image["id"], category, one["score"], np.asarray(whole) > 0.5)
 
 
 class Backbone(torch.nn.Module):
@@ -153,10 +131,8 @@ def of_torchvision():
 
 with contextlib.redirect_stdout(sys.stderr):
     train, test = (COCO(str(data / part / "_annotations.coco.json")) for part in ["train", "test"])
-    mean = mean_shape()
     rows = {
         "Thaw": judged([of_thaw(*one) for one in objects_of_thaw()]),
-        "mean shape in Thaw's boxes": judged([of_baseline(mean, *one) for one in objects_of_thaw()]),
         **dict(of_torchvision()),
     }
 print(json.dumps(rows))

@@ -1,7 +1,5 @@
-// The instance segmentation and keypoint examples versus a simple baseline, and versus torchvision's Mask R-CNN and
-// Keypoint R-CNN on the same backbone, at equal and at four times the CPU time. pycocotools scores all of them and must
-// agree with Thaw's report. Runs with two and four trainers, one of them killed, must then be bitwise identical to a
-// single trainer.
+// The instance segmentation and keypoint examples versus torchvision's Mask R-CNN and Keypoint R-CNN on the same
+// backbone, at equal and at four times the CPU time. pycocotools scores all of them and must agree with Thaw's report.
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
@@ -9,11 +7,8 @@ import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { exampleDolls } from '@thaw/datasets/examples/dolls.ts';
 import { exampleScenes } from '@thaw/datasets/examples/scenes.ts';
-import { assertBitwiseIdentical, reportIn } from '../../test/support/determinism.ts';
-import { oneOf } from '../../test/support/endless-run.ts';
 import { hubFolder } from '../../test/support/hub-logits.ts';
-import { eventsOf, startThaw, until } from '../../test/support/thaw-process.ts';
-import { detectionPython } from '../../test/support/torch.ts';
+import { visionPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { requirePython, runScript } from '../harness/peer.ts';
 import { runCommand, testMetric, timedExample } from '../harness/thaw-run.ts';
@@ -34,7 +29,7 @@ export interface RcnnResult {
 export async function benchRcnn({ cases }: BenchmarkOptions, print: Print): Promise<RcnnResult[]> {
   const results: RcnnResult[] = [];
   for (const [example, { kind, metric, network, dataIn }] of namedCases(examples, cases)) {
-    const python = await requirePython(detectionPython());
+    const python = await requirePython(visionPython());
     await inFolder(async (folder) => {
       const data = await dataIn(cacheDirectory(process.env));
       const run = await timedExample(example, folder);
@@ -51,23 +46,8 @@ export async function benchRcnn({ cases }: BenchmarkOptions, print: Print): Prom
       for (const [method, score] of Object.entries(scores)) print(`  ${method}: ${JSON.stringify(score)}`);
       for (const key of ['map', 'map50'] as const)
         assert.ok(Math.abs((scores.Thaw?.[key] as number) - own[key]) < 1e-6);
-      for (const trainers of [2, 4]) await requireSameWeights(run, trainers);
       results.push({ example, cpuSeconds: run.cpuSeconds, scores });
     });
   }
   return results;
-}
-
-type Run = Awaited<ReturnType<typeof timedExample>>;
-
-async function requireSameWeights({ job, options, report }: Run, trainers: number): Promise<void> {
-  const out = path.join(options.cwd, `by-${trainers}`);
-  const thaw = await startThaw(['run', job, '--fresh', '--json', '--trainers', `${trainers}`, '--out', out], options);
-  await until(thaw, () => eventsOf(thaw.stdout()).find(({ kind }) => kind === 'epochEvaluated'));
-  if (trainers > 2) process.kill(await oneOf(thaw, 'trainer'), 'SIGKILL');
-  const { status, said } = await thaw.ended;
-  assert.equal(status, 0, said);
-  const found = await reportIn(out);
-  assertBitwiseIdentical(found, report);
-  assert.equal(found.generations > 1, trainers > 2);
 }

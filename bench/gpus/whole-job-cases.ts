@@ -4,7 +4,7 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Fields } from '../../test/support/fixtures/tiny-job.ts';
-import { qualityPython } from '../../test/support/torch.ts';
+import { visionPython } from '../../test/support/torch.ts';
 import { requirePython } from '../harness/peer.ts';
 import { type Dataset, datasets, fetchDataset } from '../quality/datasets.ts';
 import { uniqueMp4 } from '../video/synthetic-videos.ts';
@@ -55,7 +55,7 @@ export const wholeJobs: Readonly<Record<string, WholeJob>> = {
 function repeatedFiles(name: string, suffix: string, unique: (file: Buffer, index: number) => Buffer): GpuJob['write'] {
   return async (folder, samples) => {
     const dataset = datasets.find((one) => one.name === name) as Dataset;
-    const source = await fetchDataset(dataset, await requirePython(qualityPython()));
+    const source = await fetchDataset(dataset, await requirePython(visionPython()));
     const files = (await readdir(source, { recursive: true })).filter((file) => file.endsWith(suffix)).sort();
     const target = path.join(folder, 'data');
     for (const label of ['0', '1']) await mkdir(path.join(target, label), { recursive: true });

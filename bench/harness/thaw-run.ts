@@ -1,9 +1,8 @@
-// Runs `thaw run` as a user would, and times it from outside and from the job's events.
+// Runs `thaw run` as a user would, and times it from outside.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { reportIn } from '../../test/support/determinism.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
@@ -14,34 +13,18 @@ export interface ThawRun {
   readonly seconds: number;
   /** Total CPU time of all its processes. */
   readonly processorSeconds: number;
-  /** Epoch times per stage, including training, validation and overhead. */
-  readonly epochSeconds: readonly (readonly number[])[];
-  /** Startup time before the first stage: processes, model loading and determinism checks. */
-  readonly startSeconds: number;
   readonly accuracy: number;
   readonly report: Report;
 }
 
-interface Event {
-  readonly kind: string;
-  readonly at: string;
-}
-
 /** Runs the folder's `job.yaml`, overwriting its output. */
 export async function timedRun(folder: string): Promise<ThawRun> {
-  const began = Date.now();
   const args = ['run', 'job.yaml', '--trainers', '2', '--out', 'out', '--overwrite'];
   const { seconds, processorSeconds } = await timedCommand(args, { cwd: folder });
-  const files = resultFiles(path.join(folder, 'out'));
-  const lines = (await readFile(files.events, 'utf8')).trim().split('\n');
-  const events = lines.map((line) => JSON.parse(line) as Event);
   const report = await reportIn(path.join(folder, 'out'));
-  const first = events.find(({ kind }) => kind === 'stageStarted');
   return {
     seconds,
     processorSeconds,
-    epochSeconds: epochSeconds(events),
-    startSeconds: (Date.parse(first?.at ?? '') - began) / 1000,
     accuracy: report.test.accuracy ?? Number.NaN,
     report,
   };
@@ -52,7 +35,7 @@ export async function timedExample(example: string, folder: string) {
   const job = path.join(repositoryRoot, 'examples', `${example}.yaml`);
   const options = { cwd: folder, env: { THAW_CACHE: await ownCache(path.join(folder, 'cache')) } };
   const { processorSeconds } = await timedCommand(['run', job, '--trainers', '1', '--out', 'one'], options);
-  return { job, options, report: await reportIn(path.join(folder, 'one')), cpuSeconds: processorSeconds };
+  return { options, report: await reportIn(path.join(folder, 'one')), cpuSeconds: processorSeconds };
 }
 
 export function testMetric({ test }: Report, name: string): number {
@@ -84,16 +67,4 @@ const counting = ['bash', '-c', 'file=$1; shift; "$@"; status=$?; times > "$file
 function processorSecondsIn(times: string): number {
   const found = (times.split('\n')[1] ?? '').matchAll(/(\d+)m([\d.]+)s/g);
   return [...found].reduce((sum, [, minutes, seconds]) => sum + 60 * Number(minutes) + Number(seconds), 0);
-}
-
-function epochSeconds(events: readonly Event[]): number[][] {
-  const stages: number[][] = [];
-  let last = 0;
-  for (const { kind, at } of events) {
-    if (kind === 'stageStarted') stages.push([]);
-    else if (kind === 'epochEvaluated') stages.at(-1)?.push((Date.parse(at) - last) / 1000);
-    else continue;
-    last = Date.parse(at);
-  }
-  return stages;
 }

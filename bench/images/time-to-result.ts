@@ -21,11 +21,6 @@ export interface TimeToResult {
   readonly peerSeconds: number;
   /** Ratio of Thaw's time to the baseline's. */
   readonly ratio: number;
-  /** Time per stage, without startup and testing. */
-  readonly thawStageSeconds: readonly number[];
-  readonly peerStageSeconds: readonly number[];
-  /** Thaw's startup time before the first stage. */
-  readonly thawStartSeconds: number;
   readonly thawAccuracy: number;
   readonly peerAccuracy: number;
 }
@@ -48,7 +43,7 @@ export async function benchTimeToResult(options: BenchmarkOptions, print: Print)
   for (const one of chosen) {
     await inFolder(async (folder) => {
       const result = await measure(folder, one, { images, workers: options.workers ?? 1, python });
-      for (const line of linesOf(result)) print(line);
+      print(lineOf(result));
       results.push(result);
     });
   }
@@ -92,7 +87,7 @@ async function measure(
     ...{ images: folder, weights: weightsFile(folder), classes: classes.length, batch: shards * microBatch },
   };
   const start = performance.now();
-  const peer = await runPeer<{ accuracy: number; stageSeconds: number[]; version: string }>(
+  const peer = await runPeer<{ accuracy: number; version: string }>(
     python,
     'images/time_to_result.py',
     folder,
@@ -103,14 +98,12 @@ async function measure(
   return {
     ...{ network, size, images, peer: `PyTorch ${peer.version}` },
     ...{ thawSeconds: thaw.seconds, peerSeconds, ratio: thaw.seconds / peerSeconds },
-    thawStageSeconds: thaw.epochSeconds.map((epochs) => epochs.reduce((sum, seconds) => sum + seconds, 0)),
-    ...{ peerStageSeconds: peer.stageSeconds, thawStartSeconds: thaw.startSeconds },
     ...{ thawAccuracy: thaw.accuracy, peerAccuracy: peer.accuracy },
   };
 }
 
-function linesOf(result: TimeToResult): string[] {
-  const { network, size, images, peer, thawSeconds, peerSeconds, ratio } = result;
+function lineOf(result: TimeToResult): string {
+  const { network, size, images, thawSeconds, peerSeconds, ratio } = result;
   const columns = [
     network.padEnd(14),
     String(size).padStart(4),
@@ -121,10 +114,5 @@ function linesOf(result: TimeToResult): string[] {
     `${(100 * result.peerAccuracy).toFixed(1)} %`.padStart(19),
     `${(100 * result.thawAccuracy).toFixed(1)} %`.padStart(7),
   ];
-  const list = (seconds: readonly number[]): string => seconds.map((one) => one.toFixed(1)).join(', ');
-  return [
-    columns.join(' '),
-    `  stages, s: ${peer} ${list(result.peerStageSeconds)}; Thaw ${list(result.thawStageSeconds)}, ` +
-      `startup ${result.thawStartSeconds.toFixed(1)}`,
-  ];
+  return columns.join(' ');
 }

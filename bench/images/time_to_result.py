@@ -1,13 +1,12 @@
 """Staged fine-tuning as in PyTorch's guides, with DistributedDataParallel over Gloo: train the head, then unfreeze
 blocks and continue.
 
-Usage: time_to_result.py OPTIONS.json; prints {accuracy, stageSeconds, loss} as JSON on the last line.
+Usage: time_to_result.py OPTIONS.json; prints {accuracy, loss, version} as JSON on the last line.
 """
 
 import json
 import os
 import sys
-import time
 
 import torch
 import torch.distributed as dist
@@ -71,14 +70,11 @@ def process(rank, options):
     network = Network(options["network"], options["classes"], options["weights"])
     network.to(memory_format=torch.channels_last)
     loaders = {name: loader(options, name, rank) for name in ("train", "validation", "test")}
-    seconds = []
     for stage in options["stages"]:
-        start = time.perf_counter()
         train_stage(network, stage, loaders, rank)
-        seconds.append(time.perf_counter() - start)
     accuracy, loss = evaluate(network, loaders["test"])
     if rank == 0:
-        print(json.dumps({"accuracy": accuracy, "loss": loss, "stageSeconds": seconds, "version": torch.__version__}))
+        print(json.dumps({"accuracy": accuracy, "loss": loss, "version": torch.__version__}))
     dist.destroy_process_group()
 
 

@@ -11,7 +11,7 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import { reportIn } from '../../test/support/determinism.ts';
 import type { Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
-import { qualityPython } from '../../test/support/torch.ts';
+import { visionPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { requirePython } from '../harness/peer.ts';
 import { readResults, saveResult } from '../harness/result-file.ts';
@@ -81,7 +81,7 @@ const cases: Readonly<Record<string, Case>> = {
 
 export async function benchLocalSteps(options: BenchmarkOptions, print: Print): Promise<LocalStepsResult[]> {
   const { passes = 3, members: shardCounts = [4, 8] } = options;
-  const python = await requirePython(qualityPython());
+  const python = await requirePython(visionPython());
   await inFolder(async (cwd) => {
     const cache = path.join(cwd, 'cache');
     const env = { THAW_CACHE: existsSync(cache) ? cache : await ownCache(cache) };

@@ -12,7 +12,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { guessJob } from '@thaw/datasets/guessing/guess-job.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import type { Python } from '../../test/support/python.ts';
-import { qualityPython } from '../../test/support/torch.ts';
+import { visionPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, type Print, UsageError } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { readResults, saveResult } from '../harness/result-file.ts';
@@ -46,7 +46,7 @@ interface Case {
 export async function benchQuality(options: BenchmarkOptions, print: Print): Promise<QualityResult[]> {
   const { passes = 3, methods = ['thaw', 'recipe'] } = options;
   const chosen = options.datasets?.map(datasetNamed) ?? datasets;
-  const python = await requirePython(qualityPython());
+  const python = await requirePython(visionPython());
   await inFolder(async (scratch) => {
     for (const dataset of chosen) {
       const folder = await fetchDataset(dataset, python);

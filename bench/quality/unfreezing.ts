@@ -6,7 +6,7 @@ import path from 'node:path';
 import { guessJob } from '@thaw/datasets/guessing/guess-job.ts';
 import { reportIn } from '../../test/support/determinism.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
-import { qualityPython } from '../../test/support/torch.ts';
+import { visionPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { readResults, saveResult } from '../harness/result-file.ts';
@@ -29,7 +29,7 @@ export interface UnfreezingResult extends Measurement {
 
 export async function benchUnfreezing(options: BenchmarkOptions, print: Print): Promise<UnfreezingResult[]> {
   const { methods = ['linear-probe', 'default', 'lp-ft', 'pytorch'] } = options;
-  const python = await requirePython(qualityPython());
+  const python = await requirePython(visionPython());
   await inFolder(async (scratch) => {
     for (const [name, dataset] of namedCases<LargerDataset>(largerDatasets, options.datasets)) {
       const data = path.join(await fetchDataset(dataset, python), dataset.data);

@@ -7,7 +7,7 @@ import { splitNames } from '@thaw/common/data/manifest.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
-import { qualityPython } from '../../test/support/torch.ts';
+import { visionPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { openFeatures } from '../harness/job-features.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
@@ -43,7 +43,7 @@ const cases: Readonly<Record<string, DatasetSource & { readonly title: string }>
 };
 
 export async function benchFrozenPass(options: BenchmarkOptions, print: Print): Promise<FrozenPassResult[]> {
-  const python = await requirePython(qualityPython());
+  const python = await requirePython(visionPython());
   const results: FrozenPassResult[] = [];
   for (const [, dataset] of namedCases(cases, options.datasets)) {
     const data = path.join(await fetchDataset(dataset, python), dataset.data);

@@ -24,19 +24,9 @@ def network(options):
     off = {"resid_pdrop": 0.0, "embd_pdrop": 0.0, "attn_pdrop": 0.0}
     model = GPT2LMHeadModel.from_pretrained(options["model"], dtype=torch.float32, **off)
     model.requires_grad_(False)
-    if options.get("rank"):
-        return with_adapters(model, options["rank"]).train()
     for module in [*model.transformer.h[-options["blocks"] :], model.transformer.ln_f]:
         module.requires_grad_(True)
     return model.train()
-
-
-def with_adapters(model, rank):
-    """Uses PEFT's default target modules for GPT-2."""
-    import peft
-
-    config = peft.LoraConfig(r=rank, lora_alpha=2 * rank, lora_dropout=0.0, fan_in_fan_out=True, task_type="CAUSAL_LM")
-    return peft.get_peft_model(model, config)
 
 
 def rows_of(options, name):

@@ -1,8 +1,7 @@
 // Language model training versus PyTorch: distilgpt2 on 128-token sequences in two single-thread processes. The
-// baseline is transformers' GPT-2 with DistributedDataParallel over Gloo, and PEFT for the adapter case. It first
-// measures the CPU time of a step, alternating over two passes, then the time from the command to a tested model with
-// the same weights, texts, learning rates and step count. Dropout is off. Tokenization is not measured: both sides read
-// the sequences from a file.
+// baseline is transformers' GPT-2 with DistributedDataParallel over Gloo. It first measures the CPU time of a step,
+// alternating over two passes, then the time from the command to a tested model with the same weights, texts, learning
+// rates and step count. Dropout is off. Tokenization is not measured: both sides read the sequences from a file.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
@@ -19,6 +18,7 @@ import { natsServerFile, startNatsServer } from '../../test/support/nats-server.
 import type { Python } from '../../test/support/python.ts';
 import { peftPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
+import { nextMessage } from '../harness/next-message.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { type Spread, spreadOf } from '../harness/statistics.ts';
 import { timedRun } from '../harness/thaw-run.ts';
@@ -28,17 +28,14 @@ const source = 'distilbert/distilgpt2';
 const [microBatch, tokens, warmSteps] = [4, 128, 2];
 
 interface Trained {
-  /** Number of final blocks that are trained, without adapters. */
-  readonly blocks?: number;
-  /** Rank of the adapters in every block. */
-  readonly rank?: number;
+  /** Number of final blocks that are trained. */
+  readonly blocks: number;
 }
 
 const lastBlocks = { blocks: 2 };
 const cases: ReadonlyMap<string, Trained> = new Map<string, Trained>([
   ['the last 2 blocks', lastBlocks],
   ['all blocks', { blocks: 6 }],
-  ['adapters', { rank: 8 }],
 ]);
 
 /** CPU milliseconds per step with and without the frozen prefix, which Thaw computes once per text. */
@@ -179,17 +176,16 @@ async function peerOptions(folder: string, trained: Trained): Promise<object> {
 /** Prepares a job on the license texts, which caches its token sequences. */
 async function writeTextJob(
   folder: string,
-  { trained: { blocks, rank }, epochs }: { readonly trained: Trained; readonly epochs: number },
+  { trained: { blocks }, epochs }: { readonly trained: Trained; readonly epochs: number },
 ): Promise<PreparedJob> {
-  const select = rank === undefined ? { trainable: [`last(${blocks})`] } : {};
-  const stages = [{ name: 'blocks', ...select, epochs, learningRate }];
+  const stages = [{ name: 'blocks', trainable: [`last(${blocks})`], epochs, learningRate }];
   const jobText = stringify({
     apiVersion: 'thaw.dev/v1alpha1',
     kind: 'FineTuneJob',
     metadata: { name: 'bench' },
     spec: {
       task: 'languageModeling',
-      model: { source: `hf:${source}`, input: { tokens }, ...(rank !== undefined && { adapters: { rank } }) },
+      model: { source: `hf:${source}`, input: { tokens } },
       data: { source: 'example:licences', split: { group: 'family' }, shards: processes },
       train: { seed: 7, microBatch, optimizer: { adamw: { learningRate } }, schedule: { stages } },
       trainers: { replicas: processes, min: 1, max: processes },
@@ -223,7 +219,7 @@ async function thawSteps(folder: string, how: Pick<StepMemberOptions, 'steps' | 
       const member = fileURLToPath(new URL('./step-member.ts', import.meta.url));
       children.push(fork(member, [JSON.stringify(options)], { execArgv: ['--import', 'tsx'] }));
     }
-    const [first, ...others] = await Promise.all(children.map(timesOf));
+    const [first, ...others] = await Promise.all(children.map(nextMessage<StepTimes>));
     const slower = (times: readonly number[], pick: (of: StepTimes) => readonly number[]): number[] =>
       times.map((time, step) => Math.max(time, ...others.map((other) => pick(other)[step] as number)));
     const { prefix = [], rest = [] } = first ?? {};
@@ -232,11 +228,4 @@ async function thawSteps(folder: string, how: Pick<StepMemberOptions, 'steps' | 
     for (const child of children) child.kill('SIGKILL');
     await server.stop();
   }
-}
-
-function timesOf(child: ChildProcess): Promise<StepTimes> {
-  return new Promise((resolve, reject) => {
-    child.once('exit', (code) => reject(new Error(`a member exited with ${code}`)));
-    child.once('message', (message) => resolve(message as StepTimes));
-  });
 }

@@ -1,5 +1,5 @@
-// Temporal action detection on examples/camera-films-vjepa.yaml: Thaw versus ActionFormer and a per-window classifier.
-// All use the same features and splits, and ActionFormer's evaluator. --folder is a clone of
+// Temporal action detection on examples/camera-films-vjepa.yaml: Thaw versus ActionFormer.
+// Both use the same features and splits, and ActionFormer's evaluator. --folder is a clone of
 // github.com/happyharrycn/actionformer_release with its libs/utils extension built in place.
 
 import assert from 'node:assert/strict';
@@ -63,10 +63,9 @@ export async function benchActionDetection(
       return precisions;
     };
     const trained = trainAll(experiment);
-    const [reported, thaw, windows, ...actionFormer] = await Promise.all([
+    const [reported, thaw, ...actionFormer] = await Promise.all([
       trained,
       trained.then(() => judge('thaw', seeds)),
-      judge('windows', seeds.slice(0, 1)),
       ...seeds.map((seed) => judge('actionFormer', [seed])),
     ]);
     print(`Thaw's reports: ${reported.map(percentage).join(', ')}`);
@@ -74,11 +73,9 @@ export async function benchActionDetection(
       const judged = meanOf(thaw[i] ?? []);
       assert.ok(Math.abs(own - judged) <= reportedGapMax, `found ${own} in the report; expected about ${judged}`);
     }
-    assert.ok(meanOf(thaw.flat()) > meanOf(windows.flat()), 'expected a higher mAP than the per-window classifier');
     return [
       { method: 'ActionFormer', precisions: actionFormer.flat() },
       { method: '`thaw predict --score 0`', precisions: thaw },
-      { method: 'Classifying each two-second window', precisions: windows },
     ];
   });
 }

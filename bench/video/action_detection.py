@@ -1,12 +1,11 @@
-"""Scores one method with ActionFormer's evaluator: Thaw's predictions, ActionFormer, or a per-window classifier. The
-last two are trained here on Thaw's features.
+"""Scores one method with ActionFormer's evaluator: Thaw's predictions, or ActionFormer, which is trained here
+on Thaw's features.
 
 Usage: action_detection.py OPTIONS_AS_JSON; prints each seed's mean average precisions as JSON on the last line.
 """
 
 import copy
 import csv
-import itertools
 import json
 import os
 import random
@@ -15,9 +14,6 @@ import sys
 import numpy as np
 import pandas as pd
 import torch
-from sklearn.linear_model import LogisticRegression
-from sklearn.pipeline import make_pipeline
-from sklearn.preprocessing import StandardScaler
 from threadpoolctl import threadpool_limits
 
 OVERLAPS = [0.3, 0.4, 0.5, 0.6, 0.7]
@@ -74,38 +70,6 @@ def of_thaw(films, answers_file):
         for one in answer["predicted"]
     ]
     return films.precisions("test", found)
-
-
-def of_windows(films):
-    """A logistic regression classifies each window, or predicts none. Equal neighbors merge into one segment."""
-    none = len(films.classes)
-
-    def windows(name):
-        return films.features[name].reshape(len(films.features[name]) // films.per_window, -1)
-
-    def labels(name):
-        middles = (np.arange(len(windows(name))) + 0.5) * films.window_seconds
-        return [next((label for start, end, label in films.moments[name] if start <= t < end), none) for t in middles]
-
-    def found_by(model, subset):
-        found = []
-        for name in films.sets[subset]:
-            scores = model.predict_proba(windows(name))
-            for label, run in itertools.groupby(range(len(scores)), lambda window: scores[window].argmax()):
-                run = list(run)
-                start, end = run[0] * films.window_seconds, (run[-1] + 1) * films.window_seconds
-                if label != none:
-                    found.append((name, start, end, label, scores[run, label].mean()))
-        return found
-
-    inputs = np.concatenate([windows(name) for name in films.sets["train"]])
-    targets = np.concatenate([labels(name) for name in films.sets["train"]])
-    models = [
-        make_pipeline(StandardScaler(), LogisticRegression(C=c, class_weight="balanced", max_iter=500)).fit(inputs, targets)
-        for c in (0.01, 0.1, 1)
-    ]
-    best = max(models, key=lambda model: np.mean(films.precisions("validation", found_by(model, "validation"))))
-    return films.precisions("test", found_by(best, "test"))
 
 
 def of_actionformer(films, checkout, seed):
@@ -184,7 +148,6 @@ def main(options):
     methods = {
         "thaw": lambda seed: of_thaw(films, answers.format(seed)),
         "actionFormer": lambda seed: of_actionformer(films, options["checkout"], seed),
-        "windows": lambda seed: of_windows(films),
     }
     print(json.dumps([methods[options["method"]](seed) for seed in seeds]))
 

@@ -25,7 +25,7 @@ export function embeddingPython(): Promise<Python | string> {
 }
 
 /** The same with timm, and pycocotools for evaluating detections. */
-export function detectionPython(): Promise<Python | string> {
+export function visionPython(): Promise<Python | string> {
   return pythonWith(textPackages, ['timm==1.0.32', 'torchvision==0.29.2', 'pillow==12.0.0', 'pycocotools==2.0.11']);
 }
 
@@ -44,11 +44,6 @@ export function trlPython(): Promise<Python | string> {
 /** PyTorch with torchvision and two decoders of videos. */
 export function videoPython(): Promise<Python | string> {
   return pythonWith(textPackages, ['av==18.1.0', 'torchcodec==1.0.0', 'torchvision==0.29.2', 'pillow==12.0.0']);
-}
-
-/** The packages of the quality benchmark's recipes. */
-export function qualityPython(): Promise<Python | string> {
-  return pythonWith(textPackages, ['timm==1.0.32', 'torchvision==0.29.2', 'pillow==12.0.0', 'pycocotools==2.0.11']);
 }
 
 /** PyTorch with what ActionFormer's code imports. */
