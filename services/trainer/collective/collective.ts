@@ -1,5 +1,7 @@
 // The all-reduce interface of the training loop. Each member contributes float gradients for its shards, and all
 // members receive identical int32 sums. docs/collective.md describes the protocol.
+// A step goes through client.ts on the compute thread, then server.ts, open-exchange.ts and core/exchange.ts on the
+// communication thread.
 
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { SumBits } from './core/scale.ts';

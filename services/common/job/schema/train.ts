@@ -92,9 +92,10 @@ export const scheduleSchema = z
     stages: z.array(stageSchema).min(1).max(64).optional().describe('The stages, in order.'),
   })
   .describe(
-    'The unfreezing schedule: a preset or a list of stages. Default: train only the new head until the loss ' +
-      'stops improving; object detection and semantic segmentation complete a cosine schedule instead. A language ' +
-      'model trains its last two blocks for up to 3 epochs, and a chat model for up to 10 if the dataset is small.',
+    'The unfreezing schedule: a preset or a list of stages. Default: train the new head and any adapters until the ' +
+      'loss (action detection: mAP) stops improving; object detection and semantic segmentation complete a cosine ' +
+      'schedule instead. A language model trains its adapters or last two blocks for up to 3 epochs, and a chat ' +
+      'model for up to 10 if the dataset is small.',
   );
 export type Schedule = z.infer<typeof scheduleSchema>;
 
@@ -116,8 +117,9 @@ export const trainSchema = z
       .describe(
         'Batch size per shard. The global batch size is data.shards x microBatch. Default: 16; as low as 2 for ' +
           'video transformers, depending on their patch count; 2 or 4 for dense prediction tasks such as ' +
-          'detection; 2 for language and chat models. Presets for classification, regression and NER lower it on ' +
-          'small datasets, so that an epoch has 10 steps, or up to 100 before a stage with cosine decay.',
+          'detection; 4 for NER and question answering; 2 for language and chat models. Presets for classification, ' +
+          'regression and NER lower it on small datasets, so that an epoch has 10 steps, or up to 100 before a stage ' +
+          'with cosine decay.',
       ),
     loss: lossSchema.optional(),
     optimizer: optimizerSchema

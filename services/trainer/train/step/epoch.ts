@@ -53,7 +53,10 @@ export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
   return { sums, reducedBytes, appliedStep, seconds: epoch.clock.total, computeNext };
 }
 
-/** One step of synchronous data parallel training: batch and backward pass for each shard, all-reduce, update. */
+/**
+ * One step of synchronous data parallel training: batch and backward pass for each shard, all-reduce, update.
+ * cpu-step.ts and ../device/device-step.ts implement the runtime's `backward`, `collect` and `apply`.
+ */
 async function trainStep(epoch: RunningEpoch, round: Round): Promise<RoundOutcome> {
   const step = round.last;
   const local = epoch.runtime.collect(step, await computeGradients(epoch, step));
