@@ -128,6 +128,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     products: {
       summary: 'bfloat16 vs. float32 matmuls',
+      note: 'Needs a CPU with AVX-512 BF16 or AMX.',
       options: { networks: 'mobilenetV2,resnet50,distilbert,vjepa2', passes: '5' },
       load: async () => (await import('./engine/products.ts')).benchProducts,
     },

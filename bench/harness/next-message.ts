@@ -1,6 +1,8 @@
+// Waits for messages from the processes that a benchmark forks.
+
 import type { ChildProcess } from 'node:child_process';
 
-/** Resolves with a forked process's next message, and rejects if the process exits first. */
+/** Rejects if the process exits first. */
 export function nextMessage<Message>(child: ChildProcess): Promise<Message> {
   return new Promise((resolve, reject) => {
     const exited = (code: number | null): void => reject(new Error(`a child process exited with ${code}`));
