@@ -62,9 +62,10 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     rcnn: {
       summary: 'Instance masks and keypoints vs. torchvision',
-      note: 'Takes 20 minutes of CPU time per case.',
+      note: 'Takes 20 minutes of CPU time per case. Results accumulate.',
       options: { cases: 'object-masks,poses' },
       load: async () => (await import('./detection/rcnn.ts')).benchRcnn,
+      accumulates: true,
     },
     forgetting: {
       summary: 'Accuracy on an earlier task after fine-tuning',

@@ -11,6 +11,7 @@ import { hubFolder } from '../../test/support/hub-logits.ts';
 import { visionPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { requirePython, runScript } from '../harness/peer.ts';
+import { readResults, saveResult } from '../harness/result-file.ts';
 import { runCommand, testMetric, timedExample } from '../harness/thaw-run.ts';
 
 const examples = {
@@ -27,7 +28,6 @@ export interface RcnnResult {
 }
 
 export async function benchRcnn({ cases }: BenchmarkOptions, print: Print): Promise<RcnnResult[]> {
-  const results: RcnnResult[] = [];
   for (const [example, { kind, metric, network, dataIn }] of namedCases(examples, cases)) {
     const python = await requirePython(visionPython());
     await inFolder(async (folder) => {
@@ -46,8 +46,8 @@ export async function benchRcnn({ cases }: BenchmarkOptions, print: Print): Prom
       for (const [method, score] of Object.entries(scores)) print(`  ${method}: ${JSON.stringify(score)}`);
       for (const key of ['map', 'map50'] as const)
         assert.ok(Math.abs((scores.Thaw?.[key] as number) - own[key]) < 1e-6);
-      results.push({ example, cpuSeconds: run.cpuSeconds, scores });
+      await saveResult<RcnnResult>('rcnn', { example, cpuSeconds: run.cpuSeconds, scores }, ['example']);
     });
   }
-  return results;
+  return readResults('rcnn');
 }
