@@ -10,7 +10,7 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 import { gpuBackwardSeconds, gpuInferenceSeconds, gpuStepCost, inputValues, readsFeatures } from './gpu-times.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 
-/** CPU time per frame of a clip, for H.264 at 340 x 256 (docs/benchmarks.md). Manifests do not list frame sizes. */
+/** Approximate CPU time per frame of a clip, for H.264 at 340 x 256 (docs/benchmarks.md). Manifests do not list frame sizes. */
 const frameSeconds = 0.055 / 16;
 /** CPU time per JPEG: 7 ms for an output of 224 x 224, plus 26 ms per megabyte of the file. */
 const imageSeconds = { fixed: 0.001, perOutputByte: 40e-9, perFileByte: 26e-9 } as const;
