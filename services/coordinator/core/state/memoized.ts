@@ -14,7 +14,7 @@ export function memoized<Part extends object, Value extends object>(
 
 const toSet = memoized((incarnations: readonly string[]) => new Set(incarnations));
 
-/** Whether a list in the job state has an incarnation. Repeated lookups take constant time. */
+/** Whether a list of trainer incarnations contains this one. Repeated lookups take constant time. */
 export function isListed(incarnations: readonly string[] | undefined, incarnation: string): boolean {
   return incarnations !== undefined && toSet(incarnations).has(incarnation);
 }
