@@ -40,8 +40,8 @@ export interface GpuBatches {
 }
 
 export function gpuBatches(prepared: PreparedJob, gpu: TargetGpu = referenceGpu): GpuBatches {
-  const { job, hasTrainersMax } = prepared;
-  const gpus = hasTrainersMax ? job.trainers.max : job.trainers.replicas;
+  const { replicas, max, autoscaleMax } = prepared.job.trainers;
+  const gpus = autoscaleMax === undefined ? max : replicas;
   const advised = withAdvisedShards(prepared, gpus, gpu);
   const isDivisible = shardCounts(prepared, gpus).length > 0;
   return { gpus, gpu: gpu.name, isDivisible, advised: advised && layoutOf(advised) };

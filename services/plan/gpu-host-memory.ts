@@ -39,7 +39,7 @@ export function gpuHostBytes(prepared: PreparedJob, planned: PreparedStage, size
   const stateBytes = gradientBytes * (1 + stateVectors(planned));
   const hasRoom = gpuBytesNeeded(prepared, planned) + spilledStates * stateBytes <= referenceGpu.memoryBytes;
   const states = stateBytes * (hasRoom ? 1 : 1 + spilledStates);
-  const vectors = gradientBytes * (trainableCopies + (trainers.max > 1 ? exchangeCopies : 0));
+  const vectors = gradientBytes * (trainableCopies + (Math.min(trainers.max, data.shards) > 1 ? exchangeCopies : 0));
   const copies = isStreamed ? streamedCopies * data.shards : microBatchCopies;
   const batches = Math.min(batchBytesMax, copies * planned.stage.microBatch * sampleBytes);
   return Math.ceil(processBytes + weightBytes(prepared) + states + vectors + featureOverhead * featureBytes + batches);

@@ -55,6 +55,7 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
     replicas: job.trainers.replicas,
     trainersMin: job.trainers.min,
     trainersMax: job.trainers.max,
+    ...(job.trainers.autoscaleMax !== undefined && { autoscaleMax: job.trainers.autoscaleMax }),
     stages: stages.map(({ plan }) => plan),
     ...counts,
     ...estimateTimes({ job, graph, weights: source.weights, stages, ...counts }),

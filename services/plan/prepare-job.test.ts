@@ -350,12 +350,9 @@ test('a previous task becomes an extra split, labeled by index, with the origina
   assert.ok(!('retention' in plain.plan) && !('previousGraph' in plain));
 });
 
-test('more trainers than shards are refused', async () => {
-  await assert.rejects(prepare({}, { trainers: 9 }), {
-    code: 'JobInvalid',
-    message:
-      /^--trainers: found 9 trainers for 8 shards; expected at most data\.shards \(job\.yaml:24:13: spec\.data\.shards\)/,
-  });
+test('a job may have more trainers than shards', async () => {
+  const { plan } = await prepare({}, { trainers: 9 });
+  assert.deepEqual([plan.replicas, plan.shards], [9, 8]);
 });
 
 const broken: readonly (readonly [

@@ -209,7 +209,6 @@ async function assemble(
     jobDigest: digest,
     defaults: parsed.job.spec.defaults ?? latestDefaults,
     modelDigest: source.digest,
-    ...(parsed.job.spec.trainers.max !== undefined && { hasTrainersMax: true }),
     ...(parsed.job.spec.train.schedule?.stages === undefined && { hasPreset: true }),
     origin: source.origin,
     ...(pretrained && { pretrained }),

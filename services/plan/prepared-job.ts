@@ -22,8 +22,6 @@ export interface PreparedJob {
   readonly defaults: number;
   readonly jobDigest: Digest;
   readonly modelDigest: Digest;
-  /** Set if the job file has trainers.max, which otherwise follows data.shards. */
-  readonly hasTrainersMax?: true;
   /** Set if the stages come from a preset, so that `--set` cannot address one of them. */
   readonly hasPreset?: true;
   /** Where the pretrained model comes from, in a sentence. */

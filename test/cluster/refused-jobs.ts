@@ -36,14 +36,9 @@ export const refusedJobs: readonly RefusedJob[] = [
     says: /trainers\.replicas must be at least 1; .*set spec\.suspend to true/,
   },
   {
-    what: 'more trainers than shards',
-    change: { 'spec.trainers.replicas': 9, 'spec.trainers.max': undefined },
-    says: /trainers\.replicas must be at most data\.shards/,
-  },
-  {
-    what: 'trainers.max above the number of shards',
-    change: { 'spec.trainers.max': 9 },
-    says: /trainers\.max must be at most data\.shards/,
+    what: 'trainers.min above the number of shards',
+    change: { 'spec.trainers.replicas': 9, 'spec.trainers.min': 9, 'spec.trainers.max': undefined },
+    says: /trainers\.min must be at most data\.shards/,
   },
   {
     what: 'fewer replicas than trainers.min',

@@ -92,12 +92,6 @@ const cases: readonly Case[] = [
       /error \[HeadMismatch\] job\.yaml:\d+:\d+: spec\.model\.head\[0\]: head\/dense \(Dense\): found an input of shape \[6,6,16\]; expected a vector\. Put globalAveragePooling or flatten before it/,
   },
   {
-    what: 'more trainers than shards',
-    job: {},
-    args: ['--trainers', '9'],
-    message: /error \[JobInvalid\] --trainers: found 9 trainers for 8 shards; expected at most data\.shards/,
-  },
-  {
     what: 'zero trainers',
     job: {},
     args: ['--trainers', '0'],

@@ -37,8 +37,6 @@ const printedColumns = [
 const bounds = 'trainers.min <= trainers.replicas <= trainers.max is expected';
 /** Message for a job without trainers. The field's own minimum would only report that 0 is too small. */
 const noTrainers = 'trainers.replicas must be at least 1; to stop all pods, set spec.suspend to true';
-const wholeShards = 'at most data.shards unless trainers.cache.shared is set, because a trainer processes whole shards';
-const isShared = '(has(self.trainers.cache) && has(self.trainers.cache.shared))';
 
 /**
  * Cross-field rules, keyed by the path of their object. Rules for trainers are attached to the whole spec, because
@@ -50,14 +48,6 @@ const rules: RulesAt = {
     { rule: 'self.trainers.min <= self.trainers.replicas', message: bounds },
     { rule: '!has(self.trainers.max) || self.trainers.replicas <= self.trainers.max', message: bounds },
     { rule: 'self.trainers.min <= self.data.shards', message: 'trainers.min must be at most data.shards' },
-    {
-      rule: `${isShared} || self.trainers.replicas <= self.data.shards`,
-      message: `trainers.replicas must be ${wholeShards}`,
-    },
-    {
-      rule: `${isShared} || !has(self.trainers.max) || self.trainers.max <= self.data.shards`,
-      message: `trainers.max must be ${wholeShards}`,
-    },
     ...['task', 'model', 'data', 'train', 'output', 'snapshot'].map((field) => unchanged(field)),
     ...['threads', 'gpus'].map((field) => unchanged(`trainers.${field}`)),
     unchangedEngine(),

@@ -126,7 +126,7 @@ function planOf(prepared: PreparedJob, { options, times, env }: PlanInputs): { j
       : (times ?? prepared.plan.usualTimes)?.stages[index],
   );
   const scaling = hasGpus ? gpuScaling(prepared, hardware) : null;
-  const scale = times && scaleSummary(plan, times, prepared.plan.trainersMax);
+  const scale = times && scaleSummary(plan, times, prepared.plan.autoscaleMax ?? prepared.plan.trainersMax);
   const lines = [
     ...(scaling ? gpuScalingLines(scaling, topology, prepared.hasPreset === true) : stepTimeLines(steps, topology)),
     ...(scale && !scaling ? scaleLines(scale) : []),

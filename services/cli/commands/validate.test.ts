@@ -72,9 +72,9 @@ const refused: [string, (job: string) => string, string[], RegExp][] = [
   ['a misspelt key, by syntax alone', misspelt, ['--syntax'], unknownKey],
   [
     'fields that contradict each other, by syntax alone',
-    (job) => job.replace('shards: 8', 'shards: 4'),
+    (job) => job.replace(/replicas: \d+/, 'replicas: 9'),
     ['--syntax'],
-    /^JobInvalid job\.yaml:\d+:\d+: spec\.trainers\.max: found 8 trainers for 4 shards/,
+    /^JobInvalid job\.yaml:\d+:\d+: spec\.trainers\.replicas: found 9/,
   ],
   ['a model that is not there', noModel, [], /^SourceNotFound .*missing.model\.json/],
   [

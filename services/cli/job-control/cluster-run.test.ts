@@ -210,14 +210,14 @@ function runOf(job: FineTuneJob, answers: KubectlResponses = {}) {
   return clusterRun(capturedWorld({ cwd: '/', cacheDirectory: '/' }), { name: 'digits', resource, kubectl }, job);
 }
 
-it('scales to both limits of a job, which are its shards where it names none', async () => {
+it('scales a job without trainers.max beyond its shards, but not below trainers.min', async () => {
   const job = aFineTuneJob({ spec: { trainers: { ...training.spec.trainers, min: 2, max: undefined } as never } });
   const run = runOf(job, { scale: '' });
-  for (const to of [2, 8]) assert.deepEqual(await run.scale(to), { from: 2, isSuspended: false });
-  for (const to of [1, 9])
+  for (const to of [2, 64]) assert.deepEqual(await run.scale(to), { from: 2, isSuspended: false });
+  for (const to of [1, 4097])
     await assert.rejects(run.scale(to), {
       code: 'JobInvalid',
-      message: new RegExp(`^found ${to} trainers?; expected 2 to 8$`),
+      message: new RegExp(`^found ${to} trainers?; expected 2 to 4096$`),
     });
 });
 

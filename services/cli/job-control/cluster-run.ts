@@ -4,6 +4,7 @@
 import { conditionOf, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/common/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { trainersLimit } from '@thaw/common/job/schema/job.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import {
   type ClusterObject,
@@ -97,7 +98,7 @@ export function clusterRun(world: World, named: ObjectRef, found: ClusterObject 
     async scale(to) {
       const object = await requireUnfinished();
       if (isSweep(object)) throw sweepHasNoTrainers(name);
-      const { replicas: from, min, max = object.spec.data.shards } = object.spec.trainers;
+      const { replicas: from, min, max = trainersLimit } = object.spec.trainers;
       if (to < min || to > max)
         throw new ThawError('JobInvalid', `found ${plural(to, 'trainer')}; expected ${min} to ${max}`);
       await kubectl.run(['scale', `${resource}/${name}`, `--replicas=${to}`]);

@@ -68,9 +68,7 @@ function trainerProblems({ trainers, data }: Spec): Problem[] {
   const at = (key: string, message: string): void => void problems.push({ path: ['spec', 'trainers', key], message });
   if (replicas < min) at('replicas', `found ${replicas}; expected at least trainers.min, which is ${min}`);
   if (replicas > max) at('replicas', `found ${replicas}; expected at most trainers.max, which is ${max}`);
-  if (max > data.shards && trainers.cache?.shared === undefined) {
-    at(trainers.max === undefined ? 'replicas' : 'max', moreThanShards(max, data.shards));
-  } else if (min > data.shards) {
+  if (min > data.shards) {
     const expected = 'expected at most data.shards, because extra trainers can help only with feature extraction';
     at('min', `found ${min} trainers for ${plural(data.shards, 'shard')}; ${expected}`);
   }
@@ -82,14 +80,6 @@ function trainerProblems({ trainers, data }: Spec): Problem[] {
       at('products', `found bfloat16 with engine ${engine}, which does not support it; expected float32`);
   }
   return problems;
-}
-
-/** The error for more trainers than shards without a shared feature cache. The last argument locates data.shards. */
-export function moreThanShards(trainers: number, shards: number, location?: string): string {
-  return (
-    `found ${trainers} trainers for ${plural(shards, 'shard')}; expected at most data.shards${location ? ` (${location})` : ''}, because a ` +
-    'trainer processes whole shards; with trainers.cache.shared, extra trainers can help with feature extraction'
-  );
 }
 
 function splitProblems({ data: { split } }: Spec): Problem[] {

@@ -36,6 +36,8 @@ export interface JobPlan extends BadSampleLimit {
   /** Fewest trainers to train with; while there are fewer, training waits. */
   readonly trainersMin: number;
   readonly trainersMax: number;
+  /** The most trainers that the coordinator advises. Default: `trainersMax`. */
+  readonly autoscaleMax?: number;
   readonly stages: readonly StagePlan[];
   /** For each stage, the GPU memory that caches must leave to training. Absent in CPU jobs and older plans. */
   readonly stageGpuBytes?: readonly number[];

@@ -6,6 +6,7 @@ import { digestOf } from '../data/digest.ts';
 import { jobDigest } from './job-digest.ts';
 import { parseJobFile } from './parse.ts';
 import { resolveStages } from './resolve.ts';
+import { jobSettingsDigest } from './settings-digests.ts';
 
 const digests = { model: digestOf('model'), data: digestOf('data') };
 
@@ -31,7 +32,15 @@ test('unset fields get their defaults', () => {
   assert.equal(job.model.cut, 'block3_conv');
   assert.deepEqual(job.data.split, { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 });
   assert.equal(job.data.shards, 8);
-  assert.deepEqual(job.trainers, { replicas: 1, min: 1, max: 8, threads: 1, engine: 'tensorflow', gpus: 0 });
+  assert.deepEqual(job.trainers, {
+    replicas: 1,
+    min: 1,
+    max: 4096,
+    autoscaleMax: 8,
+    threads: 1,
+    engine: 'tensorflow',
+    gpus: 0,
+  });
   assert.deepEqual(job.output, {
     uri: 'file:out/tiny',
     formats: ['tfjs', 'safetensors'],
@@ -107,18 +116,16 @@ test('--trainers replaces replicas and widens min and max, and never the digest'
     assert.equal(jobDigest(resolvedTinyJob(changes, { overrides: { trainers } }), digests), base);
 });
 
-test('more trainers than shards are taken where they share features', () => {
-  const sharing = { spec: { trainers: { cache: { shared: 'file:features' }, max: 12 } } };
-  const { replicas, max } = resolvedTinyJob(sharing, { overrides: { trainers: 9 } }).trainers;
-  assert.deepEqual([replicas, max], [9, 12]);
-});
-
-test('more trainers than shards are rejected, with the location of data.shards', () => {
-  assert.throws(() => resolvedTinyJob({}, { overrides: { trainers: 9 } }), {
-    code: 'JobInvalid',
-    message:
-      /^--trainers: found 9 trainers for 8 shards; expected at most data\.shards \(job\.yaml:24:13: spec\.data\.shards\)/,
-  });
+test('without trainers.max, a job can be scaled beyond its shards, but does not autoscale beyond them', () => {
+  const limitsOf = (max: number | undefined, trainers: number) => {
+    const job = resolvedTinyJob({ spec: { trainers: { max } } }, { overrides: { trainers } });
+    assert.equal(jobDigest(job, digests), jobDigest(resolvedTinyJob(), digests));
+    assert.equal(jobSettingsDigest(job, ''), jobSettingsDigest(resolvedTinyJob(), ''));
+    return [job.trainers.max, job.trainers.autoscaleMax];
+  };
+  assert.deepEqual(limitsOf(undefined, 1), [4096, 8]);
+  assert.deepEqual(limitsOf(undefined, 64), [4096, 64]);
+  assert.deepEqual(limitsOf(12, 9), [12, undefined]);
 });
 
 for (const [hasTensorflow, trainers, expected] of [

@@ -39,7 +39,8 @@ export function jobSettingsDigest(job: ResolvedJob, rules: string): Digest {
   const { microBatch: _microBatch, ...trainRules } = train;
   // These fields set the trainers' number, device and cache sizes. The engine class and the determinism check cover
   // their numerics.
-  const { replicas: _replicas, min: _min, max: _max, gpus: _gpus, cache: _cache, ...trainerRules } = trainers;
+  const { replicas: _replicas, min: _min, max: _max, autoscaleMax: _autoscaleMax, ...eachTrainer } = trainers;
+  const { gpus: _gpus, cache: _cache, ...trainerRules } = eachTrainer;
   return digestOfJson({
     ...rest,
     rules,

@@ -29,6 +29,11 @@ it('the advice is capped by shards or slots, and includes the time saved', () =>
   assert.deepEqual(adviceOn(aJob(), beats(), 4), { trainers: 4, savedSeconds: 900 * (4 - 2) - 4, limit: 'computing' });
 });
 
+it('without trainers.max, the advice stays within the autoscaling limit or the current number', () => {
+  assert.equal(adviceOn(aJob({ trainersMax: 4096, autoscaleMax: 4 }), beats())?.trainers, 4);
+  assert.equal(adviceOn(aJob({ ...sharing, autoscaleMax: 1 }).reportAll(), beats()), null);
+});
+
 it('nothing is advised before all who are wanted have timed a step of their generation', () => {
   const play = aJob();
   for (const observe of [beats().slice(1), beats({ generation: 0 }), beats({ ownSeconds: 0, exchangeSeconds: 1 })]) {

@@ -151,9 +151,11 @@ function scalingLimits(state: JobState, localSlots: number | undefined): Scaling
   const { plan, startedAt, stages } = state;
   const firstStageStartedAt = stages.find(({ reused }) => reused === null)?.startedAt ?? startedAt;
   const startupSeconds = (firstStageStartedAt - startedAt) / 1000;
+  // A larger number that the user has asked for is no reason to advise fewer trainers.
+  const allowed = Math.max(plan.autoscaleMax ?? plan.trainersMax, state.wanted);
   return {
     min: plan.trainersMin,
-    max: Math.min(usableTrainers(state), Math.max(slots, plan.trainersMin)),
+    max: Math.min(usableTrainers(state), allowed, Math.max(slots, plan.trainersMin)),
     isOneMachine: localSlots !== undefined,
     startSeconds: Math.min(startSecondsMax, Math.max(startSecondsMin, startupSeconds)),
   };

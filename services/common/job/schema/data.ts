@@ -104,8 +104,7 @@ export const dataSchema = z
       .default(8)
       .describe(
         'Number of fixed partitions of the training set for data parallel training. The weights depend on the ' +
-          'number of shards, never on the number of trainers. Must be at least trainers.max, unless ' +
-          'trainers.cache.shared is set.',
+          'number of shards, never on the number of trainers. At most one trainer per shard trains.',
       ),
     augment: z
       .array(augmentationSchema)

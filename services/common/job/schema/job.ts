@@ -21,28 +21,31 @@ export const jobKind = 'FineTuneJob';
 /** Maximum number of entries in trainers.cache.alsoFor. */
 export const alsoForMax = 64;
 
+/** The most trainers of any job. */
+export const trainersLimit = 4096;
+
 export const trainersSchema = z
   .strictObject({
     replicas: z
       .int()
       .min(1)
-      .max(4096)
+      .max(trainersLimit)
       .default(1)
       .describe('Initial number of trainers. If omitted, a local run scales automatically, as with `autoscale`.'),
     min: z
       .int()
       .min(1)
-      .max(4096)
+      .max(trainersLimit)
       .default(1)
       .describe('Minimum number of trainers; training pauses below it. `thaw plan` estimates memory for this number.'),
     max: z
       .int()
       .min(1)
-      .max(4096)
+      .max(trainersLimit)
       .optional()
       .describe(
-        'Maximum number of trainers. Default: data.shards. With cache.shared, extra trainers can speed up ' +
-          'feature extraction.',
+        'Maximum number of trainers. Trainers beyond data.shards extract features and are then released. Default: ' +
+          'no limit for manual scaling, and data.shards for autoscale.',
       ),
     autoscale: z
       .strictObject({})
