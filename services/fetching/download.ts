@@ -3,9 +3,10 @@
 
 import { open, readFile, stat, writeFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Refusal } from '@thaw/common/network/refusal.ts';
+import { RetriesExhausted, retryRequest, ServerBusy } from '@thaw/common/network/retry-request.ts';
+import { compressionOf } from '@thaw/common/network/stream-range.ts';
 import type { WithDownloadListener } from './download-listener.ts';
-import { compressionOf, type Refusal } from './file-server.ts';
-import { RetriesExhausted, retryRequest, ServerBusy } from './retry-request.ts';
 import type { SourceUrl } from './source-url.ts';
 
 export interface DownloadLimits {

@@ -1,9 +1,10 @@
 // Reads a file from a web server or bucket into memory, with retries. Stall time, size and attempts are limited.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { RetriesExhausted, retryRequest, ServerBusy } from '@thaw/common/network/retry-request.ts';
+import { compressionOf } from '@thaw/common/network/stream-range.ts';
 import type { WithDownloadListener } from './download-listener.ts';
-import { compressionOf, type FileServer } from './file-server.ts';
-import { RetriesExhausted, retryRequest, ServerBusy } from './retry-request.ts';
+import type { FileServer } from './file-server.ts';
 
 export interface RemoteFile {
   readonly server: FileServer;

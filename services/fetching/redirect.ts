@@ -3,7 +3,7 @@
 
 import { lookup } from 'node:dns/promises';
 import { BlockList, isIP } from 'node:net';
-import type { Refusal } from './file-server.ts';
+import type { Refusal } from '@thaw/common/network/refusal.ts';
 
 /** Finds all IP addresses of a host. */
 export type Lookup = (host: string) => Promise<readonly string[]>;

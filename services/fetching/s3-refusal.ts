@@ -1,10 +1,8 @@
 // Explains S3 error responses and suggests fixes. Only the error code and region are read from a response, because the
 // rest may quote the request.
 
+import { type Refusal, readErrorResponse } from '@thaw/common/network/refusal.ts';
 import { findText, parseXml } from '@thaw/common/text/xml.ts';
-import { type Refusal, refusalOf } from './file-server.ts';
-
-const bodyBytesMax = 64 * 1024;
 
 export interface S3Request {
   readonly bucket: string;
@@ -16,7 +14,7 @@ export interface S3Request {
 /** The bucket's actual region, if the response is a region redirect; otherwise null. */
 export async function regionIn(response: Response): Promise<string | null> {
   if (!movedStatus.has(response.status)) return null;
-  const region = reportedRegion(response, await readBodyStart(response)) ?? '';
+  const region = reportedRegion(response, (await readErrorResponse(response)).body) ?? '';
   return /^[a-z0-9-]{1,64}$/.test(region) ? region : null;
 }
 
@@ -29,9 +27,8 @@ function reportedRegion({ headers }: Response, body: string): string | undefined
 
 export async function s3Refusal(response: Response, request: S3Request): Promise<Refusal> {
   const { status } = response;
-  const body = await readBodyStart(response);
-  const code = findText(parseXml(body), 'Code')?.match(/^\w{1,64}$/)?.[0] ?? '';
-  const statusMessage = `the server returned ${status} ${code || response.statusText}`.trim();
+  const { refusal, code, body } = await readErrorResponse(response);
+  const statusMessage = refusal.reason;
   const region = reportedRegion(response, body);
   const isElsewhere = region !== undefined && region !== request.region;
   if (isElsewhere && (movedCodes.has(code) || status === 301 || status === 307)) {
@@ -43,8 +40,7 @@ export async function s3Refusal(response: Response, request: S3Request): Promise
   const meaning = meanings(request, clock)[code];
   if (meaning !== undefined) return final(`${statusMessage}: ${meaning}`);
   if (status === 403) return final(`${statusMessage}: ${denied(request)}`);
-  const refusal = refusalOf(response, statusMessage);
-  return busyCodes.has(code) ? { ...refusal, isRetryable: true } : refusal;
+  return refusal;
 }
 
 /** Error codes of S3 for a bucket that is in another region. */
@@ -54,8 +50,6 @@ const movedCodes = new Set([
   'AuthorizationHeaderMalformed',
   'IllegalLocationConstraintException',
 ]);
-
-const busyCodes = new Set(['SlowDown', 'RequestTimeout', 'InternalError', 'ServiceUnavailable']);
 
 function meanings(request: S3Request, serverClock: string): Readonly<Record<string, string>> {
   const { bucket, region } = request;
@@ -84,15 +78,4 @@ function denied({ bucket, anonymousBecause }: S3Request): string {
 
 function final(reason: string): Refusal {
   return { reason, isRetryable: false };
-}
-
-async function readBodyStart(response: Response): Promise<string> {
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of response.body ?? []) {
-    chunks.push(chunk as Uint8Array);
-    bytes += (chunk as Uint8Array).length;
-    if (bytes > bodyBytesMax) break;
-  }
-  return Buffer.concat(chunks).toString('utf8');
 }

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { isBusy, refusalOf } from '@thaw/common/network/refusal.ts';
+import { compressionOf } from '@thaw/common/network/stream-range.ts';
 import { folderWith, temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
-import { compressionOf, isBusy, refusalOf } from './file-server.ts';
 import { hubAccount, openHub } from './hub/hub-server.ts';
 import { bucketRoot, webRoot } from './remote-root.ts';
 import { s3Bucket } from './s3-server.ts';

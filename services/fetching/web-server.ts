@@ -2,7 +2,8 @@
 // the original host.
 
 import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
-import { type FileServer, type Refusal, refusalOf } from './file-server.ts';
+import { type Refusal, refusalOf } from '@thaw/common/network/refusal.ts';
+import type { FileServer } from './file-server.ts';
 import { redirectTarget } from './redirect.ts';
 
 const redirectsMax = 10;

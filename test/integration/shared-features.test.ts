@@ -6,6 +6,7 @@ import { type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { afterEach, test } from 'node:test';
 import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
+import { instantRetries } from '@thaw/common/testing/instant-retries.ts';
 import { connectFeatures } from '@thaw/common/wire/client/connect.ts';
 import { startServer } from '@thaw/common/wire/server/start-server.ts';
 import { callers } from '@thaw/coordinator/adapters/callers.ts';
@@ -13,6 +14,7 @@ import { createFeatureService } from '@thaw/coordinator/adapters/feature-service
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { thawProto } from '@thaw/proto/load.ts';
+import { bucketClient } from '@thaw/trainer/comms/bucket-client.ts';
 import { featureBucket } from '@thaw/trainer/comms/feature-bucket.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { loopbackProxy } from '../support/loopback-proxy.ts';
@@ -46,7 +48,7 @@ test('trainers write and read shared features through a proxy', async (context) 
     client.close();
     await server.close(0);
   });
-  const files = featureBucket(client, () => ({ patienceSeconds: 5 }));
+  const files = featureBucket(client, () => ({ patienceSeconds: 5 }), bucketClient(instantRetries().patience));
   const [level, name] = ['a'.repeat(64), `${'b'.repeat(64)}.pack`];
   const bytes = Uint8Array.from({ length: 100_000 }, (_, i) => i % 251);
   await files.write(level, name, bytes.slice());

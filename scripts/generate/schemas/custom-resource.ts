@@ -54,6 +54,7 @@ const rules: RulesAt = {
     unchangedOptional('trainers.matmulPrecision'),
     unchangedOptional('trainers.products'),
     unchangedOptional('trainers.cache'),
+    unchangedOptional('bucket'),
     unchangedOptional('retention'),
     unchangedOptional('workspace'),
     {

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { disconnectedCodes, errorCatalogue, errorCodeOf } from './catalogue.ts';
 
 for (const [text, code] of [
-  ['BrokerLost', 'BrokerLost'],
+  ['BrokerLost', 'BucketUnavailable', 'BrokerLost'],
   ['', 'Internal'],
   ['brokerlost', 'Internal'],
   ['toString', 'Internal'],
@@ -15,7 +15,7 @@ for (const [text, code] of [
 it('only transient errors are retryable', () => {
   const worthIt = Object.entries(errorCatalogue).flatMap(([code, { retryable }]) => (retryable ? [code] : []));
   assert.deepEqual(worthIt.toSorted(), [
-    ...['BlobCorrupt', 'BlobNotFound', 'BrokerLost', 'ClusterFailed', 'CoordinatorLost'],
+    ...['BlobCorrupt', 'BlobNotFound', 'BrokerLost', 'BucketUnavailable', 'ClusterFailed', 'CoordinatorLost'],
     ...['NotUploaded', 'OutOfMemory', 'StorageFailed', 'TrainerLost'],
   ]);
 });

@@ -17,6 +17,11 @@ export const errorCatalogue = {
     summary: 'A model or data source does not exist or cannot be read.',
     remedy: "Check the path or URL. Relative paths are resolved from the job file's folder.",
   },
+  BucketUnavailable: {
+    retryable: true,
+    summary: 'A bucket or web server kept failing for longer than `bucket.retrySeconds`.',
+    remedy: 'Check the server and the network, then resume with `thaw run --resume OUT`.',
+  },
   NotUploaded: {
     retryable: true,
     summary: "Some of the job's files have not been uploaded to the cluster's workspace yet.",

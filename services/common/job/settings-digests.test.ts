@@ -67,6 +67,7 @@ const job: ResolvedJob = {
   },
   output: { uri: 'file:out', formats: ['tfjs', 'safetensors'], weights: 'best', metric: 'accuracy', calibrate: 'none' },
   snapshot: { everySeconds: 60 },
+  bucket: { retrySeconds: 60 },
 };
 
 const stage: ResolvedStage = {
@@ -104,6 +105,7 @@ const outside = {
     'trainers.cache',
     'output',
     'snapshot',
+    'bucket',
   ],
   stage: ['name'],
 };

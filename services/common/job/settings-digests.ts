@@ -18,8 +18,8 @@ export function jobSettingsDigest(job: ResolvedJob, rules: string): Digest {
   // The name is only for display, `output` only selects and exports trained weights, and the checkpoint interval does
   // not affect training.
   const { name: _name, stages: _stages, output: _output, snapshot: _snapshot, ...jobSettings } = job;
-  // Which run is served is decided after training.
-  const { repeat: _repeat, retention, ...rest } = jobSettings;
+  // Which run is served is decided after training, and retries only delay it.
+  const { repeat: _repeat, bucket: _bucket, retention, ...rest } = jobSettings;
   const { model, data, train, trainers } = rest;
   // These fields only locate the model and weights, whose contents have their own digest.
   const { source: _model, weights: _weights, adapters, ...modelRules } = model;

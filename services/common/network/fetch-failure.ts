@@ -13,13 +13,22 @@ const untrusted = new Set([
 /** The advice that newer Node versions append. It mentions a flag that Thaw does not have. */
 const nodeAdvice = /; if the root CA is installed locally.*/s;
 
+class Misconfigured extends Error {}
+
+/** Whether a request failed because of this machine's certificates or proxy settings, so that waiting cannot help. */
+export function isMisconfigured(thrown: unknown): boolean {
+  return thrown instanceof Error && thrown.cause instanceof Misconfigured;
+}
+
 /** Adds a remedy to the error's cause. `unread` describes the certificate files that could not be used. */
 export function withRemedy(thrown: unknown, unread: readonly string[]): unknown {
   const { message, cause } = thrown as Error;
   if (!(cause instanceof Error)) return thrown;
   const remedy = remedyOf(cause, unread);
   if (remedy === null) return thrown;
-  return new Error(message, { cause: new Error(`${cause.message.replace(nodeAdvice, '')}; ${remedy}`, { cause }) });
+  return new Error(message, {
+    cause: new Misconfigured(`${cause.message.replace(nodeAdvice, '')}; ${remedy}`, { cause }),
+  });
 }
 
 function remedyOf(cause: NodeJS.ErrnoException, unread: readonly string[]): string | null {

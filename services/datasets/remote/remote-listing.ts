@@ -2,12 +2,11 @@
 
 import { DigestColumn } from '@thaw/common/data/columns.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { etagStamp } from '@thaw/common/data/etag-stamp.ts';
+import { requireStamp } from '@thaw/common/data/etag-stamp.ts';
 import { contentDigits } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { sampleBytesMax } from '@thaw/common/data/sample-file.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DataFormat } from '@thaw/common/job/resolved-job.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
@@ -48,9 +47,8 @@ export function filesOf(root: RemoteRoot, hasEtags: boolean): RemoteFiles {
       const part = offset === undefined ? undefined : { offset, bytes: length };
       if (part?.bytes === 0) return Buffer.alloc(0);
       const { bytes, etag } = await readRemote(file, 'a sample', { bytesMax: sampleBytesMax, part });
-      if (!hasEtags || stamp === undefined || etagStamp(etag ?? '') === stamp) return bytes;
-      const found = `${file.shown}: the ETag ${etag} differs from the one at the start of the job`;
-      throw new ThawError('DataInvalid', `${found}: the data changed during the run`);
+      if (hasEtags) requireStamp(file.shown, etag, stamp);
+      return bytes;
     },
     async addressOf(path) {
       const { server, url } = root.fileAt(path);

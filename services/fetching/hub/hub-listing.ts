@@ -2,9 +2,9 @@
 // https://huggingface.co/docs/hub/api
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { RetriesExhausted, retryRequest, ServerBusy } from '@thaw/common/network/retry-request.ts';
 import { z } from 'zod';
 import type { WithDownloadListener } from '../download-listener.ts';
-import { RetriesExhausted, retryRequest, ServerBusy } from '../retry-request.ts';
 import { folderOf, type HubName } from './hub-name.ts';
 import { type Hub, noRevision } from './hub-server.ts';
 

@@ -5,7 +5,8 @@ import { readFile } from 'node:fs/promises';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { requireSecret } from '@thaw/common/network/header-text.ts';
-import { type FileServer, type Refusal, refusalOf } from '../file-server.ts';
+import { type Refusal, refusalOf } from '@thaw/common/network/refusal.ts';
+import type { FileServer } from '../file-server.ts';
 import { webServer } from '../web-server.ts';
 import type { HubName } from './hub-name.ts';
 

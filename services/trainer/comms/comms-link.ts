@@ -45,6 +45,8 @@ export interface CommsLink extends Omit<CommsRequests, 'listFeatures' | 'readFea
    */
   interruptible<T>(work: Promise<T>): Promise<T>;
   send(message: TrainerMessage): void;
+  /** Applies the job's `bucket.retrySeconds`. */
+  retryBucketFor(seconds: number): void;
   /** Records finished work in the Prometheus metrics. */
   observe(observation: Observation): void;
   /** Access to the bucket where trainers share features. */
@@ -125,6 +127,7 @@ function linkOver(worker: Worker, inbox: Inbox, shared: Shared): CommsLink {
     fail: (error) => inbox.fail(error),
     interruptible: (work) => inbox.interruptible(work),
     send: (message) => post({ kind: 'send', message }),
+    retryBucketFor: (seconds) => post({ kind: 'retryBucketFor', seconds }),
     observe: (observation) => post({ kind: 'observe', observation }),
     requestLeave: request('requestLeave'),
     fetch: request('fetch'),

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
-import type { RequestListener, ServerResponse } from 'node:http';
+import type { RequestListener } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
+import { instantRetries } from '@thaw/common/testing/instant-retries.ts';
 import { connectFeatures } from '@thaw/common/wire/client/connect.ts';
 import type { FeaturesHandlers } from '@thaw/proto/gen/thaw/v1/Features.ts';
 import { serveHttp } from '../../../test/support/loopback-server.ts';
 import { coordinatorWith } from '../testing/loopback-coordinator.ts';
+import { bucketClient } from './bucket-client.ts';
 import { featureBucket } from './feature-bucket.ts';
 
 const content = '0123456789';
@@ -26,17 +28,17 @@ async function aBucket(context: TestContext, listener: RequestListener) {
   };
   const client = connectFeatures(await coordinatorWith(context, { Features: features }));
   context.after(() => client.close());
-  const bucket = featureBucket(client, () => ({}));
+  const bucket = featureBucket(client, () => ({}), bucketClient(instantRetries().patience));
   const read = async (name: string, ...ranges: (readonly [from: number, to: number])[]): Promise<string[]> => {
     const parts = await bucket.read('level', name, ranges.map(([from, to]) => ({ from, to }))); // biome-ignore format: one line
     return parts.map((part) => Buffer.from(part).toString());
   };
-  return { bucket, read, signed, host };
+  return { bucket, read, signed };
 }
 
 const inRanges: RequestListener = ({ headers }, response) => {
   const [from = 0, last = 0] = (headers.range?.match(/\d+/g) ?? []).map(Number);
-  response.writeHead(206).end(content.slice(from, last + 1));
+  response.writeHead(206, { 'content-range': `bytes ${from}-${last}/10` }).end(content.slice(from, last + 1));
 };
 
 for (const [what, listener] of [
@@ -60,7 +62,7 @@ for (const [what, listener] of [
 }
 
 test('each file of each level has its own URL', async (context) => {
-  const { bucket } = await aBucket(context, ({ url }, response) => response.writeHead(206).end(url));
+  const { bucket } = await aBucket(context, ({ url }, response) => response.end(url));
   for (const [level, name] of [
     ['a', 'x'],
     ['b', 'x'],
@@ -85,37 +87,9 @@ test('the coordinator lists files and presigns URLs for writing', async (context
   ]);
 });
 
-test('sixteen ranges are read at once, and the others after them', async (context) => {
-  const held: ServerResponse[] = [];
-  // Each request creates a timeout, which reveals that it has started before it arrives.
-  const limits = context.mock.method(AbortSignal, 'timeout');
-  let [answered, most, begun] = [0, 0, 0];
-  const { read } = await aBucket(context, (_, response) => {
-    begun ||= limits.mock.callCount();
-    most = Math.max(most, held.push(response));
-    if (held.length < 16 && answered + held.length < 20) return;
-    setImmediate(() => {
-      for (const one of held.splice(0)) one.end(content);
-    });
-    answered = 16;
-  });
-  const ranges = Array.from({ length: 20 }, (_, i) => [i % 10, (i % 10) + 1] as const);
-  assert.deepEqual([(await read('a', ...ranges)).join(''), most, begun], [content + content, 16, 16]);
-});
-
-test('a read is tried three times with fresh URLs, and then reports the server error', async (context) => {
-  let expired = 2;
-  const { read, signed, host } = await aBucket(context, (request, response) => {
-    if (request.url === '/level/short') response.writeHead(206).end('0');
-    else if (request.url === '/level/cut') request.socket.destroy();
-    else if (request.url === '/level/moved') response.writeHead(302, { location: '/level/short' }).end();
-    else if (request.url === '/level/expired' && expired-- === 0) inRanges(request, response);
-    else response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>');
-  });
-  const names = ['expired', 'denied', 'moved', 'short', 'cut'];
-  const found = await Promise.all(names.map((name) => read(name, [1, 3]).catch(({ message }: Error) => message)));
-  const refused = [`${host} returned 403 AccessDenied`, `${host} returned 302 Found`, 'found 1 bytes; expected 2'];
-  assert.deepEqual(found.slice(0, -1), [['12'], ...refused]);
-  assert.match(`${found.at(-1)}`, /other side closed|ECONNRESET/);
-  assert.deepEqual(signed.sort(), names.flatMap((name) => Array(3).fill(`read ${name}`)).sort());
+test('a URL that has expired early is replaced', async (context) => {
+  const { read, signed } = await aBucket(context, (request, response): unknown =>
+    signed.length < 2 ? response.writeHead(403).end() : inRanges(request, response),
+  );
+  assert.deepEqual([await read('a', [1, 3]), await read('a', [0, 1]), signed.length], [['12'], ['0'], 2]);
 });

@@ -86,6 +86,7 @@ export type ToComms =
       /** The arguments of the call. */
       readonly given: readonly unknown[];
     }
+  | { readonly kind: 'retryBucketFor'; readonly seconds: number }
   | { readonly kind: 'observe'; readonly observation: Observation }
   | { readonly kind: 'close' };
 

@@ -4,6 +4,7 @@
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
+import { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
 import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
 import { brokerFallbackText } from '@thaw/common/results/event-text.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
@@ -16,6 +17,7 @@ import { startCollectiveServer } from '../collective/server.ts';
 import { trainerMetrics } from '../metrics.ts';
 import { openGpuMonitor } from '../nvml.ts';
 import { type BlobExchange, openBlobExchange } from './blobs/blob-exchange.ts';
+import { bucketClient } from './bucket-client.ts';
 import { blobObserver, collectiveOptions, exchangeOptions } from './component-options.ts';
 import { featureBucket } from './feature-bucket.ts';
 import { heartbeat, heartbeatMilliseconds } from './heartbeat.ts';
@@ -42,6 +44,10 @@ const metrics = trainerMetrics(registry, board, () =>
   openGpuMonitor((reason) => log.warn({ reason }, 'GPU metrics are unavailable')),
 );
 const blobs = connectBlobs(options.coordinator, options);
+const bucketPatience = new BucketPatience((problem) =>
+  problem === null ? log.info('no longer waiting for the bucket') : log.warn({ problem }, 'waiting for the bucket'),
+);
+const transfers = bucketClient(bucketPatience);
 const samples = connectSamples(options.coordinator, options);
 const readSamples = sampleFetcher(samples, {
   unreachable: (host, reason) =>
@@ -51,7 +57,7 @@ const readSamples = sampleFetcher(samples, {
     ),
 });
 const features = connectFeatures(options.coordinator, options);
-const bucket = featureBucket(features, patience);
+const bucket = featureBucket(features, patience, transfers);
 const post = (message: FromComms, transfer: ArrayBuffer[] = []): void => compute.postMessage(message, transfer);
 const fail = ({ code, message }: ThawError): void => {
   log.error({ code }, message);
@@ -165,6 +171,9 @@ compute.on('message', (message: ToComms) => {
       return;
     case 'request':
       handleRequest(requests, message, post);
+      return;
+    case 'retryBucketFor':
+      bucketPatience.retrySeconds = message.seconds;
       return;
     case 'observe':
       metrics.observe(message.observation);

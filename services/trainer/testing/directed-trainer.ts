@@ -142,6 +142,7 @@ function linkTo({ welcome, blobs }: ServedJob, inbox: Inbox, ports: readonly Mes
     board: progressBoard(newBoardBuffer()),
     metrics: { metricsPort: 9400, metricsAddress: '' },
     welcome: async () => welcome,
+    retryBucketFor: unasked,
     startCollectives: () => ports,
     ...{ requestLeave: unasked, fetchSamples: unasked, close: unasked },
     features: { list: unasked, read: unasked, write: unasked },

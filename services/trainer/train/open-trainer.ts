@@ -41,6 +41,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const welcome = await link.welcome();
   const dataRoot = options.dataFolder || welcome.dataRoot;
   const context = await fetchJob(link, { ...welcome, dataRoot }, options);
+  if (context.job.bucket) link.retryBucketFor(context.job.bucket.retrySeconds);
   const { samples, areLocal, cacheBytes } = await openSamples({
     ...options,
     context,

@@ -3,6 +3,7 @@
 
 import { z } from 'zod';
 import { formatNames } from '../../model/export-formats.ts';
+import { bucketRetrySecondsDefault } from '../../network/bucket-patience.ts';
 import { enumWithAliases, fieldsWithAliases, refuseBothNames, withStoredKeys } from '../../schema/aliases.ts';
 import { byteQuantity, fraction, source } from '../../schema/fields.ts';
 import { taskNames } from '../../task-names.ts';
@@ -134,6 +135,20 @@ export const checkpointSchema = z
       'and before a requested stop.',
   );
 
+const bucketSchema = z
+  .strictObject({
+    retrySeconds: z
+      .int()
+      .min(1)
+      .max(86_400)
+      .default(bucketRetrySecondsDefault)
+      .describe(
+        'Seconds for which a request is retried after transient errors, such as 503 SlowDown or a stalled ' +
+          'connection, before the job fails.',
+      ),
+  })
+  .describe('Access to samples and features in a bucket or on a web server. Does not affect the trained weights.');
+
 export const outputSchema = z
   .strictObject({
     uri: z
@@ -203,6 +218,7 @@ export const jobSchema = z.strictObject({
       trainers: trainersSchema.prefault({}),
       output: outputSchema.prefault({}),
       snapshot: checkpointSchema.prefault({}),
+      bucket: bucketSchema.optional(),
       retention: z
         .strictObject({
           source: source(

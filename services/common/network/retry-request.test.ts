@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { refusalOf } from './file-server.ts';
+import { ThawError } from '../errors/thaw-error.ts';
+import { instantRetries } from '../testing/instant-retries.ts';
+import { withRemedy } from './fetch-failure.ts';
+import { refusalOf } from './refusal.ts';
 import { RetriesExhausted, retryRequest, ServerBusy } from './retry-request.ts';
 
 const busy = (headers: Record<string, string>, status = 429): ServerBusy =>
@@ -20,7 +22,7 @@ async function meeting(errors: readonly Error[], triesMax = 3) {
     pauseMilliseconds: 100,
     shown: 'the model',
     fetching: (what) => void said.push(what),
-    pause: async (milliseconds) => void pauses.push(milliseconds),
+    timing: { pause: async (milliseconds) => pauses.push(milliseconds), random: () => 1 },
   }).catch((thrown: unknown) => thrown);
   return { outcome, pauses, said };
 }
@@ -64,4 +66,36 @@ test('a disk that fails is not tried again, but a connection is', async () => {
 test('just five minutes are waited for, and a wait of no time counts as a try', async () => {
   const { outcome, pauses } = await meeting([busy({ 'retry-after': '300' }), busy({ 'retry-after': '0' })]);
   assert.deepEqual([outcome, pauses], ['done', [300_000, 100]]);
+});
+
+/** Retries `attempt` for 30 s, with the shortest pauses that the jitter allows. */
+async function withPatience(attempt: (progressed: () => void) => Promise<unknown>) {
+  const retries = instantRetries(() => 0);
+  const { patience, timing } = retries;
+  patience.retrySeconds = 30;
+  const outcome = await retryRequest(attempt, { shown: 'a', patience: () => patience, timing }).catch((error) => error);
+  return { ...retries, outcome };
+}
+
+test('with patience, pauses are jittered and capped, and the last try is at the time limit', async () => {
+  const { outcome, pauses, changes, patience } = await withPatience(() => Promise.reject(new Error('cut')));
+  assert.deepEqual(pauses, [125, 250, 500, 1000, 2000, 4000, 5000, 5000, 5000, 5000, 2125]);
+  assert.deepEqual([(outcome as ThawError).code, changes], ['BucketUnavailable', ['a: cut', null]]);
+  assert.deepEqual([patience.retries, patience.waitSeconds], [11, 26.125]);
+  assert.deepEqual((await withPatience(() => Promise.reject(busy({ 'retry-after': '20' })))).pauses, [20_000, 10_000]);
+});
+
+test('progress resets the time limit, and short delays are not reported', async () => {
+  let breaks = 1000;
+  const { outcome, changes } = await withPatience(async (progressed) => {
+    progressed();
+    return breaks-- > 0 ? Promise.reject(new Error('cut')) : 'done';
+  });
+  assert.deepEqual([outcome, changes], ['done', []]);
+});
+
+test('an untrusted certificate is not waited for', async () => {
+  const cause = Object.assign(new Error('self-signed'), { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
+  const { outcome } = await withPatience(() => Promise.reject(withRemedy(new Error('fetch failed', { cause }), [])));
+  assert.ok(outcome instanceof RetriesExhausted);
 });

@@ -1,0 +1,77 @@
+// Tracks the failing bucket requests of one process. It limits how long each is retried, and reports whether the
+// process is waiting for the bucket, and why.
+
+import { ThawError } from '../errors/thaw-error.ts';
+import { type Clock, systemClock } from '../system/clock.ts';
+
+/** The default of `bucket.retrySeconds`. */
+export const bucketRetrySecondsDefault = 900;
+/** Single requests fail all the time, so only a longer delay is reported as a wait. */
+const unreportedMilliseconds = 5000;
+
+/** Identifies one request across its tries. */
+interface FailingRequest {
+  readonly shown: string;
+}
+
+export class BucketPatience {
+  /** How long a request is retried without progress. */
+  retrySeconds = bucketRetrySecondsDefault;
+  readonly #onChange: (problem: string | null) => void;
+  readonly #clock: Pick<Clock, 'monotonic'>;
+  readonly #failingSince = new Map<FailingRequest, number>();
+  /** The failing requests that are reported. The wait lasts while there are any. */
+  readonly #overdue = new Set<FailingRequest>();
+  #wait: { readonly problem: string; readonly since: number } | null = null;
+  #earlierWaitSeconds = 0;
+  #retries = 0;
+
+  /** `onChange` receives the problem when a wait begins, and null when it ends. */
+  constructor(onChange: (problem: string | null) => void, clock: Pick<Clock, 'monotonic'> = systemClock) {
+    this.#onChange = onChange;
+    this.#clock = clock;
+  }
+
+  /** Why the process is waiting for the bucket; null if it is not. */
+  get problem(): string | null {
+    return this.#wait?.problem ?? null;
+  }
+
+  get retries(): number {
+    return this.#retries;
+  }
+
+  /** The duration of all waits so far. */
+  get waitSeconds(): number {
+    return this.#earlierWaitSeconds + (this.#wait ? (this.#clock.monotonic() - this.#wait.since) / 1000 : 0);
+  }
+
+  /** Records a transient failure, and returns the pause clipped to the time limit. Throws BucketUnavailable after it. */
+  failed(request: FailingRequest, reason: string, pauseMilliseconds: number): number {
+    const now = this.#clock.monotonic();
+    const since = this.#failingSince.get(request) ?? now;
+    const leftMilliseconds = since + this.retrySeconds * 1000 - now;
+    if (leftMilliseconds <= 0) {
+      const found = `${request.shown} has been unavailable for ${this.retrySeconds} s: ${reason}`;
+      const remedy = 'check the server and the network, or raise spec.bucket.retrySeconds';
+      throw new ThawError('BucketUnavailable', `${found}; ${remedy}`);
+    }
+    this.#failingSince.set(request, since);
+    this.#retries += 1;
+    if (now + pauseMilliseconds - since >= unreportedMilliseconds) this.#overdue.add(request);
+    if (this.#overdue.size > 0 && !this.#wait) {
+      this.#wait = { problem: `${request.shown}: ${reason}`, since: now };
+      this.#onChange(this.problem);
+    }
+    return Math.min(pauseMilliseconds, leftMilliseconds);
+  }
+
+  /** Records that a request has made progress or has ended. */
+  forget(request: FailingRequest): void {
+    this.#failingSince.delete(request);
+    if (!this.#overdue.delete(request) || this.#overdue.size > 0) return;
+    this.#earlierWaitSeconds = this.waitSeconds;
+    this.#wait = null;
+    this.#onChange(null);
+  }
+}

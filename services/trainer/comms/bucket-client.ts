@@ -1,0 +1,172 @@
+// The trainer's HTTP client for samples and features. Trainers have no credentials, so the coordinator presigns every
+// URL. All transfers share one limit on requests and bytes in flight. A transfer keeps its share while it waits for a
+// retry, so a throttling bucket receives fewer requests.
+
+import { etagStamp, requireStamp } from '@thaw/common/data/etag-stamp.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
+import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
+import { readErrorResponse } from '@thaw/common/network/refusal.ts';
+import { RetriesExhausted, type RetryTiming, retryRequest, ServerBusy } from '@thaw/common/network/retry-request.ts';
+import { type SendRequest, stallTimer, streamRange, type WantedRange } from '@thaw/common/network/stream-range.ts';
+import { semaphore } from '../data/semaphore.ts';
+
+/** Returns a presigned URL. It may be a cached one, unless `isRetry` is set. */
+export type Locate = (isRetry: boolean) => Promise<string>;
+
+/**
+ * Every method retries transient errors, and throws BucketUnavailable at the time limit. A permanent refusal throws
+ * SourceNotFound, or StorageFailed for a write, with the HTTP status in `data.status`.
+ */
+export interface BucketClient {
+  /** Reads the bytes in [from, to). Throws BlobCorrupt if the object ends before `to`. */
+  read(locate: Locate, range: { readonly from: number; readonly to: number }): Promise<Uint8Array<ArrayBuffer>>;
+  write(locate: Locate, bytes: Uint8Array): Promise<void>;
+  /** Streams an object of any size, and resumes at the same byte after a break. Throws DataInvalid if it has changed. */
+  download(locate: Locate, download: Download): Promise<void>;
+  /** Whether any transfer is unfinished. */
+  isBusy(): boolean;
+}
+
+/** One try to stream the wanted bytes, without the first `skipped` ones. */
+export type ByteStream = (skipped: number) => AsyncIterable<Uint8Array>;
+
+export interface Download extends WantedRange {
+  /** The file stamp that the object's ETag must match. */
+  readonly stamp?: string | undefined;
+  /** Receives each byte once, in order. */
+  readonly write: (chunk: Uint8Array) => unknown;
+  /** Wraps each try, so that it can get the bytes by another route. */
+  readonly route?: (direct: ByteStream) => ByteStream;
+}
+
+export const requestsMax = 32;
+/** Limits the buffers of reads and writes. A download holds only one chunk at a time. */
+export const bufferedBytesMax = 128 * 2 ** 20;
+const uploadChunkBytes = 2 ** 16;
+/** Longer than for downloads, because the socket's buffer hides an upload's last megabytes of progress. */
+const uploadStallMilliseconds = 60_000;
+
+export function bucketClient(patience: BucketPatience, timing?: RetryTiming): BucketClient {
+  const [withBytes, withRequest] = [semaphore(bufferedBytesMax), semaphore(requestsMax)];
+  let transfers = 0;
+
+  const transfer = (locate: Locate, attempt: (send: Send, progressed: () => void) => Promise<void>): Promise<void> => {
+    transfers += 1;
+    return withRequest(1, async () => {
+      const first = new URL(await locate(false));
+      const [send, shown] = [sender(first, locate), withoutSignature(first)];
+      const policy = { shown, patience: () => patience, timing };
+      await retryRequest((progressed) => attempt(send, progressed), policy).catch((thrown: unknown) => {
+        throw thrown instanceof RetriesExhausted
+          ? new ThawError('SettingInvalid', `${shown}: ${thrown.message}`)
+          : thrown;
+      });
+    }).finally(() => {
+      transfers -= 1;
+    });
+  };
+
+  const download: BucketClient['download'] = (locate, { offset, bytes, stamp, write, route = (direct) => direct }) => {
+    let received = 0;
+    let firstStamp: string | undefined;
+    return transfer(locate, async (send, progressed) => {
+      const get: SendRequest = async (headers, signal) => {
+        const response = await send(() => ({ headers, signal }));
+        const etag = response.headers.get('etag');
+        // Without a known stamp, the parts of a resumed download must at least match each other.
+        if (received === 0) firstStamp = etagStamp(etag ?? '');
+        requireStamp(withoutSignature(new URL(response.url)), etag, stamp ?? firstStamp);
+        return response;
+      };
+      const direct: ByteStream = (skipped) =>
+        streamRange(get, { offset: offset + skipped, bytes: bytes === undefined ? undefined : bytes - skipped });
+      for await (const chunk of route(direct)(received)) {
+        await write(chunk);
+        received += chunk.length;
+        progressed();
+      }
+    });
+  };
+
+  return {
+    download,
+    read: (locate, { from, to }) =>
+      withBytes(to - from, async () => {
+        const bytes = new Uint8Array(to - from);
+        let length = 0;
+        const write = (chunk: Uint8Array): void => {
+          bytes.set(chunk, length);
+          length += chunk.length;
+        };
+        await download(locate, { offset: from, bytes: bytes.length, write });
+        if (length === bytes.length) return bytes;
+        const shown = withoutSignature(new URL(await locate(false)));
+        throw new ThawError(
+          'BlobCorrupt',
+          `${shown}: found ${length} bytes at offset ${from}; expected ${bytes.length}`,
+        );
+      }),
+    write: (locate, bytes) => withBytes(bytes.length, () => transfer(locate, (send) => upload(send, bytes))),
+    isBusy: () => transfers > 0,
+  };
+}
+
+/** Sends a request, and throws unless the response is successful. */
+type Send = (request: () => RequestInit) => Promise<Response>;
+
+/** Thrown for a signature whose credentials have expired. Only the coordinator knows whether it can renew them. */
+export class CredentialsExpired extends Error {}
+
+/** Sends the first request to `first`, and every later one to a newly signed URL. */
+function sender(first: URL, locate: Locate): Send {
+  let isUsed = false;
+  return async function send(request) {
+    const isRetry = isUsed;
+    isUsed = true;
+    const url = isRetry ? new URL(await locate(true)) : first;
+    const init = request();
+    // Redirects are not followed, because only URLs checked by the coordinator may be requested.
+    const response = await fetchExternal(url, { ...init, redirect: 'manual' });
+    if (response.ok) return response;
+    const { refusal, isExpired } = await readErrorResponse(response);
+    if (refusal.isRetryable) throw new ServerBusy(refusal);
+    const { status } = response;
+    // S3 reports an expired URL as AccessDenied, so only the refusal of a new URL is final.
+    if (!isRetry && (status === 400 || status === 403)) return send(request);
+    if (isExpired) throw new CredentialsExpired(`${refusal.reason}: the coordinator's credentials have expired`);
+    const [code, verb, action] =
+      init.method === 'PUT'
+        ? (['StorageFailed', 'written', 'Put'] as const)
+        : (['SourceNotFound', 'read', 'Get'] as const);
+    const remedy = `check that the location exists, and that the coordinator's credentials allow s3:${action}Object`;
+    const found = `${withoutSignature(url)} cannot be ${verb}: ${refusal.reason}`;
+    throw new ThawError(code, `${found}; ${remedy}`, { data: { status } });
+  };
+}
+
+/** The body is a stream, because the socket's demand for chunks is the only sign that an upload makes progress. */
+async function upload(send: Send, bytes: Uint8Array): Promise<void> {
+  const stall = stallTimer(uploadStallMilliseconds);
+  const chunks = (): ReadableStream<Uint8Array> => {
+    let offset = 0;
+    return new ReadableStream({
+      pull(controller) {
+        stall.restart();
+        if (offset >= bytes.length) return controller.close();
+        controller.enqueue(bytes.subarray(offset, offset + uploadChunkBytes));
+        offset += uploadChunkBytes;
+      },
+    });
+  };
+  try {
+    const headers = { 'content-length': String(bytes.length) };
+    await send(() => ({ method: 'PUT', headers, body: chunks(), duplex: 'half', signal: stall.signal }));
+  } finally {
+    stall.close();
+  }
+}
+
+function withoutSignature({ origin, pathname }: URL): string {
+  return origin + pathname;
+}
