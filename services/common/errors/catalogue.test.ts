@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { disconnectedCodes, errorCatalogue, errorCodeOf } from './catalogue.ts';
 
 for (const [text, code] of [
-  ['BrokerLost', 'BucketUnavailable', 'BrokerLost'],
+  ['BrokerLost', 'BrokerLost'],
   ['', 'Internal'],
   ['brokerlost', 'Internal'],
   ['toString', 'Internal'],
