@@ -11,7 +11,14 @@ import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 const skip = await skipWithoutTensorflow();
 const steps = 3;
 const shards = [[1, 2, 1, 1], [1, 1, 1, 1], [1, 1, 1, 0]]; // biome-ignore format: a table
-const everything = { shards, batchNorm: 'train', emaDecay: 0.9, l2sp: 0.1, clipNorm: 0.5 } as const;
+const everything = {
+  shards,
+  batchNorm: 'train',
+  emaDecay: 0.9,
+  l2sp: 0.1,
+  clipNorm: 0.5,
+  normalizesRounds: true,
+} as const;
 
 /** Starts round `number`, and takes the steps of some shards. A device updates ahead in every second round. */
 function localSteps({ step, batchAt, layout }: Opened, number: number, own: readonly number[], learningRate = 0.01) {
@@ -103,6 +110,7 @@ for (const path of ['host', 'device'] as const) {
 describe('the device replica beside the host replica', { skip }, () => {
   const cases: readonly Case[] = [
     ...optimizers.map((optimizer) => ({ optimizer })),
+    ...optimizers.filter((one) => 'epsilon' in one).map((optimizer) => ({ optimizer, normalizesRounds: true })),
     { ...everything, isSplit: true, optimizer: { kind: 'momentum', momentum: 0.9, nesterov: false } },
   ];
   for (const options of cases) {

@@ -28,6 +28,8 @@ export interface ResolvedStage {
   readonly emaDecay: number | null;
   /** Optimizer steps that each shard takes between two all-reduces. Absent if gradients are averaged in every step. */
   readonly localSteps?: number;
+  /** Set if a round adds the shards' mean gradient to the second moment (ADR 28), as it does from `defaults: 4` on. */
+  readonly normalizesRounds?: true;
 }
 
 /** Ends the stage once `metric` on the validation set has not improved by minDelta for `patience` epochs. */

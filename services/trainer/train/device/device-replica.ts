@@ -28,7 +28,12 @@ export interface SharedState {
 /** The kernels that the rounds of a stage share. */
 export function roundKernels(matrix: DeviceMatrix, { rule, shards }: StepOptions) {
   const slots = slotNames(rule.optimizer);
-  const kind = { format: wordFormat(rule.optimizer, shards), slots, hasAverage: rule.emaDecay !== null };
+  const kind = {
+    format: wordFormat(rule.optimizer, shards),
+    slots,
+    hasAverage: rule.emaDecay !== null,
+    isNormalized: rule.normalizesRounds === true,
+  };
   const optimizer = deviceOptimizer(matrix, { rule: localRule(rule, shards), isLocal: true });
   const encoding = fusedKernel(matrix.device, 'change', (ops, ...inputs) => changeGraph(ops, kind, inputs));
   const decoding = fusedKernel(matrix.device, 'mean', (ops, ...inputs) => meanGraph(ops, kind, inputs));
@@ -159,10 +164,10 @@ function shardSamples({ statistics, shards }: StepOptions): number {
   return statistics.samplesMax / shards;
 }
 
-function courseTable({ rule }: StepOptions, { matrix, state }: SharedState, round: ScheduledRound, shards: number) {
-  const emaShare = 1 - powerOf(rule.emaDecay ?? 0, round.learningRates.length);
+function courseTable(options: StepOptions, { matrix, state }: SharedState, round: ScheduledRound, shards: number) {
+  const emaShare = 1 - powerOf(options.rule.emaDecay ?? 0, round.learningRates.length);
   const rows = state.tensors.flatMap(({ updates }, index) => {
-    const course = { ...courseOf(rule, round, index, updates), share: 1 / shards, emaShare };
+    const course = { ...courseOf(options, round, index, updates), share: 1 / shards, emaShare };
     return courseNames.map((name) => course[name]);
   });
   return matrix.device.upload(constantOf(rows, 'float32', [state.tensors.length, courseNames.length]));

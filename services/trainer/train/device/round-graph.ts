@@ -7,13 +7,22 @@ import { roundingNoise } from './device-sum.ts';
 import { columnsOf, finiteRows, withNonFiniteMark } from './update-graph.ts';
 
 /** The columns of the table that has a row for each tensor: its course, 1 / shards, and the EMA's share of the value. */
-export const courseNames = ['kept', 'stepSizes', 'inverse', 'lastStepSize', 'share', 'emaShare'] as const;
+export const courseNames = [
+  'kept',
+  'stepSizes',
+  'inverse',
+  'lastStepSize',
+  'signalShare',
+  'share',
+  'emaShare',
+] as const;
 
 export interface RoundKind {
   readonly format: WordFormat;
   /** The optimizer's slots, in the order in which they follow a value. */
   readonly slots: readonly string[];
   readonly hasAverage: boolean;
+  readonly isNormalized: boolean;
 }
 
 type ChangeInputs = [totals: Node, table: Node, keys: Node, entries: Node, starts: Node, ...states: Node[]];
@@ -47,7 +56,11 @@ export function changeGraph(ops: GraphOps, { format, slots }: RoundKind, inputs:
 type MeanInputs = [totals: Node, table: Node, entries: Node, sums: Node, value: Node, ...state: Node[]];
 
 /** `state` has the slots, and the average once there is one. Returns the totals, then the new value, slots and average. */
-export function meanGraph(ops: GraphOps, { format, slots, hasAverage }: RoundKind, inputs: Node[]): Node[] {
+export function meanGraph(
+  ops: GraphOps,
+  { format, slots, hasAverage, isNormalized }: RoundKind,
+  inputs: Node[],
+): Node[] {
   const { add, sub, mul } = ops;
   const [totals, table, entries, sums, start, ...state] = inputs as MeanInputs;
   const { secondMoment, momentum } = format;
@@ -55,13 +68,17 @@ export function meanGraph(ops: GraphOps, { format, slots, hasAverage }: RoundKin
   const mean = (integers: Node, unit: number): Node => mul(ops.cast(integers, 'float32'), mul(course.share, unit));
   const words = ops.bitcast(sums, 'int32');
   const high = secondMoment ? ops.shiftRight(add(words, 2 ** 15), 16) : words;
-  const direction = mean(high, format.directionUnit);
+  const meanDirection = mean(high, format.directionUnit);
+  const growth =
+    isNormalized && secondMoment ? add(mul(mul(meanDirection, meanDirection), course.signalShare), 1) : null;
+  const direction = growth ? ops.div(meanDirection, ops.op('Sqrt', [growth])) : meanDirection;
   const value = sub(mul(start, course.kept), mul(direction, course.stepSizes));
   const updated = new Map<string, Node>();
   if (secondMoment) {
     const change = ops.cast(ops.op('Rint', [mean(sub(words, mul(high, 2 ** 16)), format.momentUnit)]), 'int32');
     const bits = add(momentBits(ops, state[slots.indexOf(secondMoment)] as Node), change);
-    updated.set(secondMoment, ops.bitcast(bits, 'float32'));
+    const moment = ops.bitcast(bits, 'float32');
+    updated.set(secondMoment, growth ? mul(moment, growth) : moment);
   }
   if (momentum === 'm')
     updated.set('m', mul(direction, add(ops.op('Sqrt', [updated.get('v') as Node]), format.epsilon)));

@@ -95,7 +95,7 @@ function tensorWords({ program, state, rule, shards }: StepOptions, round: Sched
   const format = wordFormat(rule.optimizer, shards);
   const tensors = program.layout.entries.map((entry, index) => {
     const shared = tensorOf(state, entry.name);
-    return { ...entry, format, shared, course: courseOf(rule, round, index, shared.updates) };
+    return { ...entry, format, shared, course: courseOf({ rule, shards }, round, index, shared.updates) };
   });
   return (words: Int32Array): TensorWords[] =>
     tensors.map((tensor) => ({ ...tensor, words: words.subarray(tensor.offset, tensor.offset + tensor.length) }));

@@ -11,39 +11,44 @@ import { relativeDistance } from '../../../../test/support/tensor-distance.ts';
 import { singleMemberCollective, singleMemberGeneration } from '../../collective/single-member.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import { noCheckpoints } from '../checkpoints/checkpoints.ts';
-import { enterStage, type TensorState, type TrainState } from '../state/train-state.ts';
+import { enterStage, stateDigest, type TensorState, type TrainState } from '../state/train-state.ts';
 import { cpuStep } from '../step/cpu-step.ts';
 import { trainEpoch } from '../step/epoch.ts';
 import type { EpochWork } from '../step/epoch-work.ts';
 import { createStepGradients } from '../step/step-gradients.ts';
 import type { StepOptions } from '../step/training-step.ts';
 
-const [length, shards, learningRate] = [400, 4, 0.002];
+const [length, defaultShards, learningRate] = [400, 4, 0.002];
 const spec = { name: 'kernel', shape: [length], role: 'kernel' } as const;
 const layout = tensorLayout([spec]);
 const adam = { kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-7 } as const;
 
 /** The optimum is 0, and a sample's target is mostly noise. The curvatures span six orders of magnitude. */
-function gradientAt(weights: ArrayLike<number>, step: number, shard: number): number[] {
+function gradientAt(weights: ArrayLike<number>, step: number, shard: number, noise = 20): number[] {
   const { uniform } = philox(step, shard);
-  return Array.from(weights, (weight, i) => 10 ** -(i % 7) * (weight + 20 * (uniform() - 0.5)));
+  return Array.from(weights, (weight, i) => 10 ** -(i % 7) * (weight + noise * (uniform() - 0.5)));
 }
 
 interface Options {
   readonly optimizer: Optimizer;
   readonly steps: number;
   readonly localSteps: number;
+  readonly shards?: number;
+  /** The range of a sample's target. */
+  readonly noise?: number;
+  readonly normalizesRounds?: boolean;
   readonly emaDecay?: number;
   readonly onNonFinite?: 'fail' | 'skipStep';
   readonly trouble?: (step: number, shard: number) => 'empty' | 'NaN' | null;
 }
 
-async function trained({ optimizer, steps, localSteps, emaDecay, onNonFinite = 'fail', trouble }: Options) {
+async function trained({ optimizer, steps, localSteps, emaDecay, onNonFinite = 'fail', trouble, ...options }: Options) {
+  const { shards = defaultShards, noise, normalizesRounds } = options;
   const state: TrainState = new Map();
   let weights: Float32Array = new Float32Array(length).fill(1);
   enterStage(state, [spec], { optimizer, reset: false, source: new Map([['kernel', { ...spec, data: weights }]]) });
   const gradients = ({ step, shard }: { step: number; shard: number }, gradient: Float32Array) => {
-    gradient.set(gradientAt(weights, step, shard));
+    gradient.set(gradientAt(weights, step, shard, noise));
     if (trouble?.(step, shard) === 'NaN') gradient[3] = Number.NaN;
     return { gradient, loss: 0.5, metrics: { correct: 1 }, moments: new Float32Array(0) };
   };
@@ -62,7 +67,7 @@ async function trained({ optimizer, steps, localSteps, emaDecay, onNonFinite = '
   const step = cpuStep({
     model: { writeWeights },
     program: { layout, gradients },
-    rule: { ...rule, emaDecay: emaDecay ?? null, stage: { index: 0, name: 'only' } },
+    rule: { ...rule, normalizesRounds, emaDecay: emaDecay ?? null, stage: { index: 0, name: 'only' } },
     statistics: { layout: noStatistics, samplesMax: shards, contributionsMax: shards },
     state,
     shards,
@@ -106,11 +111,11 @@ function optimizerStep(optimizer: Optimizer, x: Element, g: number, t: number): 
   if (optimizer.kind === 'adam' || optimizer.kind === 'adamw') {
     const rate = (learningRate * Math.sqrt(1 - optimizer.beta2 ** t)) / (1 - optimizer.beta1 ** t);
     x.m += (1 - optimizer.beta1) * (g - x.m);
-    x.v += (1 - optimizer.beta2) * ((g * g) / shards - x.v);
+    x.v += (1 - optimizer.beta2) * ((g * g) / defaultShards - x.v);
     x.w = x.w * (1 - learningRate * decayOf(optimizer)) - (rate * x.m) / (Math.sqrt(x.v) + optimizer.epsilon);
     return rate;
   }
-  if (optimizer.kind === 'rmsprop') x.v += (1 - optimizer.rho) * ((g * g) / shards - x.v);
+  if (optimizer.kind === 'rmsprop') x.v += (1 - optimizer.rho) * ((g * g) / defaultShards - x.v);
   const scale = optimizer.kind === 'rmsprop' ? 1 / Math.sqrt(x.v + optimizer.epsilon) : 1;
   x.m = ('momentum' in optimizer ? optimizer.momentum : 0) * x.m + learningRate * scale * g;
   x.w -= x.m;
@@ -127,7 +132,7 @@ function expectedElements({ optimizer, steps, localSteps }: Options): Element[] 
   let shared = Array.from({ length }, (): Element => ({ w: 1, m: 0, v: 0 }));
   for (let first = 1; first <= steps; first += localSteps) {
     const rates: number[] = [];
-    const replicas = Array.from({ length: shards }, (_, shard) => {
+    const replicas = Array.from({ length: defaultShards }, (_, shard) => {
       const replica = structuredClone(shared);
       for (let t = first; t < first + localSteps && t <= steps; t++) {
         const gradient = gradientAt(
@@ -175,11 +180,34 @@ for (const optimizer of [
   });
 }
 
-test('Adam gets as far with local steps as with the global batch, at the same learning rate', async () => {
+/** How far local steps move the weights, relative to steps on the global batch at the same learning rate. */
+async function relativeProgress(options: Omit<Options, 'steps' | 'localSteps'>): Promise<number> {
   const progress = async (localSteps: number): Promise<number> =>
-    mean(changeOf((await trained({ optimizer: adam, steps: 96, localSteps })).tensor.value));
-  const ratio = (await progress(16)) / (await progress(1));
-  assert.ok(ratio > 0.9 && ratio < 1.1, `${ratio}`);
+    mean(changeOf((await trained({ ...options, steps: 96, localSteps })).tensor.value));
+  return (await progress(16)) / (await progress(1));
+}
+
+for (const optimizer of [adam, { kind: 'rmsprop', rho: 0.9, epsilon: 1e-7, momentum: 0.5 }] as const) {
+  // With little noise, the local steps themselves are up to √shards times too long.
+  for (const [noise, ratioMax] of [
+    [20, 1.05],
+    [1, 1.15],
+  ] as const) {
+    test(`${optimizer.kind} gets as far with local steps as without, on 4 to 128 shards with noise of ${noise}`, async () => {
+      for (const shards of [4, 8, 32, 128]) {
+        const ratio = await relativeProgress({ optimizer, shards, noise, normalizesRounds: true });
+        assert.ok(ratio > 0.9 && ratio < ratioMax, `${shards} shards: ${ratio}`);
+      }
+    });
+  }
+}
+
+test('rounds that are not normalized are bitwise identical to those of release 0.3.0', async () => {
+  const { tensor } = await trained({ optimizer: adam, steps: 14, localSteps: 4 });
+  assert.equal(
+    stateDigest(new Map([['kernel', tensor]])),
+    '9f04aca285ab4c7a7b35ebbe71de333048fd3eeda6f55d53d5162b402d5a759b',
+  );
 });
 
 test('the average of the weights decays by the steps of a round', async () => {

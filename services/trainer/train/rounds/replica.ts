@@ -49,7 +49,7 @@ export interface MeasuredStep {
 /**
  * The rule of a local step. The gradient of one micro-batch is mostly noise, so it is about √shards times as large as
  * that of the global batch. Unless the second moment and the clipping norm allow for this, the averaged steps are that
- * much shorter than the learning rate promises.
+ * much shorter than the learning rate promises. The end of the round corrects for gradients that are not noise.
  */
 export function localRule(rule: UpdateRule, shards: number): UpdateRule {
   const clipNorm = rule.clipNorm === null ? null : rule.clipNorm * Math.sqrt(shards);

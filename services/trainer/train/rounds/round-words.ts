@@ -5,7 +5,7 @@
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { roundingKey } from '../../collective/core/gradient-sum.ts';
-import { decayOf, stepSize } from '../state/optimizers.ts';
+import { decayOf, powerOf, stepSize } from '../state/optimizers.ts';
 import type { TensorState } from '../state/train-state.ts';
 import type { UpdateRule } from '../state/update-rule.ts';
 import type { ScheduledRound } from './replica.ts';
@@ -79,19 +79,43 @@ export interface TensorCourse {
   readonly stepSizes: number;
   readonly inverse: number;
   readonly lastStepSize: number;
+  /** The second moment grows by this share for each unit of the squared mean direction. 0 if rounds are not normalized. */
+  readonly signalShare: number;
 }
 
 /** `updates` is the tensor's count before the round. */
-export function courseOf(rule: UpdateRule, round: ScheduledRound, index: number, updates: number): TensorCourse {
+export function courseOf(
+  { rule, shards }: { readonly rule: UpdateRule; readonly shards: number },
+  round: ScheduledRound,
+  index: number,
+  updates: number,
+): TensorCourse {
   const decay = rule.roles[index] === 'kernel' ? decayOf(rule.optimizer) : 0;
-  let [kept, stepSizes, lastStepSize] = [1, 0, 0];
+  let [kept, rates, stepSizes, lastStepSize] = [1, 0, 0, 0];
   for (const [step, learningRate] of round.learningRates.entries()) {
     const rate = learningRate * (rule.rateFactors[index] as number);
     lastStepSize = stepSize(rule.optimizer, rate, updates + step + 1);
+    rates += rate;
     stepSizes += lastStepSize;
     kept *= 1 - rate * decay;
   }
-  return { kept, stepSizes, inverse: stepSizes < 2 ** -100 ? 0 : 1 / stepSizes, lastStepSize };
+  if (stepSizes < 2 ** -100) return { kept, stepSizes, inverse: 0, lastStepSize, signalShare: 0 };
+  const span = { steps: round.learningRates.length, updates, biasCorrection: stepSizes / rates };
+  const signalShare = rule.normalizesRounds ? (1 - 1 / shards) * roundShare(rule.optimizer, span) : 0;
+  return { kept, stepSizes, inverse: 1 / stepSizes, lastStepSize, signalShare };
+}
+
+/**
+ * Local steps divide the whole squared gradient by the number of shards, although only its noise averages out. The part
+ * that all shards share shows in their mean direction, and is added to the second moment after the round. This is the
+ * round's weight in that moment, times the factor from a squared direction to the squared gradient over the moment.
+ */
+function roundShare(optimizer: Optimizer, span: { steps: number; updates: number; biasCorrection: number }): number {
+  const { steps, updates, biasCorrection } = span;
+  if (optimizer.kind === 'rmsprop') return (1 - powerOf(optimizer.rho, steps)) * powerOf(1 - optimizer.momentum, 2);
+  if (!('beta2' in optimizer)) return 0;
+  const weight = (1 - powerOf(optimizer.beta2, steps)) / (1 - powerOf(optimizer.beta2, updates + steps));
+  return weight * biasCorrection * biasCorrection;
 }
 
 /** The stochastic rounding keys of a shard's direction and second moment. */
@@ -138,9 +162,14 @@ export function applyMeanChange({ format, course, shared, words }: TensorWords, 
   for (let i = 0; i < words.length; i++) {
     const word = words[i] as number;
     const high = bits ? (word + 2 ** 15) >> 16 : word;
-    const direction = high * directionUnit;
-    value[i] = (value[i] as number) * course.kept - direction * course.stepSizes;
+    let direction = high * directionUnit;
     if (bits) bits[i] = Math.max(momentBitsMin, bits[i] as number) + Math.round((word - (high << 16)) * momentUnit);
+    if (squares && course.signalShare > 0) {
+      const growth = 1 + course.signalShare * direction * direction;
+      (squares[i] as number) *= growth;
+      direction /= Math.sqrt(growth);
+    }
+    value[i] = (value[i] as number) * course.kept - direction * course.stepSizes;
     if (derived) derived[i] = direction * (momentum === 'm' ? Math.sqrt(squares?.[i] as number) + epsilon : lastStep);
   }
 }

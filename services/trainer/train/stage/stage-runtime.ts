@@ -359,6 +359,7 @@ function updateRuleOf(
     l2sp: stage.l2sp,
     pretrained: new Map([...source].filter(([name]) => name.startsWith('backbone/'))),
     clipNorm: job.train.gradientClip?.norm ?? null,
+    normalizesRounds: stage.normalizesRounds,
     emaDecay: stage.emaDecay,
     stage: { index, name: stage.name },
   };
