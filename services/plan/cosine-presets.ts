@@ -2,6 +2,7 @@
 // learning rate decays, so these stages do not stop early.
 
 import type { Preset, StageInput } from '@thaw/common/job/presets.ts';
+import { baseShards } from '@thaw/common/job/schema/data.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { defaultPreset, type Schedule, scheduleSchema } from '@thaw/common/job/schema/train.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
@@ -46,7 +47,7 @@ export function cosineSchedule(spec: JobSpec, presets: Presets, trainSamples: nu
   const { preset = defaultPreset, epochs: givenEpochs, stages } = train.schedule ?? {};
   const plans = presets[preset];
   if (stages || !plans || model.adapters) return null;
-  const batch = data.shards * (train.microBatch ?? objectiveOf(task).grid?.microBatch ?? 1);
+  const batch = baseShards(data) * (train.microBatch ?? objectiveOf(task).grid?.microBatch ?? 1);
   const epochSteps = Math.ceil(trainSamples / batch);
   const baseRate = Object.values(train.optimizer ?? {})[0]?.learningRate ?? 1e-3;
   // A custom head may have no batch normalization.

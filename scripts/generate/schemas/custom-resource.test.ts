@@ -64,6 +64,12 @@ test('kubectl scale and kubectl get find their fields', () => {
   assert.deepEqual(schema.properties?.spec?.properties?.trainers?.default, {}, 'and it is filled in');
 });
 
+test('Kubernetes fills in no default that depends on the dataset', () => {
+  const { data, train } = schema.properties?.spec?.properties ?? {};
+  for (const field of [data?.properties?.shards, train?.properties?.microBatch, train?.properties?.localSteps])
+    assert.ok(field && field.default === undefined);
+});
+
 test('kubectl explain describes the status, and fields of a newer operator are preserved', () => {
   const { status } = schema.properties ?? {};
   assert.match(status?.properties?.progress?.properties?.percent?.description ?? '', /Percentage/);

@@ -4,6 +4,7 @@
 import { nameLengthMax } from '@thaw/common/cluster/names.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { podFields } from '@thaw/common/job/schema/cluster.ts';
+import { defaultShards } from '@thaw/common/job/schema/data.ts';
 import { jobKind } from '@thaw/common/job/schema/job.ts';
 import { jobJsonSchema } from '@thaw/common/job/schema/json-schema.ts';
 import { definitionYaml } from './resource-definition.ts';
@@ -47,7 +48,10 @@ const rules: RulesAt = {
     { rule: 'self.trainers.replicas >= 1', message: noTrainers },
     { rule: 'self.trainers.min <= self.trainers.replicas', message: bounds },
     { rule: '!has(self.trainers.max) || self.trainers.replicas <= self.trainers.max', message: bounds },
-    { rule: 'self.trainers.min <= self.data.shards', message: 'trainers.min must be at most data.shards' },
+    {
+      rule: `self.trainers.min <= (has(self.data.shards) ? self.data.shards : ${defaultShards})`,
+      message: 'trainers.min must be at most data.shards',
+    },
     ...['task', 'model', 'data', 'train', 'output', 'snapshot'].map((field) => unchanged(field)),
     ...['threads', 'gpus'].map((field) => unchanged(`trainers.${field}`)),
     unchangedEngine(),

@@ -85,7 +85,7 @@ test('a list of conversations becomes a chat job, and a mistake in it is named w
     Array.from({ length: count }, (_, i) => JSON.stringify({ prompt: `Who is ${i}?`, completion: `Ada ${i}.` }));
   for (const [name, count, shards] of [
     ['few', 100, 4],
-    ['many', 5000, 8],
+    ['many', 5000, undefined],
   ] as const) {
     await writeFile(path.join(cwd, `${name}.jsonl`), lines(count).join('\n'));
     await init(cwd, `${name}.jsonl`);

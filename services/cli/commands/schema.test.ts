@@ -34,7 +34,7 @@ test('every field has a description', () => {
 });
 
 const expected: [string, Partial<JsonSchema>][] = [
-  ['spec.data.shards', { default: 8, minimum: 1, maximum: 4096, type: 'integer' }],
+  ['spec.data.shards', { minimum: 1, maximum: 4096, type: 'integer' }],
   ['spec.train.optimizer', { minProperties: 1, maxProperties: 1, additionalProperties: false }],
   ['spec.trainers.engine', { default: 'auto', enum: ['tensorflow', 'wasm', 'cpu', 'auto'] }],
   ['apiVersion', { const: 'thaw.dev/v1alpha1' }],

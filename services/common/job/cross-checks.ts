@@ -13,6 +13,7 @@ import { plural } from '../text/number-text.ts';
 import { cronProblems } from './cron-schedule.ts';
 import { foldOf } from './fold.ts';
 import { blockPresets } from './presets.ts';
+import { baseShards } from './schema/data.ts';
 import type { JobFile } from './schema/job.ts';
 import { taskProblems } from './task-checks.ts';
 
@@ -68,9 +69,9 @@ function trainerProblems({ trainers, data }: Spec): Problem[] {
   const at = (key: string, message: string): void => void problems.push({ path: ['spec', 'trainers', key], message });
   if (replicas < min) at('replicas', `found ${replicas}; expected at least trainers.min, which is ${min}`);
   if (replicas > max) at('replicas', `found ${replicas}; expected at most trainers.max, which is ${max}`);
-  if (min > data.shards) {
+  if (min > baseShards(data)) {
     const expected = 'expected at most data.shards, because extra trainers can help only with feature extraction';
-    at('min', `found ${min} trainers for ${plural(data.shards, 'shard')}; ${expected}`);
+    at('min', `found ${min} trainers for ${plural(baseShards(data), 'shard')}; ${expected}`);
   }
   if (trainers.engine === 'wasm' || trainers.engine === 'cpu') {
     const { engine, threads, gpus } = trainers;
@@ -155,8 +156,8 @@ function viewProblems({ data: { augment, views = 1 } }: Spec): Problem[] {
 
 function localStepsProblems({ train, data }: Spec): Problem[] {
   const stages: readonly { readonly localSteps?: number | undefined }[] = train.schedule?.stages ?? [{}];
-  const hasLocalSteps = stages.some(({ localSteps = train.localSteps }) => localSteps > 1);
-  if (!hasLocalSteps || data.shards <= localStepsShardsMax) return [];
+  const hasLocalSteps = stages.some(({ localSteps = train.localSteps ?? 1 }) => localSteps > 1);
+  if (!hasLocalSteps || baseShards(data) <= localStepsShardsMax) return [];
   const message = `found ${data.shards} with local steps; expected at most ${localStepsShardsMax}, or localSteps: 1`;
   return [{ path: ['spec', 'data', 'shards'], message }];
 }

@@ -1,7 +1,7 @@
 // Versions of the default settings. A resumed run keeps the version that it started with, and `spec.defaults` pins one.
 // docs/upgrading.md lists the differences.
 
-export const latestDefaults = 3;
+export const latestDefaults = 4;
 
 /** Whether unset fields get the values of version 1. */
 export function hasFirstDefaults(job: { readonly defaults?: number | undefined }): boolean {
@@ -11,4 +11,9 @@ export function hasFirstDefaults(job: { readonly defaults?: number | undefined }
 /** Whether unset fields get the values of version 3 or later. */
 export function hasThirdDefaults({ defaults = latestDefaults }: { readonly defaults?: number | undefined }): boolean {
   return defaults >= 3;
+}
+
+/** Whether unset fields get the values of version 4 or later. */
+export function hasFourthDefaults({ defaults = latestDefaults }: { readonly defaults?: number | undefined }): boolean {
+  return defaults >= 4;
 }

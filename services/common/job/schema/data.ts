@@ -51,6 +51,14 @@ export const splitSchema = z
       '(default 0.8, 0.1, 0.1), or from explicit folders.',
   );
 
+/** The number of shards, unless the job file or a large dataset calls for another. */
+export const defaultShards = 8;
+
+/** The number of shards that the job file alone implies. A large dataset can raise the default. */
+export function baseShards({ shards = defaultShards }: { readonly shards?: number | undefined }): number {
+  return shards;
+}
+
 export const dataSchema = z
   .strictObject({
     source: source(
@@ -101,10 +109,11 @@ export const dataSchema = z
       .int()
       .min(1)
       .max(4096)
-      .default(8)
+      .optional()
       .describe(
         'Number of fixed partitions of the training set for data parallel training. The weights depend on the ' +
-          'number of shards, never on the number of trainers. At most one trainer per shard trains.',
+          'number of shards, never on the number of trainers. At most one trainer per shard trains. Default: 8, or up ' +
+          'to 64 for a large dataset (docs/gpu.md).',
       ),
     augment: z
       .array(augmentationSchema)

@@ -46,7 +46,7 @@ export const trainersSchema = z
       .optional()
       .describe(
         'Maximum number of trainers. Trainers beyond data.shards extract features and are then released. Default: ' +
-          'no limit for manual scaling, and data.shards for autoscale.',
+          'no limit for manual scaling, while autoscale stops at data.shards if that is set, and otherwise at 8.',
       ),
     autoscale: z
       .strictObject({})

@@ -119,7 +119,7 @@ export const trainSchema = z
           'video transformers, depending on their patch count; 2 or 4 for dense prediction tasks such as ' +
           'detection; 4 for NER and question answering; 2 for language and chat models. Presets for classification, ' +
           'regression and NER lower it on small datasets, so that an epoch has 10 steps, or up to 100 before a stage ' +
-          'with cosine decay.',
+          'with cosine decay. On a large dataset, a stage that trains only the head gets up to 32.',
       ),
     loss: lossSchema.optional(),
     optimizer: optimizerSchema
@@ -132,11 +132,12 @@ export const trainSchema = z
       .int()
       .min(1)
       .max(localStepsMax)
-      .default(1)
+      .optional()
       .describe(
         'Optimizer steps that each shard takes on its own before the shards are averaged, as in local SGD. ' +
           '1 averages the gradients in every step. Larger values communicate less often, so that more GPUs train ' +
-          'faster; `thaw plan --gpus 1` advises one. The weights depend on this value, unless there is only one shard.',
+          'faster; `thaw plan --gpus 1` advises one. The weights depend on this value, unless there is only one shard. ' +
+          'Default: 1, or up to 64 in the stages of a large dataset that train more than the head.',
       ),
     gradientClip: z
       .strictObject({ norm: positive('Maximum global gradient norm.') })

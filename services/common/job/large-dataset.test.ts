@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { decisiveFields } from './job-digest.ts';
+import { parseJobFile } from './parse.ts';
+import { type JobFacts, type Overrides, resolveJob } from './resolve.ts';
+
+/** Resolves a job for V-JEPA 2 with this many training clips. `set` is as on the command line. */
+function resolved(samples: number, set: readonly string[] = [], overrides: Overrides = {}) {
+  const text = "task: videoClassification\nmodel: {source: 'hf:a/b'}\ndata: {source: 'file:clips'}";
+  const facts: JobFacts = {
+    labels: { names: ['a', 'b'], values: new Uint32Array(samples) },
+    defaultCut: 'norm',
+    features: [16, 1024],
+    usualHead: [{ attentivePooling: { heads: 16 } }],
+    usualRate: 1e-4,
+    samples: { settings: {}, augment: [], warnings: [] },
+    adaptedLayers: ['**'],
+    blocks: 24,
+    microBatchMax: 8,
+    isTransformer: true,
+    format: 'imageFolder',
+    hasTensorflow: true,
+  };
+  return resolveJob(parseJobFile(text, 'job.yaml', set), facts, overrides);
+}
+
+const lastBlocks = 'train.schedule.preset=last-blocks';
+const adapters = 'model.adapters.rank=8';
+
+for (const [samples, shards, head, block] of [
+  [19_999, 8, [8, 1e-4, undefined], [8, 1e-5, undefined]],
+  [20_000, 16, [16, 2e-4, undefined], [8, 1.4e-5, 16]],
+  [200_000, 32, [32, 4e-4, undefined], [8, 2e-5, 64]],
+  [2_000_000, 64, [32, 5.7e-4, undefined], [8, 2e-5, 64]],
+] as const) {
+  test(`${samples} samples get ${shards} shards, with their micro-batches, learning rates and local steps`, () => {
+    const { data, stages } = resolved(samples, [lastBlocks]);
+    assert.equal(data.shards, shards);
+    assert.deepEqual(
+      stages.map((stage) => [stage.microBatch, stage.learningRate, stage.localSteps]),
+      [head, block, block],
+    );
+    assert.deepEqual(stages[0], resolved(samples).stages[0], 'the cached head of a job without a preset is reused');
+  });
+}
+
+test('the defaults depend neither on the trainers nor on a resume', () => {
+  const job = resolved(200_000, [lastBlocks]);
+  const other = resolved(200_000, [lastBlocks, 'trainers.gpus=1'], { trainers: 64, microBatch: job.train.microBatch });
+  assert.deepEqual(decisiveFields(other), decisiveFields(job));
+  assert.equal(job.trainers.autoscaleMax, 8);
+});
+
+for (const setting of [
+  'data.shards=8',
+  'train.microBatch=8',
+  'train.optimizer.adam.learningRate=0.001',
+  'train.ema.decay=0.99',
+  'train.schedule.stages=[{name: all, trainable: ["**"], epochs: 1}]',
+  'model.head=[{flatten: {}}]',
+  'task=languageModeling',
+]) {
+  test(`a large job with ${setting} resolves as with defaults: 3`, () => {
+    assert.deepEqual(resolved(200_000, [setting]), resolved(200_000, [setting, 'defaults=3']));
+  });
+}
+
+test('adapters keep their learning rate, and those of a language model take no local steps', () => {
+  for (const [task, localSteps] of [
+    ['videoClassification', 64],
+    ['languageModeling', undefined],
+  ] as const) {
+    const { data, stages } = resolved(200_000, [adapters, `task=${task}`]);
+    assert.deepEqual([data.shards, stages[0]?.learningRate, stages[0]?.localSteps], [32, 1e-4, localSteps]);
+  }
+});
+
+test('train.localSteps replaces only the default local steps, and earlier defaults do not normalize rounds', () => {
+  const roundsOf = (...set: string[]) => {
+    const { data, stages } = resolved(200_000, [lastBlocks, ...set]);
+    return [data.shards, stages[1]?.localSteps, stages[1]?.normalizesRounds];
+  };
+  assert.deepEqual(roundsOf('train.localSteps=1'), [32, undefined, undefined]);
+  assert.deepEqual(roundsOf('train.localSteps=4'), [32, 4, true]);
+  assert.deepEqual(roundsOf('train.localSteps=4', 'defaults=3'), [8, 4, undefined]);
+});
