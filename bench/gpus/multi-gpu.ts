@@ -6,6 +6,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
+import { advisedLocalStepsMax } from '@thaw/common/schedule/local-steps-advice.ts';
 import type { GpuScaling } from '@thaw/plan/gpu-scaling.ts';
 import { nullGpu } from '../../test/gpu/null-gpu.ts';
 import type { ThawOptions } from '../../test/support/thaw-process.ts';
@@ -81,7 +82,9 @@ async function measure({ job, gpus, slowdown }: Case, cwd: string, options: Benc
   const timed = async (placement: Placement, shards: number): Promise<Measured> => {
     await writeJob(placement, shards, 1);
     const where = { cwd, env: { ...env, NULL_GPU_COUNT: String(placement.gpus) } };
-    const localSteps = placement.gpus > 1 ? (await planned(placement, slowdown, where)).advised.localSteps : 1;
+    const { advised } = await planned(placement, slowdown, where);
+    // If the plan would leave GPUs idle, their best case is measured.
+    const localSteps = advised.fastest.trainers < placement.gpus ? advisedLocalStepsMax : advised.localSteps;
     await writeJob(placement, shards, localSteps);
     const plannedSeconds = (await planned(placement, slowdown, where)).configured.stepSeconds;
     const times = await timedEpochs(placement, epochs, where);

@@ -43,17 +43,23 @@ export function gpuBatches(prepared: PreparedJob, gpu: TargetGpu = referenceGpu)
   const { replicas, max, autoscaleMax } = prepared.job.trainers;
   const gpus = autoscaleMax === undefined ? max : replicas;
   const advised = withAdvisedShards(prepared, gpus, gpu);
-  const isDivisible = shardCounts(prepared, gpus).length > 0;
+  const isDivisible = advised !== null || shardCounts(prepared, gpus).length > 0;
   return { gpus, gpu: gpu.name, isDivisible, advised: advised && layoutOf(advised) };
 }
 
 /** The job with the fewest shards that divide among the GPUs and fit, at the same batch size; null if there are none. */
 export function withAdvisedShards(prepared: PreparedJob, gpus: number, gpu?: TargetGpu): PreparedJob | null {
+  if (keepsDefaultBatch(prepared, gpu)) return prepared;
   for (const shards of shardCounts(prepared, gpus)) {
     const changed = withShards(prepared, shards);
     if (changed.stages.every((stage) => fitsGpu(changed, stage, gpu))) return changed;
   }
   return null;
+}
+
+/** Setting the shards of a large dataset would also turn off the learning rates and local steps that go with its default. */
+export function keepsDefaultBatch(prepared: PreparedJob, gpu?: TargetGpu): boolean {
+  return prepared.hasScaledBatch === true && prepared.stages.every((stage) => fitsGpu(prepared, stage, gpu));
 }
 
 export function fitsGpu(prepared: PreparedJob, stage: PreparedStage, gpu: TargetGpu = referenceGpu): boolean {

@@ -27,6 +27,8 @@ export interface GpuFeeding {
   readonly referenceGpu: string;
   /** Estimated CPU time to decode one image or clip; null for texts, which one loader thread reads. */
   readonly decodeSeconds: number | null;
+  /** Whether `decodeSeconds` was measured on the job's own samples. */
+  readonly isDecodingMeasured: boolean;
   /** Estimated GPU time per decoded sample. */
   readonly gpuSeconds: number;
   /** Estimated CPU cores that keep one GPU busy, including one for the compute thread. */
@@ -34,20 +36,33 @@ export interface GpuFeeding {
   /** A trainer pod's CPU request, unless the job sets one. */
   readonly requestedCores: number;
   /** Why fewer cores are requested than `cores`; null if they are not. */
-  readonly cappedBy: 'nodeSize' | 'datasetSize' | null;
+  readonly cappedBy: 'nodeSize' | 'datasetSize' | 'typicalSamples' | null;
 }
 
 export function gpuFeeding(prepared: PreparedJob): GpuFeeding {
   const { job, plan } = prepared;
   const [decodeSeconds, gpuSeconds] = [decodeSecondsOf(prepared), gpuSecondsOf(prepared)];
-  const cores = 1 + (decodeSeconds === null ? 1 : Math.ceil(decodeSeconds / gpuSeconds));
+  const coresFor = (seconds: number | null): number => 1 + (seconds === null ? 1 : Math.ceil(seconds / gpuSeconds));
+  // A run measures nothing before it requests its pods.
+  const typicalSeconds = typicalDecodeSeconds(prepared);
+  const [cores, typicalCores] = [coresFor(decodeSeconds), coresFor(typicalSeconds)];
   const { train, validation, test } = plan.windows ?? plan.samples;
   const decoded = (train * distinctViews(job) + validation + test) / job.trainers.replicas;
-  const worthwhile = decodeSeconds === null ? cores : Math.ceil((decoded * decodeSeconds) / decodeSecondsPerCore);
-  const requestedCores = Math.max(job.trainers.threads, Math.min(cores, worthwhile, requestedCoresMax));
+  const worthwhile = typicalSeconds === null ? cores : Math.ceil((decoded * typicalSeconds) / decodeSecondsPerCore);
+  const requestedCores = Math.max(job.trainers.threads, Math.min(typicalCores, worthwhile, requestedCoresMax));
   const cap = worthwhile < requestedCoresMax ? 'datasetSize' : 'nodeSize';
-  const cappedBy = requestedCores < cores ? cap : null;
-  return { referenceGpu: referenceGpu.name, decodeSeconds, gpuSeconds, cores, requestedCores, cappedBy };
+  const reason = requestedCores < typicalCores ? cap : 'typicalSamples';
+  const cappedBy = requestedCores < cores ? reason : null;
+  const isDecodingMeasured = prepared.decodeSeconds !== undefined;
+  return {
+    referenceGpu: referenceGpu.name,
+    decodeSeconds,
+    isDecodingMeasured,
+    gpuSeconds,
+    cores,
+    requestedCores,
+    cappedBy,
+  };
 }
 
 /** Memory of the data loader. A pod without a CPU limit uses all cores of its node, whatever it requests. */
@@ -63,6 +78,10 @@ export function loaderBytes(prepared: PreparedJob, cores = loaderCoresMax): numb
 
 /** CPU time to decode one image or clip; null for texts. */
 export function decodeSecondsOf(prepared: PreparedJob): number | null {
+  return prepared.decodeSeconds ?? typicalDecodeSeconds(prepared);
+}
+
+function typicalDecodeSeconds(prepared: PreparedJob): number | null {
   const { task, model } = prepared.job;
   if (modalityOf(task).canBeInline) return null;
   const { frames } = model.preprocessing as Partial<ClipSettings>;

@@ -1,15 +1,17 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { defaultTopology } from '@thaw/common/schedule/scale-estimate.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { gpuBatches, gpuReserveBytes } from './gpu-batches.ts';
 import { gpuMemoryBytes } from './gpu-memory.ts';
-import { gpuEstimate, gpuScaling, type Hardware, type Placement, worthwhile } from './gpu-scaling.ts';
+import { sampleWork } from './gpu-pass-time.ts';
+import { gpuEstimate, gpuScaling, worthwhile } from './gpu-scaling.ts';
 import { severalGpuSettings } from './gpu-settings.ts';
-import { slowdownsOf } from './gpu-stage-time.ts';
-import type { PreparedStage } from './prepared-job.ts';
+import { type Hardware, type Placement, slowdownsOf } from './gpu-step-time.ts';
+import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { exchangeSize } from './stage-exchange.ts';
 import { aLargeGpuJob, type JobSize } from './testing/large-gpu-job.ts';
 import { stageBytes } from './trainer-needs.ts';
@@ -30,11 +32,9 @@ async function estimate(
   placement: Placement = 'machine',
   changes: Partial<Hardware> = {},
 ) {
-  const { configured, advised } = gpuEstimate(
-    await aLargeGpuJob(folder, size),
-    { ...hardware, ...changes },
-    { gpus, placement },
-  );
+  const prepared = await aLargeGpuJob(folder, size);
+  const group = { ...hardware, ...changes, gpus, placement };
+  const { configured, advised } = gpuEstimate(prepared, { ...group, work: sampleWork(prepared, group) });
   const [own, best] = [configured.stages[0], advised.stages[0]];
   assert.ok(own && best);
   return { configured, advised, own, best };
@@ -43,19 +43,22 @@ async function estimate(
 test('local steps make a second GPU faster where exchanging every gradient makes it slower', async () => {
   const [one, two] = [await estimate({}, 1), await estimate({}, 2, 'nodes')];
   assert.ok(two.own.stepSeconds > one.best.stepSeconds);
+  assert.deepEqual([two.own.fastest.trainers, two.best.fastest.trainers], [1, 2]);
   assert.ok(one.best.stepSeconds / two.best.stepSeconds > 1.6);
   assertNear([two.best.exchangeSeconds * two.best.localSteps], [two.own.exchangeSeconds], 1e-9);
   const followed = await estimate({ shards: 2, train: { localSteps: two.best.localSteps } }, 2, 'nodes');
   assert.equal(followed.configured.seconds, two.advised.seconds);
 });
 
-test('one GPU is estimated with the advised shards, and a job uses no more GPUs than it has shards', async () => {
+test('one GPU is estimated with the advised shards, and GPUs beyond the shards only extract features', async () => {
   const one = await estimate({ train: { localSteps: 8 } }, 1);
   assert.equal(one.advised.shards, gpuBatches(await aLargeGpuJob(folder)).advised?.shards);
   assert.deepEqual([one.own.localSteps, one.best.localSteps], [8, 1]);
   assert.ok(one.advised.seconds < one.configured.seconds);
-  const [two, eight] = [await estimate({ shards: 2 }, 2, 'nodes'), await estimate({ shards: 2 }, 8, 'nodes')];
-  assert.deepEqual(eight.configured, two.configured);
+  const size = { shards: 2, parameters: [1e4] };
+  const [two, eight] = [await estimate(size, 2, 'nodes'), await estimate(size, 8, 'nodes')];
+  assert.deepEqual([eight.own.fastest.trainers, eight.own.stepSeconds], [2, two.own.stepSeconds]);
+  assert.ok(eight.own.featureSeconds < two.own.featureSeconds);
   assert.deepEqual([eight.advised.shards, eight.advised.microBatch], [8, 16]);
 });
 
@@ -89,7 +92,55 @@ test('a dataset that is too small for rounds does not need several GPUs', async 
     [{ machine: 1, nodes: 1 }, 'stageLength'],
   );
   assert.equal(severalGpuSettings(small, hardware, 8), null);
-  assert.deepEqual(gpuScaling(await aLargeGpuJob(folder), hardware).advisedGpus, { machine: 8, nodes: 8 });
+  assert.deepEqual(gpuScaling(await aLargeGpuJob(folder), hardware).advisedGpus, { machine: 8, nodes: 16 });
+});
+
+test('more GPUs never lengthen an estimate, and neither does the advice', async () => {
+  for (const size of [{}, { parameters: [1e4, 400e6] }, { stepsPerEpoch: 2 }, { trainable: ['head/**'] }]) {
+    const slow = { topology: defaultTopology, machine: { cores: 2, gpus: 4 } };
+    const { estimates } = gpuScaling(await aLargeGpuJob(folder, size), slow);
+    for (const [i, { gpus, configured, advised }] of estimates.entries()) {
+      const fewer = gpus === 1 ? { configured, advised } : (estimates[i - 1] ?? assert.fail());
+      assert.ok(configured.seconds <= fewer.configured.seconds);
+      assert.ok(advised.seconds <= Math.min(configured.seconds, fewer.advised.seconds));
+    }
+  }
+});
+
+test("a bucket serves each node over its own link, and the coordinator's link serves all nodes", async () => {
+  const local = await aLargeGpuJob(folder, { trainable: ['head/**'] });
+  const inBucket = { ...local, remote: {}, sharedBucket: {} } as PreparedJob;
+  const transfers = (prepared: PreparedJob, placement: Placement) => {
+    const work = { ...sampleWork(prepared, hardware), fileBytes: 750e9, storedBytes: 75e9, decodeSeconds: 1e6 };
+    const group = { ...hardware, topology: defaultTopology, work, gpus: 8, placement };
+    const { download, storing } = gpuEstimate(prepared, group).configured.passSeconds;
+    return [download, storing];
+  };
+  assert.deepEqual(transfers(inBucket, 'nodes'), [750, 75]);
+  assert.deepEqual(transfers(inBucket, 'machine'), [6000, 600]);
+  assert.deepEqual(transfers(local, 'nodes'), [6000, 600]);
+  assert.deepEqual(transfers(local, 'machine'), [0, 0]);
+});
+
+test('the pass decodes all splits at the measured cost, and downloads each file once', async () => {
+  const prepared = await aLargeGpuJob(folder);
+  const { manifest, plan } = prepared;
+  const { train, validation, test: tested } = plan.samples;
+  const sets = { train: manifest.sets.test, validation: manifest.sets.test, test: manifest.sets.test };
+  const work = sampleWork({ ...prepared, manifest: { ...manifest, sets }, decodeSeconds: 2 }, hardware);
+  assert.deepEqual(
+    [work.decodeSeconds, work.fileBytes],
+    [2 * (train + validation + tested), sumOf([...sets.test.byteLengths])],
+  );
+});
+
+test('a large dataset keeps its default batches on any number of GPUs', async () => {
+  const scaled = await aLargeGpuJob(folder, { shards: 32, train: { localSteps: 64 } });
+  const prepared = { ...scaled, hasScaledBatch: true, hasPreset: true } as const;
+  for (const { advised, configured } of gpuScaling(prepared, hardware).estimates)
+    assert.deepEqual([advised.shards, advised.seconds], [32, configured.seconds]);
+  assert.equal(gpuBatches(prepared).advised?.shards, 32);
+  assert.equal(severalGpuSettings(prepared, hardware, 4)?.batch, null);
 });
 
 test('more GPUs must save half a minute over one, and a tenth over fewer', () => {
@@ -101,7 +152,9 @@ test('local steps that do not fit in the GPU are not advised', async () => {
   const size = { parameters: [1e9], shards: 2, width: 1 };
   const plain = await aLargeGpuJob(folder, size);
   const memoryBytes = gpuReserveBytes + 1.34 * gpuMemoryBytes(plain, plain.stages[0] as PreparedStage);
-  const { best } = await estimate(size, 2, 'machine', { gpu: { name: 'small', memoryBytes } });
+  // The backward pass is slow enough for a second GPU to help.
+  const slowdowns = [{ frozen: 1, backward: 300 }];
+  const { best } = await estimate(size, 2, 'machine', { gpu: { name: 'small', memoryBytes }, slowdowns });
   assert.deepEqual([best.localSteps, best.limitedBy], [1, 'memory']);
 });
 
@@ -114,14 +167,16 @@ test('a new job gets settings that keep its batch size, rounded to a multiple of
   const prepared = await aLargeGpuJob(folder);
   const layouts = [2, 3, 4].map((gpus) => severalGpuSettings(prepared, hardware, gpus) ?? assert.fail());
   assert.deepEqual(
-    layouts.map(({ replicas, shards, microBatch }) => [replicas, shards, microBatch]),
+    layouts.map(({ replicas, batch }) => [replicas, batch?.shards, batch?.microBatch]),
     [
       [2, 2, 64],
       [3, 3, 43],
       [4, 4, 32],
     ],
   );
-  assert.ok(layouts.every(({ localSteps, seconds, singleSeconds }) => localSteps > 1 && seconds < singleSeconds));
+  assert.ok(
+    layouts.every(({ batch, seconds, singleSeconds }) => batch && batch.localSteps > 1 && seconds < singleSeconds),
+  );
 });
 
 test('a round sends four bytes per parameter, also with int16', async () => {

@@ -17,10 +17,10 @@ import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 
 const floatBytes = 4;
 
-/** Seconds per sample for inference through these layers, in blocks. */
-export function gpuInferenceSeconds(prepared: PreparedJob, paths: readonly string[]): number {
+/** Seconds per sample for inference through these layers, in blocks. `slowdown` applies to the kernels. */
+export function gpuInferenceSeconds(prepared: PreparedJob, paths: readonly string[], slowdown = 1): number {
   const blockSize = blockSizeOf(prepared.graph);
-  return (forwardSeconds(prepared, paths, blockSize) + hostCosts.secondsPerBlock) / blockSize;
+  return (slowdown * forwardSeconds(prepared, paths, blockSize) + hostCosts.secondsPerBlock) / blockSize;
 }
 
 /** Seconds for one micro-batch's forward and backward pass through the trainable layers. */

@@ -14,6 +14,7 @@ import { lossMaskStats } from '@thaw/common/job/loss-mask-stats.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
 import { type JobFacts, type Overrides, resolveJob } from '@thaw/common/job/resolve.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import { baseShards } from '@thaw/common/job/schema/data.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { annotatedSize } from '@thaw/common/labels/annotations.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
@@ -210,6 +211,7 @@ async function assemble(
     defaults: parsed.job.spec.defaults ?? latestDefaults,
     modelDigest: source.digest,
     ...(parsed.job.spec.train.schedule?.stages === undefined && { hasPreset: true }),
+    ...(job.data.shards !== baseShards(parsed.job.spec.data) && { hasScaledBatch: true }),
     origin: source.origin,
     ...(pretrained && { pretrained }),
     graph,

@@ -24,6 +24,10 @@ export interface PreparedJob {
   readonly modelDigest: Digest;
   /** Set if the stages come from a preset, so that `--set` cannot address one of them. */
   readonly hasPreset?: true;
+  /** Set if the job has the default shards and batch size of a large dataset. */
+  readonly hasScaledBatch?: true;
+  /** The CPU time to decode one sample, if `thaw plan` has measured it. */
+  readonly decodeSeconds?: number | undefined;
   /** Where the pretrained model comes from, in a sentence. */
   readonly origin: string;
   /** The files that were taken from a hub; absent for other models. */

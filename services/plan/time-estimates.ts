@@ -23,7 +23,7 @@ interface Planned extends JobModel, Pick<PreparedJob, 'weights'>, Pick<JobPlan, 
 }
 
 /** Number of batches that the determinism check computes, to verify that features do not depend on batch position. */
-const probedBlocks = 3;
+export const probedBlocks = 3;
 
 /** The plan's time estimates; absent for GPUs and for engines other than TensorFlow, whose speed is unknown. */
 export function estimateTimes(planned: Planned): Pick<JobPlan, 'usualTimes'> {

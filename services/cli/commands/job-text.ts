@@ -4,7 +4,7 @@ import { manualPage } from '@thaw/common/environment/manual-page.ts';
 import { benefitsFromUnfreezing, fineTuningSamplesMin } from '@thaw/common/job/fine-tuning-stage.ts';
 import { roughTimeText } from '@thaw/common/text/number-text.ts';
 import type { GuessedJob } from '@thaw/datasets/guessing/guess-job.ts';
-import type { GpuSettings } from '@thaw/plan/gpu-settings.ts';
+import type { BatchSettings, GpuSettings } from '@thaw/plan/gpu-settings.ts';
 import { Document, type Scalar } from 'yaml';
 
 /** Returns notes about the dataset that the user should read before training, one sentence each. */
@@ -41,7 +41,7 @@ interface Written {
 
 export function jobText(guessed: GuessedJob, { dataPath, gpus, several, set = [] }: Written): string {
   const { task, found, trainSamples, input, columns, group, hasAdapters } = guessed;
-  const shards = several?.shards ?? guessed.shards;
+  const shards = several?.batch?.shards ?? guessed.shards;
   const settings = { ...(input && { input }), ...(hasAdapters && { adapters: { rank: 8 } }) };
   const model = input || hasAdapters ? { source: guessed.model, ...settings } : guessed.model;
   const notes = [found, ...datasetNotes(guessed)];
@@ -55,7 +55,7 @@ export function jobText(guessed: GuessedJob, { dataPath, gpus, several, set = []
   const isShort = Object.keys(data).length === 1;
   const unfreezes = benefitsFromUnfreezing(task, trainSamples) && !set.some((field) => scheduleFields.test(field));
   const { preset, reason: presetReason } = unfreezing[gpus && task === 'imageClassification' ? 'full' : 'partial'];
-  const train = { ...(several && trainSettings(several)), ...(unfreezes && { schedule: { preset } }) };
+  const train = { ...(several?.batch && trainSettings(several.batch)), ...(unfreezes && { schedule: { preset } }) };
   const hasTrain = Object.keys(train).length > 0;
   const job = new Document({
     task,
@@ -78,16 +78,16 @@ ${String(job).trimEnd()}
 ${hasTrain ? '' : '# train:\n'}${suggested.map((line) => `${hasTrain ? '  # ' : '#   '}${line}\n`).join('')}`;
 }
 
-function trainSettings({ microBatch, localSteps }: GpuSettings): object {
+function trainSettings({ microBatch, localSteps }: BatchSettings): object {
   return { microBatch, ...(localSteps > 1 && { localSteps }) };
 }
 
 /** The comments on the fields that several GPUs need. */
-function gpuReasons({ shards, microBatch, seconds, singleSeconds }: GpuSettings): Record<string, string> {
+function gpuReasons({ batch, seconds, singleSeconds }: GpuSettings): Record<string, string> {
   return {
     'data.shards': 'at most one GPU trains on each shard',
     'trainers.replicas': `an estimated ${roughTimeText(seconds)} instead of ${roughTimeText(singleSeconds)} on one GPU`,
-    'train.microBatch': `per shard, for a batch size of ${shards * microBatch}`,
+    ...(batch && { 'train.microBatch': `per shard, for a batch size of ${batch.shards * batch.microBatch}` }),
     'train.localSteps': 'steps between exchanges, which would otherwise slow the GPUs',
   };
 }

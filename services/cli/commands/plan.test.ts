@@ -210,11 +210,11 @@ it('estimates a GPU job by number of GPUs and placement, for the cores, TLS and 
   const { gpuScaling, stepTimes } = await planned();
   assert.deepEqual(
     gpuScaling.estimates.map(({ gpus, placement }) => `${gpus} ${placement}`),
-    ['1 machine', '2 machine', '4 machine', '8 machine', '2 nodes', '4 nodes', '8 nodes'],
+    ['1 machine', '2 machine', '4 machine', '8 machine', ...[1, 2, 4, 8, 16, 32, 64].map((gpus) => `${gpus} nodes`)],
   );
-  assert.equal(stepTimes[0]?.estimates[1]?.stepSeconds, gpuScaling.estimates[4]?.configured.stages[0]?.stepSeconds);
+  assert.equal(stepTimes[0]?.estimates[1]?.stepSeconds, gpuScaling.estimates[5]?.configured.stages[0]?.stepSeconds);
   const exchange = async (...flags: string[]) =>
-    (await planned(...flags)).gpuScaling.estimates[4]?.configured.stages[0]?.exchangeSeconds ?? 0;
+    (await planned(...flags)).gpuScaling.estimates[5]?.configured.stages[0]?.exchangeSeconds ?? 0;
   const usual = await exchange();
   assert.ok((await exchange('--cores-per-trainer=1')) > usual);
   assert.ok((await exchange('--insecure-plaintext')) < usual);

@@ -4,7 +4,7 @@ import { classSummary } from '@thaw/common/data/class-counts.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import { defaultTopology, type MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
-import { nounOf } from '@thaw/common/tasks.ts';
+import { modalityOf, nounOf } from '@thaw/common/tasks.ts';
 import {
   bytesText,
   durationText,
@@ -17,8 +17,10 @@ import {
 import { type PlanSummary, planSummary, type StageSummary } from '@thaw/coordinator/plan-summary.ts';
 import type { ClipCost } from '@thaw/plan/clip-costs.ts';
 import { gpuReserveBytes } from '@thaw/plan/gpu-batches.ts';
+import { decodeSecondsOf } from '@thaw/plan/gpu-feeding.ts';
 import { gpuScaling } from '@thaw/plan/gpu-scaling.ts';
-import { slowdownsOf, stageStepCost } from '@thaw/plan/gpu-stage-time.ts';
+import { gpuStepCosts, slowdownsOf } from '@thaw/plan/gpu-step-time.ts';
+import { measureDecoding } from '@thaw/plan/measure-decoding.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { relativeSpeedOf } from '@thaw/plan/time-estimates.ts';
 import { measureJob } from '@thaw/trainer/inference/inference-process.ts';
@@ -44,7 +46,7 @@ import { announceIfSlow } from '../view/announce-if-slow.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { gpuHardware } from './gpu-hardware.ts';
-import { prepareFile, requireLocalData } from './prepare-file.ts';
+import { prepareFile } from './prepare-file.ts';
 
 interface PlanOptions extends FieldOptions {
   readonly trainers?: number;
@@ -83,19 +85,16 @@ export function planCommand(world: World): Command {
         const { text, ...plan } = await planSweep(world, job, {
           ...{ set: fieldOverrides(options), folds: options.folds },
           ...(options.measure && {
-            paceOf: async (prepared) => {
-              requireLocalData(job, prepared, '--measure runs');
-              return relativeSpeedOf(prepared, await measured(world, prepared));
-            },
+            paceOf: async (prepared) => relativeSpeedOf(prepared, await measured(world, prepared)),
           }),
         });
         return void writeText(world.stdout, options.json ? `${JSON.stringify(plan, null, 2)}\n` : text);
       }
-      const prepared = await prepareFile(world, job, {
+      const read = await prepareFile(world, job, {
         overrides: { trainers: options.trainers },
         set: fieldOverrides(options),
       });
-      if (options.measure) requireLocalData(job, prepared, '--measure runs');
+      const prepared = await withDecodeSeconds(world, read, options);
       const times = options.measure ? await measured(world, prepared) : null;
       const { json, text } = planOf(prepared, { options, times, env: world.env });
       writeText(world.stdout, options.json ? `${JSON.stringify(json, null, 2)}\n` : text);
@@ -121,9 +120,7 @@ function planOf(prepared: PreparedJob, { options, times, env }: PlanInputs): { j
   const { gpu, topology } = hardware;
   const plan = planSummary(prepared, times ? relativeSpeedOf(prepared, times) : undefined, gpu, topology);
   const steps = stepTimes(plan, (index, trainers) =>
-    hasGpus
-      ? stageStepCost(prepared, index, { ...hardware, gpus: trainers })
-      : (times ?? prepared.plan.usualTimes)?.stages[index],
+    hasGpus ? gpuStepCosts(prepared, index, hardware)(trainers) : (times ?? prepared.plan.usualTimes)?.stages[index],
   );
   const scaling = hasGpus ? gpuScaling(prepared, hardware) : null;
   const scale = times && scaleSummary(plan, times, prepared.plan.autoscaleMax ?? prepared.plan.trainersMax);
@@ -137,12 +134,22 @@ function planOf(prepared: PreparedJob, { options, times, env }: PlanInputs): { j
   };
 }
 
+/** Decodes a few videos of a GPU job, and the remote samples that `--measure` cannot read as a trainer does. */
+async function withDecodeSeconds(world: World, prepared: PreparedJob, { measure }: PlanOptions): Promise<PreparedJob> {
+  const { job, remote } = prepared;
+  const { opensFiles, canBeInline } = modalityOf(job.task);
+  if (!(opensFiles && job.trainers.gpus > 0) && !(measure && remote && !canBeInline)) return prepared;
+  const decode = () => measureDecoding(prepared, () => performance.now());
+  return { ...prepared, decodeSeconds: await announceIfSlow(world, 'decoding a few samples', decode) };
+}
+
 async function measured(world: World, prepared: PreparedJob): Promise<MeasuredTimes> {
-  const { job, graph, weights, manifest, dataRoot } = prepared;
+  const { job, graph, weights, manifest, dataRoot, remote } = prepared;
+  const readSeconds = remote && (decodeSecondsOf(prepared) ?? 0);
   await ensureEngine(job.trainers, world.env);
   const measuring = 'measuring: timing a few samples in each stage';
   return announceIfSlow(world, measuring, () =>
-    measureJob({ job, graph, weights, manifest: writeManifest(manifest), dataRoot }, world.env),
+    measureJob({ job, graph, weights, manifest: writeManifest(manifest), dataRoot, readSeconds }, world.env),
   );
 }
 

@@ -31,9 +31,9 @@ test('a new job uses several GPUs only if that is faster, and is written even if
   const long = [...tiny, 'train.schedule={stages: [{name: all, trainable: ["**"], epochs: 1000}]}'];
   assert.deepEqual(await written({ set: long }), [1, 2, 2, 64]);
   assert.deepEqual(await written({ set: long, gpus: 1 }), [1, 2, 2, 64]);
-  assert.deepEqual(await written({ set: long, gpus: 0 }), [0, 1, 8, undefined]);
+  assert.deepEqual(await written({ set: long, gpus: 0 }), [0, 1, undefined, undefined]);
   for (const options of [{ set: tiny }, { set: long, trainers: 1 }, { set: ['model=file:missing'] }])
-    assert.deepEqual(await written(options), [1, 1, 8, undefined]);
+    assert.deepEqual(await written(options), [1, 1, undefined, undefined]);
 });
 
 test('a new job has no more trainers than fit in memory', async (context) => {
@@ -57,7 +57,12 @@ test('the command line can take the choice of trainers and batches over', () => 
 
 test('the job file explains its settings, and stays valid with the suggested ones', () => {
   const guessed = { task: 'imageClassification', model: 'hf:timm/resnet50.a1_in1k', found: '9 images' } as never;
-  const several = { replicas: 4, shards: 4, microBatch: 32, localSteps: 16, seconds: 600, singleSeconds: 2000 };
+  const several = {
+    replicas: 4,
+    batch: { shards: 4, microBatch: 32, localSteps: 16 },
+    seconds: 600,
+    singleSeconds: 2000,
+  };
   const text = jobText(guessed, { dataPath: 'photos', gpus: 1, several });
   golden('a job for four GPUs', text.slice(0, text.indexOf('\n\n')));
   const { train } = parseJobFile(text.replaceAll(/^ {2}# /gm, '  '), 'photos.yaml').job.spec;
@@ -65,4 +70,12 @@ test('the job file explains its settings, and stays valid with the suggested one
     [train.localSteps, train.microBatch, train.seed, train.schedule?.preset],
     [16, 32, 1, 'last-blocks'],
   );
+});
+
+test('the job file of a large dataset leaves its batches to the defaults', () => {
+  const guessed = { task: 'imageClassification', model: 'hf:timm/resnet50.a1_in1k', found: '9 images' } as never;
+  const several = { replicas: 4, batch: null, seconds: 600, singleSeconds: 2000 };
+  const { trainers, data, train } = parseJobFile(jobText(guessed, { dataPath: 'photos', gpus: 1, several }), 'a.yaml')
+    .job.spec;
+  assert.deepEqual([trainers.replicas, data.shards, train.microBatch], [4, undefined, undefined]);
 });

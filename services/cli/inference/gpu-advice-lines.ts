@@ -8,6 +8,7 @@ import type { GpuFeeding } from '@thaw/plan/gpu-feeding.ts';
 const capReasons = {
   nodeSize: 'capped to fit common GPU nodes',
   datasetSize: 'capped because the dataset is small',
+  typicalSamples: 'which suits samples of a typical size',
 } as const;
 
 /** `noun` names one sample. */
@@ -17,7 +18,7 @@ export function feedingLines(feeding: GpuFeeding, noun: string): string[] {
   const basis =
     decodeSeconds === null
       ? 'one reads texts and one launches kernels'
-      : `${time(decodeSeconds)} to decode and ${time(gpuSeconds)} to compute each ${noun}`;
+      : `${time(decodeSeconds)} to decode${feeding.isDecodingMeasured ? ' (measured)' : ''} and ${time(gpuSeconds)} to compute each ${noun}`;
   const cap = cappedBy ? `, ${capReasons[cappedBy]}` : '';
   return [
     `cores   an estimated ${cores} CPU cores keep one ${referenceGpu} busy: ${basis}`,

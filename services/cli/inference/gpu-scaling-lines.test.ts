@@ -26,7 +26,7 @@ test('the estimates and the advice fit 80 columns', async (context) => {
     const prepared = { ...listed, ...(hasPreset && { hasPreset }) };
     const lines = gpuScalingLines(gpuScaling(prepared, hardware), defaultTopology, hasPreset);
     assert.ok(lines.every((line) => line.length <= 80));
-    const tableEnd = lines.findLastIndex((line) => line.includes('of which exchange'));
+    const tableEnd = lines.lastIndexOf('');
     golden(name, lines.slice(name.startsWith('advice') ? tableEnd + 1 : 1));
   }
 });

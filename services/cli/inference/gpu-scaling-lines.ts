@@ -2,50 +2,68 @@
 
 import type { Topology } from '@thaw/common/schedule/scale-estimate.ts';
 import { linkSpeedText, plural, roughTimeText, shortText } from '@thaw/common/text/number-text.ts';
-import {
-  type AdvisedStageTime,
-  type GpuEstimate,
-  type GpuScaling,
-  gainSecondsMin,
-  type Placement,
-} from '@thaw/plan/gpu-scaling.ts';
+import type { GpuStageTime } from '@thaw/plan/gpu-job-time.ts';
+import type { PassTimes } from '@thaw/plan/gpu-pass-time.ts';
+import { type AdvisedStageTime, type GpuEstimate, type GpuScaling, gainSecondsMin } from '@thaw/plan/gpu-scaling.ts';
+import type { Placement } from '@thaw/plan/gpu-step-time.ts';
 import { wrapText } from '../view/display-width.ts';
 import { defaultColumns, elideEnd } from './text-columns.ts';
 
 const [headCells, valueCells] = [24, 8];
 const placementNames: Readonly<Record<Placement, string>> = { machine: 'in one machine', nodes: 'across nodes' };
+const placements = ['machine', 'nodes'] as const;
+/** The parts of the extraction pass, and what it means if one of them keeps more GPUs from helping. */
+const passParts: Readonly<Record<keyof PassTimes, { readonly name: string; readonly limit: string | null }>> = {
+  download: { name: 'download', limit: 'one network link limits downloading the samples' },
+  decoding: { name: 'decoding', limit: 'the CPU cores limit decoding' },
+  frozenLayers: { name: 'frozen layers', limit: null },
+  storing: { name: 'storing', limit: 'one network link limits storing the features' },
+};
+const partKeys = Object.keys(passParts) as (keyof PassTimes)[];
 
 /** Returns lines of at most 80 columns. `hasPreset`: the job cannot set a field of a single stage. */
 export function gpuScalingLines(scaling: GpuScaling, topology: Topology, hasPreset: boolean): string[] {
-  const { estimates } = scaling;
-  const row = (head: string, cell: (estimate: GpuEstimate) => string | number): string =>
-    elideEnd(head, headCells).padEnd(headCells) + estimates.map((one) => `${cell(one)}`.padStart(valueCells)).join('');
-  const machineCells = valueCells * estimates.filter(({ placement }) => placement === 'machine').length;
-  const stageRows = (estimates[0]?.advised.stages ?? []).flatMap(({ name }, index) => {
-    const advised = (one: GpuEstimate) => one.advised.stages[index] as AdvisedStageTime;
-    return [
-      elideEnd(`stage "${name}"`, defaultColumns),
-      row('  as configured', (one) => roughTimeText(one.configured.stages[index]?.seconds ?? 0)),
-      row('  as advised', (one) => roughTimeText(advised(one).seconds)),
-      row('    localSteps', (one) => advised(one).localSteps),
-      row('    step', (one) => roughTimeText(advised(one).stepSeconds)),
-      row('    of which exchange', (one) => roughTimeText(advised(one).exchangeSeconds)),
-    ];
-  });
   return [
     '',
     ...wrapText(assumptionsText(scaling, topology), defaultColumns),
-    placementNames.machine.padStart(headCells + machineCells) +
-      placementNames.nodes.padStart(valueCells * estimates.length - machineCells),
-    row('GPUs', ({ gpus }) => gpus),
-    'whole job',
-    row('  as configured', ({ configured }) => roughTimeText(configured.seconds)),
-    row('  as advised', ({ advised }) => roughTimeText(advised.seconds)),
-    row('    data.shards', ({ advised }) => advised.shards),
-    row('    train.microBatch', ({ advised }) => advised.microBatch),
-    ...stageRows,
-    ...shardLimitLines(estimates),
+    ...placements.flatMap((placement) => ['', ...tableLines(scaling, placement)]),
+    '',
     ...adviceLines(scaling, hasPreset),
+  ];
+}
+
+function tableLines(scaling: GpuScaling, placement: Placement): string[] {
+  const estimates = scaling.estimates.filter((one) => one.placement === placement);
+  const row = (head: string, cell: (estimate: GpuEstimate) => string | number): string =>
+    elideEnd(head, headCells).padEnd(headCells) + estimates.map((one) => `${cell(one)}`.padStart(valueCells)).join('');
+  const timeRow = (head: string, seconds: (estimate: GpuEstimate) => number): string =>
+    row(head, (one) => roughTimeText(seconds(one)));
+  const pass = ({ configured }: GpuEstimate): number => Math.max(...Object.values(configured.passSeconds));
+  const stageRows = (estimates[0]?.configured.stages ?? []).flatMap(({ name }, index) => {
+    const stage = (one: GpuEstimate) => one.configured.stages[index] as GpuStageTime;
+    return [
+      timeRow(`  stage "${name}"`, (one) => stage(one).seconds - (index === 0 ? pass(one) : 0)),
+      row('    GPUs that train', (one) => stage(one).fastest.trainers),
+      timeRow('    step', (one) => stage(one).fastest.stepSeconds),
+      timeRow('    of which exchange', (one) => stage(one).fastest.exchangeSeconds),
+    ];
+  });
+  const advisedRows = [
+    timeRow('as advised', ({ advised }) => advised.seconds),
+    row('  data.shards', ({ advised }) => advised.shards),
+    row('  train.microBatch', ({ advised }) => advised.microBatch),
+    row('  localSteps, at most', ({ advised }) => Math.max(...advised.stages.map(({ localSteps }) => localSteps))),
+  ];
+  return [
+    row(`GPUs ${placementNames[placement]}`, ({ gpus }) => gpus),
+    timeRow('as configured', ({ configured }) => configured.seconds),
+    timeRow('  startup and export', ({ configured }) => configured.startSeconds + configured.endSeconds),
+    timeRow('  feature extraction', pass),
+    ...partKeys
+      .filter((part) => estimates.some(({ configured }) => configured.passSeconds[part] > 0))
+      .map((part) => timeRow(`    ${passParts[part].name} alone`, ({ configured }) => configured.passSeconds[part])),
+    ...stageRows,
+    ...(estimates.some(({ advised, configured }) => advised.seconds < configured.seconds) ? advisedRows : []),
   ];
 }
 
@@ -57,22 +75,16 @@ function assumptionsText({ referenceGpu }: GpuScaling, topology: Topology): stri
   return `estimated times at ${speed}, with ${cores}; each node has ${network}, ${hasTls ? 'with' : 'without'} TLS`;
 }
 
-function shardLimitLines(estimates: readonly GpuEstimate[]): string[] {
-  const capped = estimates.find(({ gpus, configured }) => gpus > configured.shards);
-  return capped ? [`as configured, at most ${plural(capped.configured.shards, 'GPU')} can train: one per shard`] : [];
-}
-
 function adviceLines({ estimates, advisedGpus }: GpuScaling, hasPreset: boolean): string[] {
-  const single = estimates[0] as GpuEstimate;
   const estimateOf = (placement: Placement, gpus: number) =>
     estimates.find((one) => one.placement === placement && one.gpus === gpus) as GpuEstimate;
   if (advisedGpus.machine === 1 && advisedGpus.nodes === 1)
     return ['this job does not need several GPUs:', `  ${noGainReason(estimateOf('machine', 2))}`];
-  return (['machine', 'nodes'] as const).flatMap((placement) => {
+  return placements.flatMap((placement) => {
     const [where, gpus] = [placementNames[placement], advisedGpus[placement]];
     if (gpus === 1) return [`${where}, several GPUs do not help:`, `  ${noGainReason(estimateOf(placement, 2))}`];
     const best = estimateOf(placement, gpus);
-    const speedup = (single.advised.seconds / best.advised.seconds).toFixed(1);
+    const speedup = (estimateOf(placement, 1).advised.seconds / best.advised.seconds).toFixed(1);
     const note = best.advised.stages.every(({ localSteps }) => localSteps === 1) ? ', without local steps' : '';
     const settings = changedSettings(best, hasPreset).map((setting) => elideEnd(`  ${setting}`, defaultColumns));
     const text = `${where}, ${gpus} GPUs are ${speedup} times as fast as one${note}`;
@@ -80,7 +92,7 @@ function adviceLines({ estimates, advisedGpus }: GpuScaling, hasPreset: boolean)
   });
 }
 
-function noGainReason({ advised: { stages, seconds } }: GpuEstimate): string {
+function noGainReason({ advised: { stages, seconds, passSeconds } }: GpuEstimate): string {
   const total = (of: (stage: AdvisedStageTime) => number): number => stages.reduce((sum, one) => sum + of(one), 0);
   const limits = stages.map(({ limitedBy }) => limitedBy);
   if (limits.includes('epochLength') || limits.includes('stageLength'))
@@ -88,8 +100,10 @@ function noGainReason({ advised: { stages, seconds } }: GpuEstimate): string {
   if (seconds < 2 * gainSecondsMin) return 'the dataset is so small that more GPUs could save only seconds';
   if (limits.includes('memory')) return "local steps do not fit in the GPU's memory";
   if (limits.some((limit) => limit !== null)) return 'the exchange is too slow, even with the most local steps';
-  if (total((stage) => stage.featureSeconds) > seconds / 2) return 'the CPU cores limit decoding';
-  return total((stage) => stage.steps * stage.stepSeconds) < seconds / 2
+  const slowest = partKeys.reduce((one, other) => (passSeconds[other] > passSeconds[one] ? other : one));
+  const { limit } = passParts[slowest];
+  if (limit && total((stage) => stage.featureSeconds) > seconds / 2) return limit;
+  return total((stage) => stage.steps * stage.fastest.stepSeconds) < seconds / 2
     ? 'the dataset is so small that startup and checkpoints take most of the time'
     : "most of a step is the host's overhead, which every trainer repeats";
 }

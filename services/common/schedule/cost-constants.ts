@@ -59,12 +59,20 @@ export const hostCosts = {
 
 /** Wall time of a GPU job outside its steps. */
 export const jobCosts = {
-  /** Starting the processes, compiling the graphs, and exporting the model. */
+  /** Starting the processes, compiling the graphs, and writing the report. */
   startSeconds: 15,
   startSecondsPerTrainer: 1,
   /** Sending the model's float32 weights to one trainer. */
   startSecondsPerWeightByte: 4e-9,
+  /** Listing the dataset and building its manifest. A bucket returns 1,000 names per request. */
+  listSecondsPerSample: { local: 50e-6, remote: 150e-6 },
+  exportSecondsPerWeightByte: 4e-9,
+  /** The share of a block's rows that hold a sample during feature extraction, where each sample has a fixed row. */
+  blockFill: 0.9,
   epochEndSeconds: 0.1,
   /** Downloading, hashing and storing the training state at the end of a stage. */
   storeSecondsPerStateByte: 4.6e-9,
 } as const;
+
+/** A larger disk request would not fit on common nodes. A pod reads further features from the shared store in every epoch. */
+export const podCacheBytesMax = 32 * 2 ** 30;

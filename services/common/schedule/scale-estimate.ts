@@ -79,8 +79,10 @@ export function exchangeParts(
     ? (wireBytes * sharedMemorySecondsPerByte) / Math.min(1, topology.coresPerTrainer)
     : natsSeconds(sentAmong(neighbors), topology);
   // A node's trainers share its link, and each relays a part of its traffic.
-  const linkSeconds = (8 * sentAmong(nodes)) / topology.linkBitsPerSecond;
-  const between = Math.max(linkSeconds, natsSeconds(sentAmong(nodes) / neighbors, topology));
+  const between = Math.max(
+    linkSeconds(sentAmong(nodes), topology),
+    natsSeconds(sentAmong(nodes) / neighbors, topology),
+  );
   return { within: neighbors === 1 ? 0 : latencySeconds + within, between: nodes === 1 ? 0 : latencySeconds + between };
 }
 
@@ -101,7 +103,11 @@ export function networkBytes(trainers: number, wireBytes: number, topology: Topo
   return 2 * (nodesFor(trainers, topology) - 1) * wireBytes;
 }
 
-function nodesFor(trainers: number, { trainersPerNode }: Topology): number {
+export function linkSeconds(bytes: number, { linkBitsPerSecond }: Topology): number {
+  return (8 * bytes) / linkBitsPerSecond;
+}
+
+export function nodesFor(trainers: number, { trainersPerNode }: Topology): number {
   return Math.ceil(trainers / trainersPerNode);
 }
 

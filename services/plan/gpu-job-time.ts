@@ -1,0 +1,163 @@
+// Estimates a GPU job from the command to the exported model: startup, the extraction pass on all trainers, each stage on
+// its fastest number of them, and the export. Pure.
+
+import { sumOf } from '@thaw/common/data/sum.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
+import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
+import { jobCosts, podCacheBytesMax } from '@thaw/common/schedule/cost-constants.ts';
+import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
+import { type StepTime, trainersToCompare } from '@thaw/common/schedule/scale-estimate.ts';
+import { expectedSteps } from '@thaw/common/schedule/steps.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { stateVectors } from './gpu-memory.ts';
+import {
+  featureStoreOf,
+  type PassTimes,
+  passTimes,
+  type SampleWork,
+  type StageFeatures,
+  transferSeconds,
+} from './gpu-pass-time.ts';
+import { type GpuLayout, gpuStepTimes, type Hardware, largestShare } from './gpu-step-time.ts';
+import { gpuInferenceSeconds } from './gpu-times.ts';
+import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+import { probedBlocks } from './time-estimates.ts';
+
+export interface GpuGroup extends Hardware, GpuLayout {
+  readonly work: SampleWork;
+}
+
+export interface GpuJobTime<Stage extends GpuStageTime = GpuStageTime> {
+  readonly shards: number;
+  /** train.microBatch; a stage may override it. */
+  readonly microBatch: number;
+  /** The whole job: its startup, its stages and the export. */
+  readonly seconds: number;
+  /** Listing the dataset, loading the model and the determinism check. */
+  readonly startSeconds: number;
+  /** The longest of these is part of the first stage's `featureSeconds`. */
+  readonly passSeconds: PassTimes;
+  readonly stages: readonly Stage[];
+  /** The test and the export. */
+  readonly endSeconds: number;
+}
+
+/** `stepSeconds` and `exchangeSeconds` are those of all GPUs, up to one per shard. */
+export interface GpuStageTime extends StepTime {
+  readonly name: string;
+  /** The number of GPUs that train the stage, and their step time. */
+  readonly fastest: StepTime & { readonly trainers: number };
+  readonly microBatch: number;
+  readonly localSteps: number;
+  /** The expected number of steps. It is below the stage's maximum if the stage can stop early. */
+  readonly steps: number;
+  /** Computing the features, and sending them to the trainers that own their shards. */
+  readonly featureSeconds: number;
+  /** Validating one epoch. Its state is stored in the background. */
+  readonly epochEndSeconds: number;
+  /** The whole stage. */
+  readonly seconds: number;
+}
+
+/** Trainers that would get the model too late to save any time are left out. */
+export function gpuJobTime(prepared: PreparedJob, group: GpuGroup): GpuJobTime {
+  const { job, graph, plan } = prepared;
+  const stageModels = prepared.stages.map((_, index) => stageTimes(prepared, index, group));
+  const weightBytes = 4 * parametersOf(graph.layers);
+  const fixedSeconds = fixedStartSeconds(prepared, group);
+  const sendSeconds = Math.max(
+    weightBytes * jobCosts.startSecondsPerWeightByte,
+    transferSeconds(weightBytes, 'coordinator', group),
+  );
+  const testSeconds = plan.samples.test * evaluationSeconds(prepared, prepared.stages.length - 1, group);
+  const timeOn = (gpus: number): GpuJobTime => {
+    // The trainers get the weights one after another, and each starts to extract features when it has them.
+    const startSeconds = fixedSeconds + ((gpus + 1) / 2) * (jobCosts.startSecondsPerTrainer + sendSeconds);
+    const stages = stageModels.map((timeOf) => timeOf(gpus));
+    const endSeconds =
+      testSeconds / (stages.at(-1)?.fastest.trainers ?? 1) + weightBytes * jobCosts.exportSecondsPerWeightByte;
+    return {
+      shards: job.data.shards,
+      microBatch: job.train.microBatch,
+      seconds: startSeconds + sumOf(stages.map(({ seconds }) => seconds)) + endSeconds,
+      startSeconds,
+      passSeconds: passTimes(prepared, group.work, { ...group, gpus }),
+      stages,
+      endSeconds,
+    };
+  };
+  return fastest(trainersToCompare(group.gpus).map(timeOn));
+}
+
+/** The first of the choices with the shortest time. */
+export function fastest<Choice extends { readonly seconds: number }>(choices: readonly Choice[]): Choice {
+  return choices.reduce((best, next) => (next.seconds < best.seconds ? next : best));
+}
+
+/** Returns the time of stage `index` as a function of the job's GPUs, up to those of the group. */
+export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup): (gpus: number) => GpuStageTime {
+  const planned = prepared.stages[index] as PreparedStage;
+  const { stage, plan } = planned;
+  const features = group.work.stages[index] as StageFeatures;
+  const stepOn = gpuStepTimes(prepared, index, group);
+  const stepOnAll = stepOn(group);
+  const steps = Math.round(expectedSteps(plan, index === 0));
+  const epochs = Math.ceil(steps / plan.stepsPerEpoch);
+  const validationSeconds = prepared.plan.samples.validation * evaluationSeconds(prepared, index, group);
+  const timeOn = (trainers: number): GpuStageTime => {
+    const members = { ...group, gpus: trainers };
+    const [step, share] = [stepOn(members), largestShare(prepared, trainers)];
+    const fetchSeconds = (bytes: number): number => transferSeconds(bytes, featureStoreOf(prepared), members);
+    // Features that do not fit on a pod's disk are fetched in every epoch, while the GPU computes.
+    const cachedShare = Math.min(
+      1,
+      (prepared.job.trainers.cache?.diskBytes ?? podCacheBytesMax) / (share * features.bytes),
+    );
+    const streamSeconds = fetchSeconds((1 - cachedShare) * features.epochBytes) / plan.stepsPerEpoch;
+    const stepSeconds = Math.max(step.stepSeconds, streamSeconds);
+    const featureSeconds =
+      index > 0 && features.frozenSeconds > 0
+        ? share * features.frozenSeconds
+        : fetchSeconds(cachedShare * features.bytes);
+    const epochEndSeconds = validationSeconds / trainers + jobCosts.epochEndSeconds;
+    return {
+      name: stage.name,
+      fastest: { ...step, trainers, stepSeconds },
+      microBatch: stage.microBatch,
+      localSteps: localStepsOf(stage),
+      steps,
+      ...stepOnAll,
+      featureSeconds,
+      epochEndSeconds,
+      seconds: featureSeconds + steps * stepSeconds + epochs * epochEndSeconds + stageEndSecondsOf(planned),
+    };
+  };
+  const choices = Array.from({ length: Math.min(group.gpus, prepared.job.data.shards) }, (_, i) => timeOn(i + 1));
+  return (gpus) => {
+    const best = fastest(choices.slice(0, gpus));
+    const pass = index === 0 ? Math.max(...Object.values(passTimes(prepared, group.work, { ...group, gpus }))) : 0;
+    return { ...best, featureSeconds: pass + best.featureSeconds, seconds: pass + best.seconds };
+  };
+}
+
+/** The part of the startup that does not depend on the number of trainers. */
+function fixedStartSeconds(prepared: PreparedJob, { slowdowns }: Hardware): number {
+  const { graph, plan, remote, stages } = prepared;
+  const listSeconds = sumOf(Object.values(plan.samples)) * jobCosts.listSecondsPerSample[remote ? 'remote' : 'local'];
+  const frozenSeconds = stages.map(
+    ({ partition }, index) => gpuInferenceSeconds(prepared, partition.prefix) * (slowdowns?.[index]?.frozen ?? 1),
+  );
+  return jobCosts.startSeconds + listSeconds + probedBlocks * blockSizeOf(graph) * Math.max(...frozenSeconds);
+}
+
+/** Seconds to evaluate one sample from its cached features. */
+function evaluationSeconds(prepared: PreparedJob, index: number, { slowdowns }: Hardware): number {
+  const { partition } = prepared.stages[index] as PreparedStage;
+  return gpuInferenceSeconds(prepared, partition.suffix, slowdowns?.[index]?.backward);
+}
+
+/** The job waits for a stage's last state to be stored. */
+function stageEndSecondsOf(planned: PreparedStage): number {
+  const parameters = planned.trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
+  return 4 * parameters * (1 + stateVectors(planned)) * jobCosts.storeSecondsPerStateByte;
+}

@@ -1,0 +1,97 @@
+// Estimates the time of a stage's training step on a group of GPUs, including the exchange. Pure.
+
+import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
+import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
+import {
+  defaultTopology,
+  type MeasuredStage,
+  type StepCost,
+  type StepTime,
+  stepTime,
+  type Topology,
+} from '@thaw/common/schedule/scale-estimate.ts';
+import type { TargetGpu } from './gpu-batches.ts';
+import { gpuBackwardSeconds, gpuInferenceSeconds, gpuStepCost } from './gpu-times.ts';
+import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+import { exchangeSize } from './stage-exchange.ts';
+import { cachedSamples, viewsUsed } from './trainer-needs.ts';
+
+export type Placement = 'machine' | 'nodes';
+
+export interface GpuLayout {
+  readonly gpus: number;
+  readonly placement: Placement;
+}
+
+export interface Hardware {
+  /** The network and cores of trainers on several nodes. */
+  readonly topology: Topology;
+  /** The cores that one machine's trainers share, and its GPUs. A machine with more GPUs has as many cores for each. */
+  readonly machine: { readonly cores: number; readonly gpus: number };
+  /** The GPU whose memory the job must fit. Default: the reference GPU. */
+  readonly gpu?: TargetGpu | undefined;
+  /** For each stage, the measured times as multiples of the estimated ones. Default: 1. */
+  readonly slowdowns?: readonly Slowdown[] | undefined;
+}
+
+export interface Slowdown {
+  readonly frozen: number;
+  readonly backward: number;
+}
+
+const defaultHardware: Hardware = {
+  topology: defaultTopology,
+  machine: { cores: defaultTopology.coresPerTrainer, gpus: 1 },
+};
+
+/** Cached features take up to this share of a GPU's memory. */
+const residentMemoryShare = 0.25;
+
+/** Returns the step time of stage `index` as a function of its trainers, of which at most one per shard takes part. */
+export function gpuStepTimes(
+  prepared: PreparedJob,
+  index: number,
+  hardware = defaultHardware,
+): (layout: GpuLayout) => StepTime {
+  const size = exchangeSize(prepared.job, prepared.stages[index] as PreparedStage);
+  const costOn = gpuStepCosts(prepared, index, hardware);
+  return (layout) => stepTime({ ...size, ...costOn(layout.gpus) }, layout.gpus, topologyOf(hardware, layout));
+}
+
+/** Returns each trainer's compute time in a step as a function of the number of trainers. */
+export function gpuStepCosts(
+  prepared: PreparedJob,
+  index: number,
+  { gpu = referenceGpu, slowdowns }: Hardware,
+): (gpus: number) => StepCost {
+  const planned = prepared.stages[index] as PreparedStage;
+  const samples = cachedSamples(prepared, viewsUsed(prepared, planned.plan));
+  const featureBytes = samples * sampleBytesAt(prepared.graph, planned.partition);
+  const backwardSeconds = gpuBackwardSeconds(prepared, planned) * (slowdowns?.[index]?.backward ?? 1);
+  return (gpus) => {
+    const residentShare = (residentMemoryShare * gpu.memoryBytes) / (largestShare(prepared, gpus) * featureBytes);
+    return gpuStepCost(prepared, planned, { backwardSeconds, residentShare: Math.min(1, residentShare) });
+  };
+}
+
+export function topologyOf({ topology, machine }: Hardware, { gpus, placement }: GpuLayout): Topology {
+  if (placement === 'nodes') return topology;
+  const coresPerTrainer = machine.cores / Math.min(gpus, machine.gpus);
+  return { ...topology, trainersPerNode: gpus, coresPerTrainer, sharesMemory: true };
+}
+
+/** Compares the times of `thaw plan --measure` with the estimates, so that they also apply to other micro-batch sizes. */
+export function slowdownsOf(prepared: PreparedJob, measured: readonly MeasuredStage[]): Slowdown[] {
+  return measured.map(({ frozenSeconds, shardSeconds }, index) => {
+    const planned = prepared.stages[index] as PreparedStage;
+    return {
+      frozen: frozenSeconds / gpuInferenceSeconds(prepared, planned.partition.prefix),
+      backward: shardSeconds / gpuBackwardSeconds(prepared, planned),
+    };
+  });
+}
+
+/** The share of the samples that belongs to the trainer with the most shards. */
+export function largestShare({ job: { data } }: PreparedJob, gpus: number): number {
+  return Math.ceil(data.shards / gpus) / data.shards;
+}
