@@ -46,6 +46,7 @@ export async function download(address: SourceUrl, options: DownloadOptions): Pr
   try {
     return await retryRequest(() => tryOnce(address, { ...options, limits }), {
       ...limits,
+      ...address.server.retryPolicy,
       shown: address.shown,
       fetching,
     });

@@ -23,9 +23,9 @@ test('a file of the largest size is read, and a part of one tells the length of 
     etag: '"e"',
   });
   const echo: RequestListener = ({ headers }, response) =>
-    response.writeHead(206, { 'content-range': 'bytes 2-10/70' }).end(headers.range);
-  assert.deepEqual(await read(context, echo, { bytesMax: 10, part: { offset: 2, bytes: 8 } }), {
-    bytes: Buffer.from('bytes=2-9'),
+    response.writeHead(206, { 'content-range': 'bytes 1-9/70' }).end(headers.range);
+  assert.deepEqual(await read(context, echo, { bytesMax: 10, part: { offset: 1, bytes: 9 } }), {
+    bytes: Buffer.from('bytes=1-9'),
     etag: null,
     fileBytes: 70,
   });

@@ -2,15 +2,16 @@
 // metadata is switched off but where it is a server on loopback.
 
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import path from 'node:path';
 import { afterEach, beforeEach, it, type TestContext } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
+import { instantRetries } from '@thaw/common/testing/instant-retries.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { serveHttp } from '../../test/support/loopback-server.ts';
 import { limitInstanceRole, mayQueryMetadata } from './instance-role.ts';
+import { readRemote } from './read-remote.ts';
+import { bucketRoot } from './remote-root.ts';
 import { type FoundKeys, keyFinder } from './s3-keys.ts';
 import { s3Bucket } from './s3-server.ts';
 
@@ -105,7 +106,7 @@ it('finds container credentials, and instance credentials at a configured endpoi
 
 it('looks again where keys could not be renewed at once', async (context) => {
   const folder = await temporaryFolder(context);
-  const [program, log] = [path.join(folder, 'say.json'), path.join(folder, 'log')];
+  const program = path.join(folder, 'say.json');
   const say = (AccessKeyId: string, milliseconds: number): Promise<void> => {
     const Expiration = new Date(Date.now() + milliseconds).toISOString();
     return writeFile(
@@ -114,7 +115,7 @@ it('looks again where keys could not be renewed at once', async (context) => {
     );
   };
   await withHome(context, {
-    config: `[default]\ncredential_process = sh -c "cat ${program} || (printf . >> ${log}; false)"\n`,
+    config: `[default]\ncredential_process = cat ${program}\n`,
   });
   // On a slow machine the first keys would expire before they are found.
   context.mock.timers.enable({ apis: ['Date'], now: Date.now() });
@@ -123,13 +124,49 @@ it('looks again where keys could not be renewed at once', async (context) => {
   assert.equal((await finding()).keys?.accessKeyId, 'ASIAFIRST');
   await rm(program);
   context.mock.timers.tick(201);
-  const renewed = Promise.all([finding(), finding()]);
-  // The program logs only its failures.
-  while (!existsSync(log)) await delay(10);
+  await assert.rejects(finding(), /cannot be renewed/);
   await say('ASIASECOND', 3_600_000);
   assert.deepEqual(
-    (await renewed).map(({ keys }) => keys?.accessKeyId),
+    (await Promise.all([finding(), finding()])).map(({ keys }) => keys?.accessKeyId),
     ['ASIASECOND', 'ASIASECOND'],
+  );
+});
+
+/** Reads from a bucket that accepts only the key ASIANEW, as a resumed run. `onPause` runs between the tries. */
+async function readPrivate(context: TestContext, onPause: () => Promise<unknown>): Promise<string> {
+  const host = await serveHttp(context, ({ headers: { authorization } }, response) => {
+    if (authorization?.includes('ASIANEW')) response.end('read');
+    else if (authorization) response.writeHead(400).end('<Error><Code>ExpiredToken</Code></Error>');
+    else response.writeHead(403).end();
+  });
+  const { patience, timing } = instantRetries();
+  patience.retrySeconds = 1;
+  const pause = (milliseconds: number) => timing.pause(milliseconds).then(onPause);
+  const outages = { patience, timing: { ...timing, pause }, isEndpointConfirmed: true };
+  const root = bucketRoot('s3://data', 'data', { endpoint: `http://${host}`, variables: process.env, outages });
+  return String((await readRemote(root.fileAt('a'), 'data', { bytesMax: 9 })).bytes);
+}
+
+it('a credential service that is down at first does not make a bucket anonymous for good', async (context) => {
+  const answers = {};
+  const { url } = await metadata(context, answers);
+  await withHome(context, {}, { AWS_EC2_METADATA_SERVICE_ENDPOINT: url, AWS_EC2_METADATA_DISABLED: 'false' });
+  const recovered = { '/token': 'token', '/security-credentials/': 'role', '/role': expiring('ASIANEW') };
+  assert.equal(await readPrivate(context, async () => Object.assign(answers, recovered)), 'read');
+});
+
+it('an expired token is replaced once the credentials file is renewed', async (context) => {
+  const profile = (id: string) => `[default]\naws_access_key_id = ${id}\naws_secret_access_key = ${secretAccessKey}\n`;
+  await withHome(context, { credentials: profile('ASIAOLD') });
+  const renew = () => writeFile(`${process.env.AWS_SHARED_CREDENTIALS_FILE}`, profile('ASIANEW'));
+  assert.equal(await readPrivate(context, renew), 'read');
+});
+
+it('credentials that are not configured are not waited for', async (context) => {
+  await withHome(context, {});
+  await assert.rejects(
+    readPrivate(context, () => assert.fail('a retry')),
+    { code: 'SourceNotFound' },
   );
 });
 

@@ -1,7 +1,6 @@
 // Finds and renews S3 credentials with the AWS SDK's default provider chain (profiles, SSO, web identity, process,
 // container, instance). The SDK is loaded only if no keys are set in the environment.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import { limitInstanceRole } from './instance-role.ts';
 
 export interface S3Keys {
@@ -12,39 +11,43 @@ export interface S3Keys {
 
 export type FoundKeys =
   | { readonly keys: S3Keys }
-  /** Why there are no credentials. Never contains a secret. */
-  | { readonly keys: null; readonly reason: string };
+  /** Why there are no credentials, without any secret. `isTransient` is set if a credential service may be down. */
+  | { readonly keys: null; readonly reason: string; readonly isTransient?: true };
+
+/** `isStale` discards the previous result, because the server has rejected it. */
+export type FindKeys = (isStale?: boolean) => Promise<FoundKeys>;
 
 type Provider = () => Promise<S3Keys>;
 
-/** Milliseconds to wait before each further try to renew credentials: a busy token service is back within a minute. */
-const renewalPauses = [500, 1000, 2000, 4000, 8000, 16_000, 30_000];
-
 /**
  * Returns a credential provider. `variables` must be the process environment, which the SDK reads directly. A search
- * that finds nothing is not repeated. A failed renewal throws, and is retried on the next call.
+ * that finds nothing is repeated only once it is stale. A failed renewal throws, and is retried on the next call.
  */
-export function keyFinder(variables: NodeJS.ProcessEnv): () => Promise<FoundKeys> {
+export function keyFinder(variables: NodeJS.ProcessEnv): FindKeys {
   let opening: Promise<Provider> | null = null;
   let none: FoundKeys | null = null;
   let hadKeys = false;
   const search = async (): Promise<FoundKeys> => {
     opening ??= openProvider(variables);
     try {
-      const provider = await opening;
-      const { accessKeyId, secretAccessKey, sessionToken } = await (hadKeys ? renewWithRetries(provider) : provider());
+      const { accessKeyId, secretAccessKey, sessionToken } = await (await opening)();
       hadKeys = true;
       return { keys: { accessKeyId, secretAccessKey, sessionToken } };
     } catch (thrown) {
       const profile = variables.AWS_PROFILE ? `AWS_PROFILE=${variables.AWS_PROFILE}: ` : '';
       const [reason = ''] = (thrown as Error).message.split('\n');
       if (hadKeys) throw new Error(`the credentials for S3 cannot be renewed: ${profile}${reason}`);
-      none = { keys: null, reason: `${profile}${reason}` };
+      none = {
+        keys: null,
+        reason: `${profile}${reason}`,
+        ...(mayBeOutage(thrown, variables) && { isTransient: true }),
+      };
       return none;
     }
   };
   let searching: Promise<FoundKeys> | null = null;
-  return async () => {
+  return async (isStale = false) => {
+    if (isStale) [opening, none] = [null, null];
     if (none) return none;
     searching ??= search().finally(() => {
       searching = null;
@@ -53,15 +56,12 @@ export function keyFinder(variables: NodeJS.ProcessEnv): () => Promise<FoundKeys
   };
 }
 
-async function renewWithRetries(provider: Provider): Promise<S3Keys> {
-  for (const pause of renewalPauses) {
-    try {
-      return await provider();
-    } catch {
-      await delay(pause);
-    }
-  }
-  return provider();
+/** The SDK passes on the errors of STS, but treats a container or instance service that is down as not configured. */
+function mayBeOutage(thrown: unknown, variables: NodeJS.ProcessEnv): boolean {
+  const { name, $metadata } = thrown as Error & { readonly $metadata?: { readonly httpStatusCode?: number } };
+  if (name !== 'CredentialsProviderError') return $metadata !== undefined && $metadata.httpStatusCode !== 403;
+  const container = variables.AWS_CONTAINER_CREDENTIALS_FULL_URI || variables.AWS_CONTAINER_CREDENTIALS_RELATIVE_URI;
+  return Boolean(container) || variables.AWS_EC2_METADATA_DISABLED !== 'true';
 }
 
 async function openProvider(variables: NodeJS.ProcessEnv): Promise<Provider> {
@@ -69,5 +69,6 @@ async function openProvider(variables: NodeJS.ProcessEnv): Promise<Provider> {
   // The package would otherwise print which versions of Node it will stop supporting.
   variables.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
   const { defaultProvider } = await import('@aws-sdk/credential-provider-node');
-  return defaultProvider();
+  // Another program may have renewed the credentials file since the last search.
+  return defaultProvider({ ignoreCache: true });
 }

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, test } from 'node:test';
-import { regionIn, s3Refusal } from './s3-refusal.ts';
+import { readErrorResponse } from '@thaw/common/network/refusal.ts';
+import { regionIn, type S3Request, s3Refusal } from './s3-refusal.ts';
 import { s3Bucket } from './s3-server.ts';
 
 process.env.AWS_EC2_METADATA_DISABLED = 'true';
@@ -74,7 +75,7 @@ for (const [what, given, message, mayPass = false] of cases) {
     answer = given;
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
     const response = await fetch(url, { redirect: 'manual' });
-    const refusal = await s3Refusal(response, { bucket: 'models', region: 'us-east-1', anonymousBecause: null });
+    const refusal = await refusalIn(response, { bucket: 'models', region: 'us-east-1', anonymousBecause: null });
     assert.match(refusal.reason, message);
     assert.equal(refusal.isRetryable, mayPass);
     assert.doesNotMatch(refusal.reason, /AKIA/);
@@ -129,7 +130,7 @@ test('a redirect names the region in a header or in its body', async () => {
 
 const question = { bucket: 'models', region: 'us-east-1', anonymousBecause: null };
 const refusalTo = (status: number, code: string, region?: string) =>
-  s3Refusal(new Response(xml(code), { status, headers: region ? { 'x-amz-bucket-region': region } : {} }), question);
+  refusalIn(new Response(xml(code), { status, headers: region ? { 'x-amz-bucket-region': region } : {} }), question);
 
 test('a wrong region is reported only if it caused the error', async () => {
   for (const [status, code, region, isMoved] of [
@@ -165,3 +166,7 @@ test('an error is explained or retried by its code, regardless of its status', a
     assert.equal((await refusalTo(400, code)).isRetryable, true, code);
   }
 });
+
+async function refusalIn(response: Response, request: S3Request) {
+  return s3Refusal(response, await readErrorResponse(response), request);
+}

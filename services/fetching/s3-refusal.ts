@@ -1,7 +1,7 @@
 // Explains S3 error responses and suggests fixes. Only the error code and region are read from a response, because the
 // rest may quote the request.
 
-import { type Refusal, readErrorResponse } from '@thaw/common/network/refusal.ts';
+import { type ErrorResponse, type Refusal, readErrorResponse } from '@thaw/common/network/refusal.ts';
 import { findText, parseXml } from '@thaw/common/text/xml.ts';
 
 export interface S3Request {
@@ -25,9 +25,8 @@ function reportedRegion({ headers }: Response, body: string): string | undefined
   return headers.get('x-amz-bucket-region') ?? findText(parseXml(body), 'Region')?.match(/^[a-z0-9-]{1,64}$/)?.[0];
 }
 
-export async function s3Refusal(response: Response, request: S3Request): Promise<Refusal> {
+export function s3Refusal(response: Response, { refusal, code, body }: ErrorResponse, request: S3Request): Refusal {
   const { status } = response;
-  const { refusal, code, body } = await readErrorResponse(response);
   const statusMessage = refusal.reason;
   const region = reportedRegion(response, body);
   const isElsewhere = region !== undefined && region !== request.region;

@@ -5,9 +5,11 @@ import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import { requireSecret } from '@thaw/common/network/header-text.ts';
+import { readErrorResponse } from '@thaw/common/network/refusal.ts';
+import { retryRequest } from '@thaw/common/network/retry-request.ts';
 import { AwsV4Signer } from 'aws4fetch';
 import type { FileServer } from './file-server.ts';
-import { type FoundKeys, keyFinder, type S3Keys } from './s3-keys.ts';
+import { type FindKeys, type FoundKeys, keyFinder, type S3Keys } from './s3-keys.ts';
 import { regionIn, s3Refusal } from './s3-refusal.ts';
 
 /** Region of a bucket if the environment names none; AWS' tools have the same. */
@@ -27,13 +29,18 @@ export interface S3Server extends FileServer {
 
 /** Opens a bucket. Throws SettingInvalid for settings in the environment that are invalid. */
 export function s3Bucket(name: string, environment: S3Environment): S3Bucket {
-  const { region = defaultRegion, endpoint, variables } = environment;
+  const { region = defaultRegion, endpoint, variables, outages } = environment;
   if (!/^[a-z0-9-]+$/.test(region))
     throw invalidSetting('AWS_REGION', `found "${region}"; expected a region such as eu-west-1`);
   const keys = keysOf(environment);
-  const find = variables && !keys ? keyFinder(variables) : async () => (keys ? { keys } : noCredentials);
+  const canRenew = variables !== undefined && !keys;
+  const find = canRenew ? keyFinder(variables) : async () => (keys ? { keys } : noCredentials);
   const url = bucketUrl(name, region, endpoint);
-  return { name, url, server: serverOf({ bucket: name, region, find, url, isAws: endpoint === undefined }) };
+  return {
+    name,
+    url,
+    server: serverOf({ bucket: name, region, find, canRenew, outages, url, isAws: endpoint === undefined }),
+  };
 }
 
 const noCredentials: FoundKeys = { keys: null, reason: 'AWS_ACCESS_KEY_ID is not set' };
@@ -79,23 +86,44 @@ interface BucketConnection {
   readonly bucket: string;
   /** Region where the bucket is looked for first. */
   readonly region: string;
-  readonly find: () => Promise<FoundKeys>;
+  readonly find: FindKeys;
+  /** False for keys from environment variables, which cannot change. */
+  readonly canRenew: boolean;
+  readonly outages: S3Environment['outages'];
   /** URL of the bucket in that region. */
   readonly url: URL;
   readonly isAws: boolean;
 }
 
-function serverOf({ bucket, region: initialRegion, find, url: firstUrl, isAws }: BucketConnection): S3Server {
+function serverOf(connection: BucketConnection): S3Server {
+  const { bucket, region: initialRegion, find, canRenew, outages, url: firstUrl, isAws } = connection;
+  const retryPolicy = {
+    patience: () => (outages?.isEndpointConfirmed ? outages.patience : undefined),
+    timing: outages?.timing,
+  };
   let region = initialRegion;
   let anonymousBecause: string | null = null;
-  const requestInRegion: FileServer['request'] = async (url, headers, signal) => {
-    const found = await find();
+  /** Whether the server has rejected the result of the latest search for credentials. */
+  let isStale = false;
+  /** Responses to requests that were anonymous only because a credential service had failed. */
+  const lackedKeys = new WeakSet<Response>();
+  const currentKeys = async (): Promise<FoundKeys> => {
+    const finding = find(isStale);
+    isStale = false;
+    const found = await finding;
     requireSendable(found.keys);
     anonymousBecause = found.keys ? null : found.reason;
+    return found;
+  };
+  const requestInRegion: FileServer['request'] = async (url, headers, signal) => {
+    const found = await currentKeys();
     const there = region === initialRegion ? url : inRegion(url);
     const signed = found.keys ? await signature(there, region, found.keys) : {};
     try {
-      return await fetchExternal(there, { headers: { ...headers, ...signed }, signal, redirect: 'manual' });
+      const response = await fetchExternal(there, { headers: { ...headers, ...signed }, signal, redirect: 'manual' });
+      if (outages && response.ok) outages.isEndpointConfirmed = true;
+      if (!found.keys && found.isTransient) lackedKeys.add(response);
+      return response;
     } catch (cause) {
       if (signal.aborted || cause instanceof ThawError) throw cause;
       const reason = (cause as Error).cause ?? cause; // `fetch` itself says "fetch failed"
@@ -105,13 +133,13 @@ function serverOf({ bucket, region: initialRegion, find, url: firstUrl, isAws }:
   const inRegion = (url: URL): URL =>
     new URL(bucketUrl(bucket, region, undefined).href + url.href.slice(firstUrl.href.length));
   const urlFor = async (method: Signing['method'], url: URL, seconds: number): Promise<URL> => {
-    const { keys } = await find();
-    requireSendable(keys);
+    const { keys } = await retryRequest(currentKeys, { ...retryPolicy, shown: `s3://${bucket}` });
     const there = region === initialRegion ? url : inRegion(url);
     return keys ? presignedUrl(there, { method, region, keys, seconds }) : there;
   };
   return {
     ifSame: 'if-match',
+    retryPolicy,
     get remark() {
       return anonymousBecause === null ? '' : `requested without credentials: ${anonymousBecause}`;
     },
@@ -124,7 +152,15 @@ function serverOf({ bucket, region: initialRegion, find, url: firstUrl, isAws }:
     },
     readable: (url, seconds) => urlFor('GET', url, seconds),
     writable: (url, seconds) => urlFor('PUT', url, seconds),
-    refusal: (response) => s3Refusal(response, { bucket, region, anonymousBecause }),
+    async refusal(response) {
+      const error = await readErrorResponse(response);
+      // A proxy also returns 503 for a host that does not exist, but without an S3 error code.
+      if (outages && error.refusal.isRetryable && error.code !== '') outages.isEndpointConfirmed = true;
+      const refusal = s3Refusal(response, error, { bucket, region, anonymousBecause });
+      const needsKeys = (error.isExpired && canRenew) || (response.status === 403 && lackedKeys.has(response));
+      isStale ||= needsKeys;
+      return needsKeys ? { ...refusal, isRetryable: true } : refusal;
+    },
   };
 }
 

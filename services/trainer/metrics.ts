@@ -1,6 +1,7 @@
 // Every metric that a trainer serves.
 
 import { callbackCounters, callbackGauges, labeledCallbackCounter } from '@thaw/common/metrics/callback-metrics.ts';
+import type { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { Observation } from './comms/messages.ts';
 import { type BoardField, type ProgressBoard, phases } from './comms/progress-board.ts';
@@ -242,6 +243,20 @@ function sampleMetrics(registers: Registry[]) {
       registers,
     }),
   };
+}
+
+export function bucketMetrics(registry: Registry, patience: Pick<BucketPatience, 'retries' | 'waitSeconds'>): void {
+  const counter = callbackCounters(registry);
+  counter(
+    'thaw_trainer_bucket_retries_total',
+    'Requests for samples or features that were retried after a transient error.',
+    () => patience.retries,
+  );
+  counter(
+    'thaw_trainer_bucket_wait_seconds_total',
+    'Seconds spent waiting for a bucket that kept failing.',
+    () => patience.waitSeconds,
+  );
 }
 
 function engineMetrics(registers: Registry[]) {

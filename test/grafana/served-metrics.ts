@@ -6,7 +6,7 @@ import { blobMetrics, callMetrics, sampleMetrics } from '@thaw/coordinator/metri
 import type { Coordinator } from '@thaw/coordinator/runtime/coordinator.ts';
 import { type MetricSources, operatorMetrics } from '@thaw/operator/metrics.ts';
 import type { ProgressBoard } from '@thaw/trainer/comms/progress-board.ts';
-import { trainerMetrics } from '@thaw/trainer/metrics.ts';
+import { bucketMetrics, trainerMetrics } from '@thaw/trainer/metrics.ts';
 import { Registry } from 'prom-client';
 
 /**
@@ -19,6 +19,7 @@ export function servedMetrics(): string[] {
   blobMetrics(registry);
   sampleMetrics(registry);
   callMetrics(registry);
+  bucketMetrics(registry, { retries: 0, waitSeconds: 0 });
   trainerMetrics(registry, {} as ProgressBoard);
   operatorMetrics(registry, {} as MetricSources);
   servingMetrics(registry, () => 0);

@@ -6,7 +6,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
+import { instantRetries } from '@thaw/common/testing/instant-retries.ts';
 import { connectSamples } from '@thaw/common/wire/client/connect.ts';
 import { startServer } from '@thaw/common/wire/server/start-server.ts';
 import { callers } from '@thaw/coordinator/adapters/callers.ts';
@@ -14,6 +16,7 @@ import { createSampleService } from '@thaw/coordinator/adapters/sample-service.t
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { indexDataset } from '@thaw/datasets/index-dataset.ts';
 import { thawProto } from '@thaw/proto/load.ts';
+import { bucketClient } from '@thaw/trainer/comms/bucket-client.ts';
 import { sampleFetcher } from '@thaw/trainer/comms/sample-fetcher.ts';
 import { tarFile } from '../support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
@@ -23,12 +26,14 @@ const list = `path,label\n${names.map((name) => `${name},${name[0]}\n`).join('')
 /** Larger than a message. */
 const contentOf = (name: string): string => (name === 'a/1.png' ? 'large'.repeat(300_000) : name);
 
-/** `treats` replaces a file's response for trainers. The coordinator sends other headers and gets the real file. */
+/** `treats` replaces a file's response for trainers. Their URLs have a query, and the coordinator gets the real file. */
 async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not at all', tar?: Buffer) {
   const asked: string[] = [];
+  const { patience, timing, seconds } = instantRetries();
+  const faults = { outageSeconds: 0, breaks: 0 };
   const web = createServer(({ url = '', headers, socket }, response) => {
-    const name = url.slice(1);
-    const isCoordinator = headers['accept-encoding'] === 'identity';
+    const [name = '', query] = url.slice(1).split('?');
+    const isCoordinator = query === undefined;
     asked.push(`${isCoordinator ? 'coordinator' : 'trainer'} ${name}`);
     const [, start, end] = /^bytes=(\d+)-(\d+)$/.exec(headers.range ?? '') ?? [];
     if (tar) {
@@ -37,6 +42,9 @@ async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not 
         .writeHead(206, { 'content-range': range, etag: '"1"' })
         .end(tar.subarray(Number(start), Number(end) + 1));
     } else if (name === 'list.csv') response.end(list);
+    else if (seconds() < faults.outageSeconds) response.writeHead(503).end();
+    else if (isCoordinator && name === 'a/1.png' && faults.breaks-- > 0)
+      response.write(contentOf(name).slice(0, 1e6), () => socket.end());
     else if (isCoordinator || treats === 'well') response.end(contentOf(name));
     else if (treats === 'elsewhere') response.writeHead(302, { location: `/${name}` }).end();
     else socket.destroy();
@@ -52,8 +60,10 @@ async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not 
     { baseDirectory: cacheDirectory, cacheDirectory },
   );
   const counted = { bytes: 0 };
+  const remote = data.remote as RemoteFiles;
+  const addressOf = async (file: string) => `${await remote.addressOf(file)}?trainer`;
   const service = createSampleService(
-    { ...data, dataRoot: data.root },
+    { ...data, dataRoot: data.root, remote: { ...remote, addressOf } },
     {
       samplesServed(_, bytes) {
         counted.bytes += bytes;
@@ -71,18 +81,27 @@ async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not 
     web.close();
   });
   const said: string[] = [];
-  const fetch = sampleFetcher(client, { unreachable: (host) => void said.push(host) });
+  const fetch = sampleFetcher({
+    client,
+    bucket: bucketClient(patience, timing),
+    retryWindow: () => ({}),
+    onUnreachable: (reason) => said.push(reason),
+    onFetched() {},
+  });
   const { paths, ids } = data.manifest.sets.train;
   const rows = Array.from({ length: paths.length }, (_, row) => row);
   const readAll = async (): Promise<void> => {
-    const found = await fetch({ dataDigest: data.manifest.digest, set: 'train', rows });
-    const texts = found.map((sample) =>
-      sample instanceof Uint8Array ? Buffer.from(sample).toString() : sample.message,
+    const texts = await Promise.all(
+      rows.map(async (row) => {
+        const chunks: Uint8Array[] = [];
+        await fetch({ dataDigest: data.manifest.digest, set: 'train', row, write: (chunk) => chunks.push(chunk) });
+        return String(Buffer.concat(chunks));
+      }),
     );
     const named = Array.from(ids, (id) => contentOf(id.replace('set.tar/', '')));
     assert.deepEqual(texts, named);
   };
-  return { asked, counted, said, readAll, samples: paths.length };
+  return { faults, asked, counted, said, readAll, samples: paths.length };
 }
 
 test('a trainer reads samples directly from their server', async (context) => {
@@ -115,4 +134,11 @@ test('a server that a trainer cannot reach is reported once, and not asked again
   await readAll();
   assert.equal(asked.filter((one) => one.startsWith('trainer')).length, before);
   assert.equal(said.length, 1);
+});
+
+test('relayed samples outlast an outage, and resume after a break', async (context) => {
+  const { faults, readAll } = await served(context, 'not at all');
+  Object.assign(faults, { outageSeconds: 60, breaks: 2 });
+  await readAll();
+  assert.equal(faults.breaks, -1);
 });

@@ -6,7 +6,6 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { DataManifest, SampleColumns } from '@thaw/common/data/manifest.ts';
 import { contentOf } from '@thaw/common/data/sample-file.ts';
-import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { connectSamples } from '@thaw/common/wire/client/connect.ts';
 import { fetchSamples, type WantedSamples } from '@thaw/common/wire/client/sample-client.ts';
 import { startServer } from '@thaw/common/wire/server/start-server.ts';
@@ -14,8 +13,9 @@ import { callers } from '@thaw/coordinator/adapters/callers.ts';
 import { createSampleService } from '@thaw/coordinator/adapters/sample-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { thawProto } from '@thaw/proto/load.ts';
-import { fetchedSamples } from '@thaw/trainer/data/fetched-samples.ts';
-import { localSamples, type SampleReader } from '@thaw/trainer/data/sample-reader.ts';
+import { sampleFetcher } from '@thaw/trainer/comms/sample-fetcher.ts';
+import { localSamples } from '@thaw/trainer/data/sample-reader.ts';
+import { downloadedTexts, openedDownloads } from '@thaw/trainer/testing/opened-downloads.ts';
 import { folderWith, writeFiles } from '../support/fixtures/temporary-folder.ts';
 
 const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [], contents: [] };
@@ -50,30 +50,26 @@ async function served(context: TestContext, files: Readonly<Record<string, Uint8
     client.close();
     await server.close(0);
   });
-  const calls: Partial<WantedSamples>[] = [];
-  const fetch = (wanted: Partial<WantedSamples>) => {
-    calls.push(wanted);
-    return fetchSamples(client, { dataDigest: manifest.digest, set: 'train', rows: [0], ...wanted });
+  const calls = context.mock.method(client, 'fetch').mock;
+  const fetch = ({ rows = [0], ...wanted }: Partial<WantedSamples> & { readonly rows?: readonly number[] }) => {
+    const receivers = rows.map((row) => ({ row, write() {}, end() {} }));
+    return fetchSamples(client, { dataDigest: manifest.digest, set: 'train', receivers, ...wanted });
   };
-  const fetched = fetchedSamples({ manifest, root, fetch: (set, rows) => fetch({ set, rows }) });
-  return { root, names, counted, calls, fetch, fetched, local: localSamples({ manifest, root }) };
-}
-
-async function outcomes(reader: SampleReader, names: readonly string[]): Promise<unknown[]> {
-  const places = names.map((_, index) => ({ set: 'train' as const, index }));
-  reader.expect(places);
-  const reading = places.map(async (place) => {
-    const bytes = await reader.read(place).catch(toThawError);
-    return bytes instanceof Error ? `${bytes.code}: ${bytes.message}` : contentOf(bytes);
-  });
-  return Promise.all(reading);
+  const bucket = { download: () => assert.fail('local files have no URL') };
+  const fetcher = sampleFetcher({ client, bucket, retryWindow: () => ({}), onUnreachable() {}, onFetched() {} });
+  const opened = await openedDownloads({ manifest, folder: path.join(root, 'host'), servedRoot: root, fetch: fetcher });
+  const positions = names.map((_, index) => ({ set: 'train' as const, index }));
+  const { read } = localSamples({ manifest, root });
+  const local = () =>
+    Promise.all(positions.map((one) => read(one).then(String, ({ code, message }) => `${code}: ${message}`)));
+  return { root, counted, calls, fetch, local, fetched: () => downloadedTexts(opened, positions) };
 }
 
 test('small and large, changed, missing and no files at all: the same bytes, or the same error', async (context) => {
   const large = Buffer.alloc(1_300_000, 'large');
   const before = { whole: 'picture', empty: '', gone: 'gone', longer: 'long', other: 'this', folder: 'file' };
   const files = Object.fromEntries(Object.entries(before).map(([name, text]) => [`a/${name}.png`, Buffer.from(text)]));
-  const { root, names, local, fetched, counted } = await served(context, {
+  const { root, local, fetched, counted } = await served(context, {
     ...files,
     'b/large.png': large,
     'b/large and gone.png': large,
@@ -83,7 +79,7 @@ test('small and large, changed, missing and no files at all: the same bytes, or 
   await writeFiles(root, { 'a/longer.png': 'longer', 'a/other.png': 'that', 'b/large and longer.png': `${large}!` });
   for (const name of ['a/gone.png', 'a/folder.png', 'b/large and gone.png']) await rm(path.join(root, name));
   await mkdir(path.join(root, 'a/folder.png'));
-  const [here, there] = await Promise.all([outcomes(local, names), outcomes(fetched, names)]);
+  const [here, there] = await Promise.all([local(), fetched()]);
   assert.deepEqual(there, here);
   const said = here.map((outcome) => /^(\w+): .*/.exec(String(outcome))?.[1] ?? 'read');
   const [changed, missing] = ['DataInvalid', 'SourceNotFound'];
@@ -94,12 +90,11 @@ test('small and large, changed, missing and no files at all: the same bytes, or 
 test('hundreds of small files come whole and in order, many with a call', async (context) => {
   const files = Array.from({ length: 200 }, (_, i) => [`${i}.png`, Buffer.from(`picture ${i}`)] as const);
   const { fetched, calls } = await served(context, Object.fromEntries(files));
-  const places = files.map((_, index) => ({ set: 'train' as const, index }));
-  fetched.expect(places);
-  for (const place of places) {
-    assert.equal(Buffer.from(await fetched.read(place)).toString(), `picture ${place.index}`);
-  }
-  assert.ok(calls.length < 6, `${calls.length} calls`);
+  assert.deepEqual(
+    await fetched(),
+    files.map(([, bytes]) => String(bytes)),
+  );
+  assert.equal(calls.callCount(), 4);
 });
 
 test('nothing is served but what the manifest lists', async (context) => {

@@ -10,8 +10,13 @@ export interface RemoteSample {
 }
 
 export interface RemoteFiles {
-  /** Reads a sample. Throws SourceNotFound, or DataInvalid if the file has changed since it was listed. */
-  read(sample: RemoteSample): Promise<Buffer>;
+  /**
+   * Reads a sample into memory. Throws SourceNotFound, BucketUnavailable, or DataInvalid if the file has changed since it
+   * was listed. A preview fails instead of reading a large file or waiting for the end of an outage.
+   */
+  read(sample: RemoteSample, options?: { readonly isPreview: boolean }): Promise<Buffer>;
+  /** Streams a sample after its first `skipped` bytes, without retries. Only permanent errors are ThawErrors. */
+  stream(sample: RemoteSample, skipped: number): AsyncIterable<Uint8Array>;
   /** A URL from which the file can be read for an hour without credentials. */
   addressOf(path: string): Promise<string>;
   /** Whether the manifest identifies files by their ETags, rather than only by their listed names. */

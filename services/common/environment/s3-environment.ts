@@ -1,6 +1,9 @@
 // Reads the S3 settings from the standard AWS environment variables. Values are validated, and profiles and roles
 // looked up, only if a job has an s3: source.
 
+import type { BucketPatience } from '../network/bucket-patience.ts';
+import type { RetryTiming } from '../network/retry-request.ts';
+
 export interface S3Environment {
   readonly accessKeyId?: string | undefined;
   readonly secretAccessKey?: string | undefined;
@@ -11,6 +14,18 @@ export interface S3Environment {
   readonly endpoint?: string | undefined;
   /** The process environment, in which the AWS SDK looks up profiles and roles if no keys are set. */
   readonly variables?: NodeJS.ProcessEnv | undefined;
+  /** Set by a coordinator. Commands such as `thaw plan` try each request only a few times. */
+  readonly outages?: OutagePolicy | undefined;
+}
+
+export interface OutagePolicy {
+  readonly patience: BucketPatience;
+  /**
+   * Whether the endpoint has ever responded like S3 during this run. The S3 client sets it. Until then, an outage cannot
+   * be told from a mistyped endpoint, and is not waited for.
+   */
+  isEndpointConfirmed: boolean;
+  readonly timing?: RetryTiming;
 }
 
 /** Reads the variables. Values are trimmed, and empty ones count as unset. Only main.ts passes `env`. */

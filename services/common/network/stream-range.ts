@@ -10,6 +10,11 @@ export interface WantedRange {
   readonly bytes?: number | undefined;
 }
 
+/** The part of a range after its first `skipped` bytes. */
+export function remainderOf({ offset, bytes }: WantedRange, skipped: number): WantedRange {
+  return { offset: offset + skipped, bytes: bytes === undefined ? undefined : bytes - skipped };
+}
+
 /** Sends a GET request with these headers. Throws unless the response is successful. */
 export type SendRequest = (headers: Readonly<Record<string, string>>, signal: AbortSignal) => Promise<Response>;
 

@@ -42,7 +42,7 @@ class Call extends EventEmitter {
   /** Each message in words: the row of each part, with its bytes and those of its sample, or with its error. */
   get told(): string[] {
     const words = ({ row, data, totalBytes, unreadable }: SamplePart) =>
-      `${row}: ${unreadable?.code ?? `${data?.length} of ${totalBytes}`}`;
+      `${row}: ${unreadable?.code ?? `${data?.length} of ${totalBytes ?? 'more'}`}`;
     return this.messages.map((parts) => parts.map(words).join(', '));
   }
 
@@ -128,9 +128,10 @@ describe('samples in a bucket', () => {
   const bucket: RemoteFiles = {
     hasEtags: true,
     addressOf: async (path) => `bucket/${path}`,
-    async read({ path }) {
+    read: () => assert.fail('a relayed sample is never held in memory'),
+    async *stream({ path }, skipped) {
       if (path === 'half') throw new ThawError('SourceNotFound', 'it is gone');
-      return contents[names.indexOf(path)] as Buffer;
+      yield (contents[names.indexOf(path)] as Buffer).subarray(skipped);
     },
   };
   const stamps = ['w', 'x', 'y', 'z'];
@@ -155,13 +156,7 @@ describe('samples in a bucket', () => {
   it('come as bytes to a trainer that asks for them', async (context) => {
     const { fetch, counted } = await aService(context, {}, bucket);
     const call = await fetch({ rows: [2, 1, 3, 0], offset: 2, wantsBytes: true });
-    assert.deepEqual(call.told, [
-      '2: 524288 of 524293',
-      '2: 3 of 524293',
-      '1: SourceNotFound',
-      '3: 0 of 0',
-      '0: 3 of 3',
-    ]);
+    assert.deepEqual(call.told, ['2: 524288 of more', '2: 3 of 524293', '1: SourceNotFound', '3: 0 of 0', '0: 3 of 3']);
     assert.ok(call.bytes.equals(Buffer.concat([large.subarray(2), files.small])));
     assert.deepEqual(
       counted.map(([samples]) => samples),

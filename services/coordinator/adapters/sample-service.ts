@@ -5,6 +5,8 @@ import { columnsOf, type DataManifest, type SetName, setNames } from '@thaw/comm
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { readSampleFile, readSamplePieces, type SampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { reasonOf } from '@thaw/common/network/fetch-failure.ts';
+import { isPermanent } from '@thaw/common/network/retry-request.ts';
 import { errorStatus } from '@thaw/common/wire/server/error-status.ts';
 import { drained } from '@thaw/common/wire/server/send-chunks.ts';
 import type { SamplePart } from '@thaw/proto/gen/thaw/v1/SamplePart.ts';
@@ -114,21 +116,31 @@ function filesOf(
 async function addressPart(file: RequestedFile, remote: RemoteFiles): Promise<Part> {
   const { row, path, stamp = '', offset, bytes = 0 } = file;
   const piece = offset !== undefined && { offset, bytes };
-  const address = { url: await remote.addressOf(path), stamp: remote.hasEtags ? stamp : '', ...piece };
-  return { row, totalBytes: 0, data: Buffer.alloc(0), address };
+  try {
+    const address = { url: await remote.addressOf(path), stamp: remote.hasEtags ? stamp : '', ...piece };
+    return { row, totalBytes: 0, data: Buffer.alloc(0), address };
+  } catch (thrown) {
+    return unreadablePart(file, thrown);
+  }
 }
 
+/** Relays a sample as it arrives. The last part is never empty, so a broken call never resumes at the file's end. */
 async function* remoteParts(file: RequestedFile, remote: RemoteFiles, offset: number): AsyncGenerator<Message> {
   const { row } = file;
+  let totalBytes = offset;
+  let data: Buffer = Buffer.alloc(0);
   try {
-    const bytes = await remote.read(file);
-    const totalBytes = bytes.length;
-    for (let at = offset; at < totalBytes || at === 0; at += messageBytes) {
-      const data = bytes.subarray(at, at + messageBytes);
-      yield { parts: [{ row, totalBytes, data }], samples: at + data.length === totalBytes ? 1 : 0 };
+    for await (const chunk of remote.stream(file, offset)) {
+      for (let at = 0; at < chunk.length; at += messageBytes) {
+        if (data.length > 0) yield { parts: [{ row, isOpenEnded: true, data }], samples: 0 };
+        data = Buffer.from(chunk.subarray(at, at + messageBytes));
+      }
+      totalBytes += chunk.length;
     }
+    yield { parts: [{ row, totalBytes, data }], samples: 1 };
   } catch (thrown) {
-    yield { parts: [unreadablePart(file, thrown)], samples: 0 };
+    const transient = { row, data: Buffer.alloc(0), unreadable: { message: reasonOf(thrown), isTransient: true } };
+    yield { parts: [isPermanent(thrown) ? unreadablePart(file, thrown) : transient], samples: 0 };
   }
 }
 

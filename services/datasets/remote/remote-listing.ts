@@ -5,11 +5,12 @@ import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { requireStamp } from '@thaw/common/data/etag-stamp.ts';
 import { contentDigits } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
-import { sampleBytesMax } from '@thaw/common/data/sample-file.ts';
+import { sampleBytesMax, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import type { DataFormat } from '@thaw/common/job/resolved-job.ts';
+import { remainderOf } from '@thaw/common/network/stream-range.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
-import { readRemote } from '@thaw/fetching/read-remote.ts';
+import { readRemote, streamRemote } from '@thaw/fetching/read-remote.ts';
 import type { RemoteRoot } from '@thaw/fetching/remote-root.ts';
 import type { StampedFiles } from '../digests/digest-files.ts';
 import type { InputLedger } from '../formats/accounting/input-ledger.ts';
@@ -42,13 +43,21 @@ const signedUrlSeconds = 3600;
 export function filesOf(root: RemoteRoot, hasEtags: boolean): RemoteFiles {
   return {
     hasEtags,
-    async read({ path, stamp, offset, bytes: length = 0 }) {
+    async read({ path, stamp, offset, bytes: length = 0 }, { isPreview } = { isPreview: false }) {
       const file = root.fileAt(path);
       const part = offset === undefined ? undefined : { offset, bytes: length };
       if (part?.bytes === 0) return Buffer.alloc(0);
-      const { bytes, etag } = await readRemote(file, 'a sample', { bytesMax: sampleBytesMax, part });
+      const bytesMax = isPreview ? viewedBytesMax : sampleBytesMax;
+      const { bytes, etag } = await readRemote(file, 'a sample', { bytesMax, part, isOptional: isPreview });
       if (hasEtags) requireStamp(file.shown, etag, stamp);
       return bytes;
+    },
+    stream({ path, stamp, offset, bytes = 0 }, skipped) {
+      const file = root.fileAt(path);
+      const range = remainderOf(offset === undefined ? { offset: 0 } : { offset, bytes }, skipped);
+      return streamRemote(file, 'a sample', range, ({ headers }) => {
+        if (hasEtags) requireStamp(file.shown, headers.get('etag'), stamp);
+      });
     },
     async addressOf(path) {
       const { server, url } = root.fileAt(path);

@@ -100,7 +100,7 @@ test('a broken download resumes at the same byte, unless the object has changed'
     const chunks: Uint8Array[] = [];
     const downloading = client.download(locate, { offset: 0, write: (chunk) => chunks.push(chunk) && cut() });
     const found = await downloading.then(() => String(Buffer.concat(chunks))).catch(({ code }) => code);
-    assert.deepEqual([found, requests], [etag === '"first"' ? content : 'DataInvalid', ['/a?0', '/a?1 bytes=4-']]);
+    assert.deepEqual([found, requests], [etag === '"first"' ? content : 'DataInvalid', ['/a?0', '/a?0 bytes=4-']]);
   }
 });
 

@@ -8,10 +8,17 @@ import type { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
 import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import { readErrorResponse } from '@thaw/common/network/refusal.ts';
 import { RetriesExhausted, type RetryTiming, retryRequest, ServerBusy } from '@thaw/common/network/retry-request.ts';
-import { type SendRequest, stallTimer, streamRange, type WantedRange } from '@thaw/common/network/stream-range.ts';
+import {
+  remainderOf,
+  type SendRequest,
+  stallTimer,
+  streamRange,
+  type WantedRange,
+} from '@thaw/common/network/stream-range.ts';
 import { semaphore } from '../data/semaphore.ts';
+import { PendingWork } from './pending-work.ts';
 
-/** Returns a presigned URL. It may be a cached one, unless `isRetry` is set. */
+/** Returns a presigned URL. It may be a cached one, unless `isRetry` reports that the server has rejected it. */
 export type Locate = (isRetry: boolean) => Promise<string>;
 
 /**
@@ -28,8 +35,14 @@ export interface BucketClient {
   isBusy(): boolean;
 }
 
-/** One try to stream the wanted bytes, without the first `skipped` ones. */
-export type ByteStream = (skipped: number) => AsyncIterable<Uint8Array>;
+/** One try to get the remaining bytes of a download. */
+export interface DownloadTry {
+  /** Gets them from the server. */
+  direct(): Promise<void>;
+  /** Number of bytes so far. Another route continues from there with `write`. */
+  received(): number;
+  write(chunk: Uint8Array): Promise<void>;
+}
 
 export interface Download extends WantedRange {
   /** The file stamp that the object's ETag must match. */
@@ -37,7 +50,7 @@ export interface Download extends WantedRange {
   /** Receives each byte once, in order. */
   readonly write: (chunk: Uint8Array) => unknown;
   /** Wraps each try, so that it can get the bytes by another route. */
-  readonly route?: (direct: ByteStream) => ByteStream;
+  readonly route?: (attempt: DownloadTry) => Promise<unknown>;
 }
 
 export const requestsMax = 32;
@@ -49,11 +62,10 @@ const uploadStallMilliseconds = 60_000;
 
 export function bucketClient(patience: BucketPatience, timing?: RetryTiming): BucketClient {
   const [withBytes, withRequest] = [semaphore(bufferedBytesMax), semaphore(requestsMax)];
-  let transfers = 0;
+  const transfers = new PendingWork();
 
   const transfer = (locate: Locate, attempt: (send: Send, progressed: () => void) => Promise<void>): Promise<void> => {
-    transfers += 1;
-    return withRequest(1, async () => {
+    const work = withRequest(1, async () => {
       const first = new URL(await locate(false));
       const [send, shown] = [sender(first, locate), withoutSignature(first)];
       const policy = { shown, patience: () => patience, timing };
@@ -62,12 +74,11 @@ export function bucketClient(patience: BucketPatience, timing?: RetryTiming): Bu
           ? new ThawError('SettingInvalid', `${shown}: ${thrown.message}`)
           : thrown;
       });
-    }).finally(() => {
-      transfers -= 1;
     });
+    return transfers.during(work);
   };
 
-  const download: BucketClient['download'] = (locate, { offset, bytes, stamp, write, route = (direct) => direct }) => {
+  const download: BucketClient['download'] = (locate, { offset, bytes, stamp, write, route }) => {
     let received = 0;
     let firstStamp: string | undefined;
     return transfer(locate, async (send, progressed) => {
@@ -79,13 +90,15 @@ export function bucketClient(patience: BucketPatience, timing?: RetryTiming): Bu
         requireStamp(withoutSignature(new URL(response.url)), etag, stamp ?? firstStamp);
         return response;
       };
-      const direct: ByteStream = (skipped) =>
-        streamRange(get, { offset: offset + skipped, bytes: bytes === undefined ? undefined : bytes - skipped });
-      for await (const chunk of route(direct)(received)) {
+      const take = async (chunk: Uint8Array): Promise<void> => {
         await write(chunk);
         received += chunk.length;
         progressed();
-      }
+      };
+      const direct = async (): Promise<void> => {
+        for await (const chunk of streamRange(get, remainderOf({ offset, bytes }, received))) await take(chunk);
+      };
+      await (route ? route({ direct, received: () => received, write: take }) : direct());
     });
   };
 
@@ -108,7 +121,7 @@ export function bucketClient(patience: BucketPatience, timing?: RetryTiming): Bu
         );
       }),
     write: (locate, bytes) => withBytes(bytes.length, () => transfer(locate, (send) => upload(send, bytes))),
-    isBusy: () => transfers > 0,
+    isBusy: () => transfers.isBusy,
   };
 }
 
@@ -118,13 +131,11 @@ type Send = (request: () => RequestInit) => Promise<Response>;
 /** Thrown for a signature whose credentials have expired. Only the coordinator knows whether it can renew them. */
 export class CredentialsExpired extends Error {}
 
-/** Sends the first request to `first`, and every later one to a newly signed URL. */
+/** Sends requests to `first`, and has the URL signed again whenever the server rejects it. */
 function sender(first: URL, locate: Locate): Send {
-  let isUsed = false;
-  return async function send(request) {
-    const isRetry = isUsed;
-    isUsed = true;
-    const url = isRetry ? new URL(await locate(true)) : first;
+  let url = first;
+  return async function send(request, isRetry = false): Promise<Response> {
+    if (isRetry) url = new URL(await locate(true));
     const init = request();
     // Redirects are not followed, because only URLs checked by the coordinator may be requested.
     const response = await fetchExternal(url, { ...init, redirect: 'manual' });
@@ -133,7 +144,7 @@ function sender(first: URL, locate: Locate): Send {
     if (refusal.isRetryable) throw new ServerBusy(refusal);
     const { status } = response;
     // S3 reports an expired URL as AccessDenied, so only the refusal of a new URL is final.
-    if (!isRetry && (status === 400 || status === 403)) return send(request);
+    if (!isRetry && (status === 400 || status === 403)) return send(request, true);
     if (isExpired) throw new CredentialsExpired(`${refusal.reason}: the coordinator's credentials have expired`);
     const [code, verb, action] =
       init.method === 'PUT'

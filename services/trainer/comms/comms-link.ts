@@ -11,6 +11,7 @@ import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
+import { downloadRequester, type RequestDownloads } from '../data/lease-channel.ts';
 import { createInbox, type Inbox, Superseded } from './inbox.ts';
 import {
   type CommsOptions,
@@ -45,6 +46,7 @@ export interface CommsLink extends Omit<CommsRequests, 'listFeatures' | 'readFea
    */
   interruptible<T>(work: Promise<T>): Promise<T>;
   send(message: TrainerMessage): void;
+  readonly requestDownloads: RequestDownloads;
   /** Applies the job's `bucket.retrySeconds`. */
   retryBucketFor(seconds: number): void;
   /** Records finished work in the Prometheus metrics. */
@@ -132,7 +134,13 @@ function linkOver(worker: Worker, inbox: Inbox, shared: Shared): CommsLink {
     requestLeave: request('requestLeave'),
     fetch: request('fetch'),
     fetchFile: request('fetchFile'),
-    fetchSamples: request('fetchSamples'),
+    openDownloads: request('openDownloads'),
+    requestDownloads: downloadRequester((wanted) =>
+      post(
+        { kind: 'download', request: wanted },
+        wanted.groups.map(({ port }) => port),
+      ),
+    ),
     store: request('store'),
     keep: request('keep'),
     features: { list: request('listFeatures'), read: request('readFeatures'), write: request('writeFeatures') },

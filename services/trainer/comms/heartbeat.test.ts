@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { activitySecondsOf } from '@thaw/common/results/activities.ts';
-import { heartbeat } from './heartbeat.ts';
+import { heartbeat, overlappedBeatsMax, sourceWatch } from './heartbeat.ts';
 import { newBoardBuffer, progressBoard } from './progress-board.ts';
 
 test("a heartbeat contains the board's metrics, with accuracy only if available", () => {
@@ -14,7 +14,23 @@ test("a heartbeat contains the board's metrics, with accuracy only if available"
   board.enter('exchange');
   board.set({ ...metrics, loss: 0.5, accuracy: 0 });
   const told = { ...metrics, phase: 'exchange', phaseSeconds: 1.5, waitingFor: 'trainer-1', activitySeconds };
-  assert.deepEqual(heartbeat(board, 'trainer-1'), { ...told, metrics: { loss: 0.5, accuracy: 0 } });
+  assert.deepEqual(heartbeat(board, 'trainer-1', null), {
+    ...told,
+    bucketProblem: '',
+    metrics: { loss: 0.5, accuracy: 0 },
+  });
   board.set({ accuracy: Number.NaN });
-  assert.deepEqual(heartbeat(board, 'trainer-1'), { ...told, metrics: { loss: 0.5 } });
+  assert.deepEqual(heartbeat(board, 'trainer-1', '503'), { ...told, bucketProblem: '503', metrics: { loss: 0.5 } });
+});
+
+test('a trainer waits for a source only while transfers are pending and nothing ticks', () => {
+  const board = progressBoard(newBoardBuffer());
+  let busy = 'the bucket';
+  const beat = sourceWatch(board, () => busy);
+  const beats = () => Array.from({ length: overlappedBeatsMax + 1 }, beat).filter(Boolean);
+  assert.deepEqual(beats(), [busy]);
+  board.tick();
+  assert.deepEqual([beats(), beat()], [[], busy]);
+  busy = '';
+  assert.deepEqual(beats(), []);
 });

@@ -4,8 +4,8 @@ import type { ProgressBoard } from './progress-board.ts';
 
 export const heartbeatMilliseconds = 1000;
 
-/** `waitingFor` names the members that the step is blocked on. */
-export function heartbeat(board: ProgressBoard, waitingFor: string) {
+/** `waitingFor` names the members or the data source that this trainer is blocked on. */
+export function heartbeat(board: ProgressBoard, waitingFor: string, bucketProblem: string | null) {
   const accuracy = board.get('accuracy');
   return {
     generation: board.get('generation'),
@@ -13,6 +13,7 @@ export function heartbeat(board: ProgressBoard, waitingFor: string) {
     phase: board.phase(),
     ticks: board.get('ticks'),
     waitingFor,
+    bucketProblem: bucketProblem ?? '',
     metrics: { loss: board.get('loss'), ...(!Number.isNaN(accuracy) && { accuracy }) },
     learningRate: board.get('learningRate'),
     gradientNorm: board.get('gradientNorm'),
@@ -26,5 +27,23 @@ export function heartbeat(board: ProgressBoard, waitingFor: string) {
     exchangeSeconds: board.get('exchangeSeconds'),
     gradientBytes: board.get('gradientBytes'),
     activitySeconds: board.activitySeconds(),
+  };
+}
+
+/** Transfers normally overlap with compute, so they are a wait only after this many heartbeats without a tick. */
+export const overlappedBeatsMax = 5;
+
+/**
+ * Returns a function, to be called once per heartbeat, that names the data source that this trainer waits for.
+ * `busySource` names a source with unfinished transfers, or is empty. Read-ahead is bounded, so the transfers of a hung
+ * trainer end, and the coordinator then detects the hang.
+ */
+export function sourceWatch(board: Pick<ProgressBoard, 'get'>, busySource: () => string): () => string {
+  let [ticks, beats] = [0, 0];
+  return () => {
+    const source = busySource();
+    beats = source !== '' && ticks === board.get('ticks') ? beats + 1 : 0;
+    ticks = board.get('ticks');
+    return beats > overlappedBeatsMax ? source : '';
   };
 }

@@ -5,12 +5,13 @@ import type { MessagePort } from 'node:worker_threads';
 import type { NetworkEnvironment } from '@thaw/common/network/network-environment.ts';
 import type { LogLevel } from '@thaw/common/system/logger.ts';
 import type { ClientAccess } from '@thaw/common/wire/client/connect.ts';
-import type { FetchedSample, WantedSamples } from '@thaw/common/wire/client/sample-client.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
+import type { DownloadRequest } from '../data/lease-channel.ts';
+import type { DownloadSettings } from '../data/sample-downloads.ts';
 import type { MeshSettings } from '../nats/mesh.ts';
 
 export interface CommsOptions extends ClientAccess {
@@ -59,8 +60,8 @@ export interface CommsRequests {
   fetch(digest: string): Promise<Uint8Array>;
   /** Returns the path of a blob in this machine's cache, downloading it if missing, preferably from other trainers. */
   fetchFile(digest: string): Promise<string>;
-  /** Fetches samples of the coordinator's dataset, in the order of the sample indices in `wanted.rows`. */
-  fetchSamples(wanted: WantedSamples): Promise<readonly FetchedSample[]>;
+  /** Prepares the download of samples, once and before the first `download` message. */
+  openDownloads(settings: DownloadSettings): Promise<void>;
   /** Stores bytes at the coordinator. */
   store(bytes: Uint8Array<ArrayBuffer>): Promise<Blob>;
   /** Whether the coordinator still has a stored blob, which it then keeps. */
@@ -86,6 +87,7 @@ export type ToComms =
       /** The arguments of the call. */
       readonly given: readonly unknown[];
     }
+  | { readonly kind: 'download'; readonly request: DownloadRequest }
   | { readonly kind: 'retryBucketFor'; readonly seconds: number }
   | { readonly kind: 'observe'; readonly observation: Observation }
   | { readonly kind: 'close' };

@@ -16,7 +16,7 @@ function requestsWith(given: Partial<RequestDependencies>) {
       void events.push([name, ...values]);
   const means = {
     session: { send: noting('send'), takesPart: () => true },
-    metrics: { fetched: noting('fetched'), received: noting('received'), sampleFetched: noting('sample') },
+    metrics: { fetched: noting('fetched'), received: noting('received') },
     ...{ bucket: {}, exchange: () => null, patience: () => patience },
     ...given,
   };
@@ -55,21 +55,10 @@ test('the time that the file of a blob takes is counted in seconds', async (cont
   assert.deepEqual([await requests.fetchFile('a'), events], ['/blobs/a', [['fetched', 2.5]]]);
 });
 
-test('samples that could be read are counted, and their bytes are moved', async () => {
-  const wanted = { dataDigest: 'data', set: 'train', rows: [3, 0] };
-  const bytes = Uint8Array.of(1, 2, 3);
-  const value = [bytes, { code: 'SourceNotFound', message: 'gone' }] as const;
-  const { requests, events } = requestsWith({
-    async readSamples(...given) {
-      assert.deepEqual(given, [wanted, patience]);
-      return value;
-    },
-  });
-  assert.deepEqual(await answered(requests, 'fetchSamples', wanted), [
-    { kind: 'answered', id: 4, value },
-    [bytes.buffer],
-  ]);
-  assert.deepEqual(events, [['sample', 3]]);
+test("a response's bytes are moved", async () => {
+  const value = Uint8Array.of(1, 2, 3);
+  const requests = { ...requestsWith({}).requests, fetch: async () => value };
+  assert.deepEqual(await answered(requests, 'fetch'), [{ kind: 'answered', id: 4, value }, [value.buffer]]);
 });
 
 test('shared features are asked of the bucket', () => {

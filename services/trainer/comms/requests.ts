@@ -3,7 +3,6 @@
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { freeBytes } from '@thaw/common/system/free-bytes.ts';
 import { fetchBlob, keepBlob, type RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
-import type { FetchedSample, WantedSamples } from '@thaw/common/wire/client/sample-client.ts';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
 import type { TrainerMetrics } from '../metrics.ts';
@@ -16,15 +15,15 @@ export interface RequestDependencies {
   readonly blobs: BlobsClient;
   /** Returns the blob exchange; null until this trainer is admitted. */
   readonly exchange: () => Promise<BlobExchange> | null;
-  readonly readSamples: (wanted: WantedSamples, patience: RetryWindow) => Promise<readonly FetchedSample[]>;
+  readonly openDownloads: CommsRequests['openDownloads'];
   readonly bucket: BucketFiles;
   /** Returns how long to retry while the coordinator is unreachable. */
   readonly patience: () => RetryWindow;
-  readonly metrics: Pick<TrainerMetrics, 'fetched' | 'received' | 'sampleFetched'>;
+  readonly metrics: Pick<TrainerMetrics, 'fetched' | 'received'>;
 }
 
 export function commsRequests(dependencies: RequestDependencies): CommsRequests {
-  const { session, blobs, exchange, readSamples, bucket, patience, metrics } = dependencies;
+  const { session, blobs, exchange, openDownloads, bucket, patience, metrics } = dependencies;
 
   async function fetchFile(digest: string): Promise<string> {
     const opening = exchange();
@@ -51,12 +50,6 @@ export function commsRequests(dependencies: RequestDependencies): CommsRequests 
     return bytes;
   }
 
-  async function fetchSamples(wanted: WantedSamples): Promise<readonly FetchedSample[]> {
-    const found = await readSamples(wanted, patience());
-    for (const sample of found) if (sample instanceof Uint8Array) metrics.sampleFetched(sample.length);
-    return found;
-  }
-
   return {
     async requestLeave(reason) {
       session.send({ leaving: { reason } });
@@ -64,7 +57,7 @@ export function commsRequests(dependencies: RequestDependencies): CommsRequests 
     },
     fetch,
     fetchFile,
-    fetchSamples,
+    openDownloads,
     store,
     keep: (digest) => keepBlob(blobs, digest, patience()),
     listFeatures: bucket.list,

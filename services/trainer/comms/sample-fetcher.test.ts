@@ -1,22 +1,26 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { instantRetries } from '@thaw/common/testing/instant-retries.ts';
 import { connectSamples } from '@thaw/common/wire/client/connect.ts';
-import type { SampleUrl } from '@thaw/common/wire/client/sample-client.ts';
+import type { SampleAddress } from '@thaw/proto/gen/thaw/v1/SampleAddress.ts';
 import type { SamplesHandlers } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import { serveHttp } from '../../../test/support/loopback-server.ts';
 import { coordinatorWith } from '../testing/loopback-coordinator.ts';
+import { bucketClient } from './bucket-client.ts';
 import { sampleFetcher } from './sample-fetcher.ts';
 
 const stamp = 'a'.repeat(32);
 
 /** Samples at these locations on a server whose file has six letters. The coordinator returns its own name for each. */
-async function samplesAt(context: TestContext, places: readonly Partial<SampleUrl>[]) {
+async function samplesAt(context: TestContext, places: readonly SampleAddress[]) {
   const host = await serveHttp(context, ({ url, headers: { range }, socket }, response) => {
     const [from = 0, last = 0] = (range?.match(/\d+/g) ?? []).map(Number);
     response.setHeader('etag', `"${stamp}"`);
     if (url === '/cut') socket.destroy();
     else if (url === '/gone') response.writeHead(404).end();
-    else if (range && url === '/file') response.writeHead(206).end('abcdef'.slice(from, last + 1));
+    else if (url === '/expired') response.writeHead(400).end('<Error><Code>ExpiredToken</Code></Error>');
+    else if (range && url === '/file')
+      response.writeHead(206, { 'content-range': `bytes ${from}-${last}/6` }).end('abcdef'.slice(from, last + 1));
     else response.end('abcdef');
   });
   const asked: string[] = [];
@@ -34,21 +38,36 @@ async function samplesAt(context: TestContext, places: readonly Partial<SampleUr
   const client = connectSamples(await coordinatorWith(context, { Samples: samples }));
   context.after(() => client.close());
   const unreachable: string[] = [];
-  const fetch = sampleFetcher(client, { unreachable: (name) => unreachable.push(name) });
-  const read = async (...rows: number[]): Promise<string[]> =>
-    (await fetch({ dataDigest: 'data', set: 'train', rows })).map((one) => `${Buffer.from(one as Uint8Array)}`);
-  return { read, unreachable, host, asked };
+  const { patience, timing } = instantRetries();
+  patience.retrySeconds = 10;
+  const bucket = bucketClient(patience, timing);
+  const fetch = sampleFetcher({
+    client,
+    bucket,
+    retryWindow: () => ({}),
+    onUnreachable: (reason) => unreachable.push(reason),
+    onFetched() {},
+  });
+  const readOne = (row: number): Promise<string> => {
+    const chunks: Uint8Array[] = [];
+    return fetch({ dataDigest: 'data', set: 'train', row, write: (chunk) => chunks.push(chunk) }).then(
+      () => String(Buffer.concat(chunks)),
+      ({ code }) => code,
+    );
+  };
+  return { read: (...rows: number[]) => Promise.all(rows.map(readOne)), unreachable, asked };
 }
 
-test('a sample is read from its URL, unless the response does not match the request', async (context) => {
-  const cases: readonly [place: Partial<SampleUrl>, found: string][] = [
+test('a sample is read from its URL, and through the coordinator if the server refuses', async (context) => {
+  const cases: readonly [place: SampleAddress, found: string][] = [
     [{}, 'abcdef'],
-    [{ stamp: 'b'.repeat(32) }, 'coordinator 1'],
+    [{ stamp: 'b'.repeat(32) }, 'DataInvalid'],
     [{ stamp: '' }, 'abcdef'],
     [{ offset: 2, bytes: 3 }, 'cde'],
-    [{ url: '/without-ranges', offset: 2, bytes: 3 }, 'coordinator 4'],
+    [{ url: '/without-ranges', offset: 2, bytes: 3 }, 'cde'],
     [{ offset: 2, bytes: 0 }, ''],
     [{ url: '/gone' }, 'coordinator 6'],
+    [{ url: '/expired' }, 'coordinator 7'],
   ];
   const { read, unreachable } = await samplesAt(
     context,
@@ -59,26 +78,19 @@ test('a sample is read from its URL, unless the response does not match the requ
 });
 
 test('a server that disconnects is reported once, and retried after a minute', async (context) => {
-  const { read, unreachable, host, asked } = await samplesAt(context, [{ url: '/cut' }, { url: '/cut' }, {}]);
+  const { read, unreachable, asked } = await samplesAt(context, [{ url: '/cut' }, { url: '/cut' }, {}]);
   let now = Math.ceil(performance.now());
   context.mock.method(performance, 'now', () => now);
-  assert.deepEqual([await read(0, 1), unreachable], [['coordinator 0', 'coordinator 1'], [host]]);
+  assert.deepEqual([await read(0, 1), unreachable.length], [['coordinator 0', 'coordinator 1'], 1]);
   now += 59_999;
   assert.deepEqual(await read(2), ['coordinator 2']);
   now += 1;
   assert.deepEqual(await read(2), ['abcdef']);
-  assert.deepEqual(asked, ['addresses 0,1', 'bytes 0,1', 'bytes 2', 'addresses 2']);
+  assert.deepEqual(asked.sort(), ['addresses 0,1', 'addresses 2', 'addresses 2', 'bytes 0', 'bytes 1', 'bytes 2']);
 });
 
-test('sixteen samples are read at once, and no further one from a server that has broken off', async (context) => {
-  const places = [...Array.from({ length: 16 }, () => ({ url: '/cut' })), {}];
-  const { read } = await samplesAt(context, places);
-  assert.equal((await read(...places.keys())).at(-1), 'coordinator 16');
-});
-
-test('a sample that takes too long comes through the coordinator, and the next one from its server', async (context) => {
-  const { read, unreachable } = await samplesAt(context, [{}]);
-  const late = AbortSignal.abort(new DOMException('too long', 'TimeoutError'));
-  context.mock.method(AbortSignal, 'timeout', () => late, { times: 1 });
-  assert.deepEqual([await read(0), await read(0), unreachable], [['coordinator 0'], ['abcdef'], []]);
+test('the outage of a server that has been reached puts no load on the coordinator', async (context) => {
+  const { read, asked } = await samplesAt(context, [{}, { url: '/cut' }]);
+  assert.deepEqual([await read(0), await read(1), await read(0)], [['abcdef'], ['BucketUnavailable'], ['abcdef']]);
+  assert.deepEqual(asked, ['addresses 0', 'addresses 1', 'addresses 0']);
 });

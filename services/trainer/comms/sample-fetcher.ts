@@ -1,72 +1,148 @@
-// Downloads samples that are not on this machine, either from the coordinator or directly from their bucket or web
-// server. The coordinator supplies a URL for each sample, since trainers have no credentials. If a direct download
-// fails, the sample is requested from the coordinator, which reports the reason if it fails too.
+// Fetches the samples that are not on this machine. The coordinator sends the bytes of its own files, and a presigned
+// URL for a file in a bucket or on a web server. It also relays such a file if this trainer has no route to the server
+// or is refused, because it can follow redirects, renew credentials and explain the refusal.
 
-import { etagStamp } from '@thaw/common/data/etag-stamp.ts';
-import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
+import { setImmediate as turn } from 'node:timers/promises';
+import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
+import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { reasonOf } from '@thaw/common/network/fetch-failure.ts';
+import { isPermanent } from '@thaw/common/network/retry-request.ts';
 import type { RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
-import {
-  type FetchedSample,
-  fetchOrLocate,
-  fetchSamples,
-  type SampleUrl,
-  type WantedSamples,
-} from '@thaw/common/wire/client/sample-client.ts';
+import { fetchSamples, type SampleEnd } from '@thaw/common/wire/client/sample-client.ts';
+import type { SampleAddress__Output } from '@thaw/proto/gen/thaw/v1/SampleAddress.ts';
 import type { SamplesClient } from '@thaw/proto/gen/thaw/v1/Samples.ts';
+import { semaphore } from '../data/semaphore.ts';
+import { type BucketClient, CredentialsExpired, type DownloadTry } from './bucket-client.ts';
 
-export interface FetcherObserver {
-  /** Called when a server cannot be reached; it is not asked again for a minute. */
-  unreachable(host: string, reason: string): void;
+export interface WantedSample {
+  readonly dataDigest: string;
+  readonly set: string;
+  readonly row: number;
+  /** Receives each byte once, in order. */
+  readonly write: (chunk: Uint8Array) => unknown;
 }
 
-type Fetch = (request: WantedSamples, retryWindow?: RetryWindow) => Promise<readonly FetchedSample[]>;
+/** Throws the error that reading a local file would give, or BucketUnavailable. */
+export type FetchSample = (sample: WantedSample) => Promise<void>;
 
-/** How many samples of a call are read at once. */
-const concurrentReadsMax = 16;
-const readMilliseconds = 60_000;
-const pauseMilliseconds = 60_000;
+export interface FetcherOptions {
+  readonly client: SamplesClient;
+  /** Returns how long to retry while the coordinator is unreachable. */
+  readonly retryWindow: () => RetryWindow;
+  readonly bucket: Pick<BucketClient, 'download'>;
+  /** Called when only the coordinator reaches the server, which is then not asked directly for a minute. */
+  readonly onUnreachable: (reason: string) => void;
+  readonly onFetched: (bytes: number) => void;
+}
 
-export function sampleFetcher(client: SamplesClient, observer: FetcherObserver): Fetch {
-  let pausedUntil = 0;
-  const isReachable = (): boolean => performance.now() >= pausedUntil;
-  /** Downloads a sample from its URL. Returns null if it must be requested from the coordinator instead. */
-  const readAt = async ({ url, stamp, offset, bytes }: SampleUrl): Promise<Uint8Array<ArrayBuffer> | null> => {
-    if (!isReachable()) return null;
-    if (offset > 0 && bytes === 0) return new Uint8Array();
-    try {
-      // Redirects are not followed, because only URLs checked by the coordinator may be requested.
-      const response = await fetchExternal(new URL(url), {
-        headers: bytes > 0 ? { range: `bytes=${offset}-${offset + bytes - 1}` } : {},
-        redirect: 'manual',
-        signal: AbortSignal.timeout(readMilliseconds),
-      });
-      const isUnchanged = stamp === '' || etagStamp(response.headers.get('etag') ?? '') === stamp;
-      const isPart = response.status === 206;
-      if (response.ok && isUnchanged && isPart === bytes > 0) return new Uint8Array(await response.arrayBuffer());
-      await response.body?.cancel();
-    } catch (thrown) {
-      const { name, message, cause } = thrown as Error;
-      // The sample is large or slow to download: fall back to the coordinator for this sample only.
-      if (name === 'TimeoutError') return null;
-      if (isReachable()) observer.unreachable(new URL(url).host, cause instanceof Error ? cause.message : message);
-      pausedUntil = performance.now() + pauseMilliseconds;
-    }
-    return null;
-  };
-  return async (request, retryWindow) => {
-    const located = await fetchOrLocate(client, { ...request, wantsBytes: !isReachable() }, retryWindow);
-    const found: (FetchedSample | null)[] = [];
-    const queue = located.entries();
-    const work = async (): Promise<void> => {
-      for (const [i, one] of queue) found[i] = 'url' in one ? await readAt(one) : one;
+/** Limits on the calls to the coordinator. Relayed files have a limit of their own, because they may stall. */
+const callsMax = 4;
+const callRowsMax = 64;
+const relaysMax = 4;
+const relayMilliseconds = 60_000;
+
+export function sampleFetcher(options: FetcherOptions): FetchSample {
+  const [request, routeOf] = [batchedRequests(options), routes(options)];
+
+  const download = (sample: WantedSample, { url, stamp, offset, bytes }: SampleAddress__Output): Promise<void> => {
+    const locate = async (isRetry: boolean): Promise<string> => {
+      if (!isRetry) return url;
+      const address = await request(sample);
+      invariant(address !== null, 'a sample that had a URL still has one');
+      return address.url;
     };
-    await Promise.all(Array.from({ length: Math.min(concurrentReadsMax, located.length) }, work));
-    const missing = [...found.keys()].filter((i) => found[i] === null);
-    if (missing.length > 0) {
-      const rows = missing.map((i) => request.rows[i] as number);
-      const relayed = await fetchSamples(client, { ...request, rows }, retryWindow);
-      for (const [i, index] of missing.entries()) found[index] = relayed[i] as FetchedSample;
-    }
-    return found as FetchedSample[];
+    return options.bucket.download(locate, {
+      offset,
+      bytes: offset === 0 && bytes === 0 ? undefined : bytes,
+      stamp: stamp || undefined,
+      write: sample.write,
+      route: routeOf(sample),
+    });
   };
+
+  return async (wanted) => {
+    let bytes = 0;
+    const write = (chunk: Uint8Array): unknown => {
+      bytes += chunk.length;
+      return wanted.write(chunk);
+    };
+    const sample = { ...wanted, write };
+    const address = await request(sample);
+    if (address) await download(sample, address);
+    options.onFetched(bytes);
+  };
+}
+
+interface PendingSample extends WantedSample {
+  resolve(end: SampleEnd): void;
+  reject(reason: unknown): void;
+}
+
+/** Requests a sample's URL, or else its bytes. Samples that are requested together share a call. */
+function batchedRequests({ client, retryWindow }: FetcherOptions) {
+  const withCall = semaphore(callsMax);
+  /** The newest batch, until its call starts. */
+  let open: PendingSample[] = [];
+
+  const call = async ({ dataDigest, set }: WantedSample, batch: readonly PendingSample[]): Promise<void> => {
+    await turn();
+    if (open === batch) open = [];
+    const receivers = batch.map(({ row, write, resolve }) => ({ row, write, end: resolve }));
+    await fetchSamples(client, { dataDigest, set, receivers }, retryWindow()).catch((thrown: unknown) => {
+      for (const { reject } of batch) reject(thrown);
+    });
+  };
+
+  return (sample: WantedSample): Promise<SampleAddress__Output | null> =>
+    new Promise<SampleEnd>((resolve, reject) => {
+      if (open[0]?.set !== sample.set || open.length === callRowsMax) {
+        const batch: PendingSample[] = [];
+        open = batch;
+        void withCall(1, () => call(sample, batch));
+      }
+      open.push({ ...sample, resolve, reject });
+    }).then(addressOf);
+}
+
+/** Chooses between the server and the coordinator for each try. */
+function routes({ client, retryWindow, onUnreachable }: FetcherOptions) {
+  const withRelay = semaphore(relaysMax);
+  /** Once the server has been reached, its failures are outages, which must not move the traffic to the coordinator. */
+  let hasRoute = false;
+  let relayedUntil = 0;
+  const isRelayed = (): boolean => !hasRoute && performance.now() < relayedUntil;
+
+  const relay = ({ dataDigest, set, row }: WantedSample, { received, write }: DownloadTry): Promise<unknown> =>
+    withRelay(1, () =>
+      new Promise<SampleEnd>((end, reject) => {
+        const wanted = { dataDigest, set, receivers: [{ row, write, end }], offset: received(), wantsBytes: true };
+        fetchSamples(client, wanted, retryWindow()).catch(reject);
+      }).then(addressOf),
+    );
+
+  return (sample: WantedSample) =>
+    async (attempt: DownloadTry): Promise<unknown> => {
+      if (isRelayed()) return relay(sample, attempt);
+      const before = attempt.received();
+      const failure = await attempt.direct().catch((thrown: Error) => thrown);
+      hasRoute ||= attempt.received() > before;
+      if (!failure) return;
+      if (isRefusal(failure)) return relay(sample, attempt);
+      if (hasRoute || isPermanent(failure)) throw failure;
+      await relay(sample, attempt);
+      if (hasRoute || isRelayed()) return;
+      relayedUntil = performance.now() + relayMilliseconds;
+      return onUnreachable(reasonOf(failure));
+    };
+}
+
+function isRefusal(error: Error): boolean {
+  return error instanceof CredentialsExpired || (error instanceof ThawError && error.code === 'SourceNotFound');
+}
+
+/** Throws if the coordinator could not read the sample. */
+function addressOf({ address, unreadable }: SampleEnd): SampleAddress__Output | null {
+  if (!unreadable) return address;
+  const { code, message, isTransient } = unreadable;
+  throw isTransient ? new Error(message) : new ThawError(errorCodeOf(code), message);
 }

@@ -6,6 +6,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
+import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
 import { createBlobService } from '@thaw/coordinator/adapters/blob-service.ts';
 import { diskBlobStore } from '@thaw/coordinator/adapters/blob-store.ts';
@@ -17,6 +18,7 @@ import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMess
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { scriptedBroker } from '../nats/testing/scripted-broker.ts';
 import { coordinatorWith } from '../testing/loopback-coordinator.ts';
+import { downloadedTexts } from '../testing/opened-downloads.ts';
 import { commsThread } from './comms-link.ts';
 import { Superseded } from './inbox.ts';
 
@@ -72,7 +74,7 @@ async function welcomed(context: TestContext) {
   await hear(({ hello }) => hello);
   say({ welcome: { uid: openAccess.job, name: 'tiny', term: 1, runToken: 'ab'.repeat(8) } });
   await link.welcome();
-  return { link, store, say, hear };
+  return { link, store, say, hear, folder };
 }
 
 type Welcomed = Awaited<ReturnType<typeof welcomed>>;
@@ -100,9 +102,20 @@ async function blobsPass({ link, store }: Welcomed): Promise<void> {
   assert.equal(given.length, 0, 'bytes are moved, not copied');
 }
 
-async function metricsCount({ link }: Welcomed): Promise<void> {
-  const found = await link.fetchSamples({ dataDigest: 'data', set: 'train', rows: [3, 0] });
-  assert.deepEqual(found, [bytesOf('bytes'), { code: 'SourceNotFound', message: 'gone' }]);
+async function metricsCount({ link, folder }: Welcomed): Promise<void> {
+  const ids = ['a', 'b'];
+  const train = { ids, paths: ids, labels: [0, 0], byteLengths: [5, 5], stamps: ids.map((id) => id.repeat(32)) };
+  await link.openDownloads({
+    manifest: writeManifest({ classes: ['a'], sets: { train, validation: train, test: train }, digest: 'data' }),
+    sets: ['train'],
+    servedRoot: '/data',
+    fileBytesMax: 5,
+    cacheDirectory: folder,
+    scratchBytes: 1e6,
+    cacheBytes: 0,
+  });
+  const positions = [1, 0].map((index) => ({ set: 'train', index }) as const);
+  assert.deepEqual(await downloadedTexts(link, positions), ['bytes', 'SourceNotFound: gone']);
   link.observe({ kind: 'engine', tensors: 11, bytes: 12 });
   await link.keep(digestOf('nothing'));
   const text = await (await fetch(`http://${link.metrics.metricsAddress}/metrics`)).text();
@@ -125,7 +138,7 @@ async function heartbeatsTell({ link, hear }: Welcomed): Promise<void> {
     beat?.metrics.accuracy === 0.75 && beat.generation === 2 && beat.step === 10 ? beat : null,
   );
   assert.deepEqual(told, {
-    ...{ ...metrics, step: 10, metrics: { loss: 0.5, accuracy: 0.75 }, waitingFor: '' },
+    ...{ ...metrics, step: 10, metrics: { loss: 0.5, accuracy: 0.75 }, waitingFor: '', bucketProblem: '' },
     ...{ phase: 'features', ticks: 1, done: 30, total: 40, waitedSeconds: 0.25 },
   });
   assert.ok(phaseSeconds > 0);

@@ -14,14 +14,16 @@ import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 import { loadMemoryFiles } from '../collective/memory-file.ts';
 import { startCollectiveServer } from '../collective/server.ts';
-import { trainerMetrics } from '../metrics.ts';
+import { type DownloadSettings, type SampleDownloads, sampleDownloads } from '../data/sample-downloads.ts';
+import { bucketMetrics, trainerMetrics } from '../metrics.ts';
 import { openGpuMonitor } from '../nvml.ts';
 import { type BlobExchange, openBlobExchange } from './blobs/blob-exchange.ts';
 import { bucketClient } from './bucket-client.ts';
 import { blobObserver, collectiveOptions, exchangeOptions } from './component-options.ts';
 import { featureBucket } from './feature-bucket.ts';
-import { heartbeat, heartbeatMilliseconds } from './heartbeat.ts';
+import { heartbeat, heartbeatMilliseconds, sourceWatch } from './heartbeat.ts';
 import type { CommsOptions, FromComms, ToComms } from './messages.ts';
+import { PendingWork } from './pending-work.ts';
 import { progressBoard } from './progress-board.ts';
 import { coordinatorSeconds } from './reconnect-timeouts.ts';
 import { commsRequests, handleRequest } from './requests.ts';
@@ -47,15 +49,22 @@ const blobs = connectBlobs(options.coordinator, options);
 const bucketPatience = new BucketPatience((problem) =>
   problem === null ? log.info('no longer waiting for the bucket') : log.warn({ problem }, 'waiting for the bucket'),
 );
+bucketMetrics(registry, bucketPatience);
 const transfers = bucketClient(bucketPatience);
 const samples = connectSamples(options.coordinator, options);
-const readSamples = sampleFetcher(samples, {
-  unreachable: (host, reason) =>
+const fetchSample = sampleFetcher({
+  client: samples,
+  retryWindow: patience,
+  bucket: transfers,
+  onUnreachable: (reason) =>
     log.warn(
-      { host, reason },
+      { reason },
       'cannot reach the data server; downloading samples through the coordinator for the next minute',
     ),
+  onFetched: metrics.sampleFetched,
 });
+/** Calls to the coordinator that the compute thread may be waiting for. */
+const coordinatorCalls = new PendingWork();
 const features = connectFeatures(options.coordinator, options);
 const bucket = featureBucket(features, patience, transfers);
 const post = (message: FromComms, transfer: ArrayBuffer[] = []): void => compute.postMessage(message, transfer);
@@ -66,6 +75,7 @@ const fail = ({ code, message }: ThawError): void => {
 
 /** The blob exchange; it starts once the job's UID is known. */
 let exchange: Promise<BlobExchange> | null = null;
+let downloads: SampleDownloads | null = null;
 let waitingFor = '';
 let closeCollective = (): Promise<void> => Promise.resolve();
 
@@ -115,8 +125,12 @@ function patience(): RetryWindow {
   return { patienceSeconds: patienceSeconds() };
 }
 
+const awaitedSource = sourceWatch(board, () =>
+  transfers.isBusy() ? 'the bucket' : coordinatorCalls.isBusy ? 'the coordinator' : '',
+);
 const heartbeats = setInterval(() => {
-  if (session.connected()) session.send({ heartbeat: heartbeat(board, waitingFor) });
+  const source = awaitedSource();
+  if (session.connected()) session.send({ heartbeat: heartbeat(board, waitingFor || source, bucketPatience.problem) });
 }, heartbeatMilliseconds);
 
 function startBlobExchange(job: string): Promise<BlobExchange> {
@@ -148,7 +162,11 @@ function startCollectives(ports: readonly MessagePort[], welcome: Welcome__Outpu
   );
 }
 
-const requests = commsRequests({ session, blobs, exchange: () => exchange, readSamples, bucket, patience, metrics });
+async function openDownloads(settings: DownloadSettings): Promise<void> {
+  downloads = await sampleDownloads(settings, (sample) => coordinatorCalls.during(fetchSample(sample)), log);
+}
+
+const requests = commsRequests({ session, blobs, exchange: () => exchange, openDownloads, bucket, patience, metrics });
 
 async function close(): Promise<void> {
   clearInterval(heartbeats);
@@ -158,6 +176,7 @@ async function close(): Promise<void> {
   blobs.close();
   samples.close();
   features.close();
+  await downloads?.close();
   post({ kind: 'closed' });
 }
 
@@ -171,6 +190,10 @@ compute.on('message', (message: ToComms) => {
       return;
     case 'request':
       handleRequest(requests, message, post);
+      return;
+    case 'download':
+      invariant(downloads !== null, 'downloads are opened before samples are requested');
+      downloads.request(message.request);
       return;
     case 'retryBucketFor':
       bucketPatience.retrySeconds = message.seconds;

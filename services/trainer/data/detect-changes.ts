@@ -4,7 +4,7 @@
 import { columnsOf, contentDigits } from '@thaw/common/data/manifest.ts';
 import {
   contentOf,
-  requireContent,
+  requireDigest,
   type SamplePosition,
   sampleFile,
   sampleStamp,
@@ -15,32 +15,34 @@ const contentBytes = contentDigits / 2;
 
 /** Wraps a sample reader. Samples with content digests in the manifest are verified elsewhere. */
 export function detectChanges(samples: SampleReader, { manifest, root }: SampleRoot): SampleReader {
-  const digestsBySplit = new Map<string, Buffer>();
-  /** Throws if a sample has changed. `fingerprint` returns bytes that identify its content, derived the same way each time. */
-  const requireSame = (location: SamplePosition, fingerprint: () => Uint8Array): void => {
-    const { stamps, ids } = columnsOf(manifest, location.set);
-    if (!stamps) return;
-    const splitDigests = digestsBySplit.get(location.set) ?? Buffer.alloc(ids.length * contentBytes);
-    digestsBySplit.set(location.set, splitDigests);
-    const start = location.index * contentBytes;
-    const before = splitDigests.toString('hex', start, start + contentBytes);
-    if (/[^0]/.test(before))
-      requireContent({ ...sampleFile(manifest, root, location), content: before }, fingerprint());
-    else splitDigests.write(contentOf(fingerprint()), start, 'hex');
-  };
+  const requireSame = firstReads({ manifest, root });
+  const isStamped = ({ set }: SamplePosition): boolean => columnsOf(manifest, set).stamps !== undefined;
   return {
-    expect: (locations) => samples.expect(locations),
     async read(location) {
       const bytes = await samples.read(location);
-      requireSame(location, () => bytes);
+      if (isStamped(location)) requireSame(location, contentOf(bytes));
       return bytes;
     },
     async fileOf(location) {
       const file = await samples.fileOf(location);
-      if (file === null || !columnsOf(manifest, location.set).stamps) return file;
+      if (!isStamped(location)) return file;
       const stamp = await sampleStamp(sampleFile(manifest, root, location));
-      requireSame(location, () => Buffer.from(stamp));
+      requireSame(location, contentOf(Buffer.from(stamp)));
       return file;
     },
+  };
+}
+
+/** Returns a function that throws DataInvalid unless a sample's digest equals the first one that it received. */
+export function firstReads({ manifest, root }: SampleRoot): (location: SamplePosition, digest: string) => void {
+  const digestsBySplit = new Map<string, Buffer>();
+  return (location, digest) => {
+    const { ids } = columnsOf(manifest, location.set);
+    const splitDigests = digestsBySplit.get(location.set) ?? Buffer.alloc(ids.length * contentBytes);
+    digestsBySplit.set(location.set, splitDigests);
+    const start = location.index * contentBytes;
+    const before = splitDigests.toString('hex', start, start + contentBytes);
+    if (/[^0]/.test(before)) requireDigest({ ...sampleFile(manifest, root, location), content: before }, digest);
+    else splitDigests.write(digest, start, 'hex');
   };
 }

@@ -10,8 +10,9 @@ import sharp from 'sharp';
 import { smallVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { refs } from '../cache/testing/two-boundaries.ts';
+import type { FetchSample } from '../comms/sample-fetcher.ts';
+import { openedDownloads } from '../testing/opened-downloads.ts';
 import { randomPixels, smallPreprocessing, smallSide } from '../testing/small-model.ts';
-import { fetchedSamples } from './fetched-samples.ts';
 import { loaderPool, threadOf } from './loader-pool.ts';
 import { createRowSource, type UnreadableSample } from './row-source.ts';
 
@@ -48,11 +49,15 @@ async function aDataset(context: TestContext, kind: keyof typeof kinds) {
   const onBad = (found: readonly UnreadableSample[]) => void bad.push(...found.map(({ id }) => id));
   const options = { ...job, manifest, root, seed: 1, blockSize: 4, rowBytes: reader.rowBytes, threads: 2, onBad };
   const downloads: number[] = [];
-  const fetch = async (_set: string, rows: readonly number[]) => {
-    downloads.push(...rows);
-    return rows.map((row) => Uint8Array.from(files[row] ?? []));
+  const fetch: FetchSample = async ({ row, write }) => {
+    downloads.push(row);
+    await write(files[row] as Buffer);
   };
-  const remote = { root: path.join(root, 'absent'), remote: fetchedSamples({ manifest, root, fetch }) };
+  const remote = async (budget: { readonly scratchBytes?: number } = {}) => {
+    const folder = path.join(root, 'host');
+    const { requestDownloads } = await openedDownloads({ manifest, folder, fetch, task: job.task, ...budget });
+    return { root: folder, requestDownloads };
+  };
   return { options, remote, bad, downloads, byteLengths, plain: createRowSource({ ...options, reader, onBad() {} }) };
 }
 
@@ -60,7 +65,7 @@ for (const kind of ['images', 'videos'] as const) {
   for (const isRemote of [false, true]) {
     test(`concurrent blocks of ${isRemote ? 'downloaded' : 'local'} ${kind} equal those of one thread`, async (context) => {
       const { options, remote, bad, downloads, plain } = await aDataset(context, kind);
-      const pool = loaderPool({ ...options, ...(isRemote && remote) });
+      const pool = loaderPool({ ...options, ...(isRemote && (await remote())) });
       const loaded = await Promise.all(blocks.map((block) => pool.loadBlock(block)));
       assert.deepEqual(loaded, await Promise.all(blocks.map((block) => plain.loadBlock(block))));
       assert.deepEqual(bad, ['1']);
@@ -88,11 +93,32 @@ test('a changed file fails only its own block', async (context) => {
   assert.deepEqual((await other).present, [true, true]);
 });
 
-test('a remote file that is too large is a bad sample, and is not downloaded', async (context) => {
-  const { options, remote, byteLengths, downloads, bad } = await aDataset(context, 'videos');
-  byteLengths[0] = sampleBytesMax + 1;
-  const { present } = await loaderPool({ ...options, ...remote }).loadBlock(refs(0));
-  assert.deepEqual([present, bad, downloads], [[false], ['0'], []]);
+test('a remote video may exceed 2 GiB, but such an image is a bad sample and is not downloaded', async (context) => {
+  for (const [kind, expected] of [
+    ['videos', [[true], [0]]],
+    ['images', [[false], []]],
+  ] as const) {
+    const { options, remote, byteLengths, downloads } = await aDataset(context, kind);
+    byteLengths[0] = sampleBytesMax + 1;
+    const { present } = await loaderPool({ ...options, ...(await remote()) }).loadBlock(refs(0));
+    assert.deepEqual([present, downloads], expected);
+  }
+});
+
+test('with room for one file, concurrent blocks load, and each file is downloaded once', async (context) => {
+  const { options, remote, downloads, plain } = await aDataset(context, 'videos');
+  const pool = loaderPool({ ...options, ...(await remote({ scratchBytes: 1 })) });
+  const loaded = await Promise.all(blocks.map((block) => pool.loadBlock(block)));
+  assert.deepEqual(loaded, await Promise.all(blocks.map((block) => plain.loadBlock(block))));
+  assert.deepEqual(downloads.sort(), [0, 1, 2, 3, 4]);
+});
+
+test('a thread that fails ends the block that waits for it, and every later one, with its reason', async (context) => {
+  const { options } = await aDataset(context, 'images');
+  const { loadBlock } = loaderPool({ ...options, task: 'no task' as never });
+  const reason = await loadBlock(refs(0)).catch((thrown: Error) => thrown);
+  assert.ok(reason instanceof Error);
+  await assert.rejects(loadBlock(refs(0)), reason);
 });
 
 test('consecutive and strided samples reach every thread', () => {

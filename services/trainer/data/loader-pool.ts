@@ -1,36 +1,51 @@
-// Loads blocks in several threads, to keep a GPU busy. Each block is split among the threads, and any number of blocks
-// may load at once. The output equals that of createRowSource(). Threads read local files themselves, so they continue
-// while the compute thread is blocked.
+// Loads blocks in worker threads, which continue while the compute thread is blocked. Each block is split among the
+// threads, and any number of blocks may load at once. The output equals that of createRowSource().
 
-import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
-import { assumedBytes, sampleBytesMax } from '@thaw/common/data/sample-file.ts';
-import { downloadedBytesMax, type LoaderLayout, loaderLayout } from '@thaw/common/modalities/loader-layout.ts';
+import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import { type LoaderLayout, loaderLayout } from '@thaw/common/modalities/loader-layout.ts';
+import type { ResolvedSamples } from '@thaw/common/modalities/modality.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
+import { programFile } from '@thaw/common/system/program-file.ts';
+import { startThread } from '@thaw/common/system/start-thread.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { InputBlock } from '../cache/input-level.ts';
 import type { SampleRef } from '../cache/level.ts';
-import { bytesListed, type RowSource, reportingOnce } from './row-source.ts';
-import type { SampleReader } from './sample-reader.ts';
-import { semaphore } from './semaphore.ts';
-import { type Loader, loaderThread, type ThreadedRowSourceOptions } from './threaded-row-source.ts';
+import { type Numbered, requestThread } from './request-thread.ts';
+import {
+  type RowRequest,
+  type RowSource,
+  type RowSourceOptions,
+  reportingOnce,
+  type UnreadableSample,
+} from './row-source.ts';
 
-export interface LoaderPoolOptions extends ThreadedRowSourceOptions, Pick<LoaderLayout, 'threads'> {
+/** The data of a loader thread. */
+export interface LoaderOptions
+  extends Omit<ResolvedSamples, 'warnings'>,
+    Pick<RowSourceOptions, 'root' | 'seed' | 'blockSize'> {
+  readonly task: ResolvedJob['task'];
+  /** The serialized manifest. */
+  readonly manifest: Uint8Array;
+  /** The cache folder for video durations; absent if they are not cached. */
+  readonly cacheDirectory?: string | undefined;
+  /** Concurrent ffmpeg runs, which decoding-shells.ts reads from the thread's data. Default: one per core. */
+  readonly decoders?: number;
+}
+
+export interface LoaderPoolOptions
+  extends Omit<LoaderOptions, 'manifest'>,
+    Pick<RowSourceOptions, 'manifest' | 'requestDownloads' | 'onBad'> {
+  readonly threads: number;
   readonly rowBytes: number;
-  /** Provides the samples if some are not on this machine. */
-  readonly remote?: SampleReader | undefined;
 }
 
-/** Some samples of a block, and their positions in it. */
-interface Part extends InputBlock {
-  readonly positions: readonly number[];
-}
+type LoadReply = InputBlock | { readonly code: string; readonly message: string };
 
-type LoadParts = (refs: readonly SampleRef[], following: readonly SampleRef[]) => Promise<Part>[];
-type LoaderOf = (ref: SampleRef) => Loader;
-
-/** Maximum number of samples that wait for their download. */
-const downloadsMax = 32;
+/** The bad samples of a block come before the block. */
+export type FromLoader = { readonly bad: readonly UnreadableSample[] } | Numbered<LoadReply>;
 
 /** Opens a pool that uses all CPU cores of this process, and returns the prefetch depth that keeps it busy. */
 export function gpuLoader(
@@ -44,7 +59,14 @@ export function gpuLoader(
   return { ...loaderPool({ ...options, ...layout }), blocksAhead };
 }
 
-export function loaderPool({ threads, rowBytes, remote, manifest, onBad, ...options }: LoaderPoolOptions): RowSource {
+export function loaderPool({
+  threads,
+  rowBytes,
+  requestDownloads,
+  manifest,
+  onBad,
+  ...options
+}: LoaderPoolOptions): RowSource {
   const { blockSize } = options;
   const report = reportingOnce(onBad);
   let serialized: Uint8Array | undefined;
@@ -53,11 +75,22 @@ export function loaderPool({ threads, rowBytes, remote, manifest, onBad, ...opti
     return { ...options, manifest: serialized };
   };
   const loaders = Array.from({ length: threads }, () => loaderThread(loaderOptions, report));
-  const loaderOf: LoaderOf = (ref) => loaders[threadOf(ref, threads)] as Loader;
-  const loadParts = remote ? remoteParts(remote, manifest, loaderOf) : localParts(loaderOf);
   return {
     async loadBlock(refs, following = []) {
-      const parts = await Promise.all(loadParts(refs, following));
+      const shares = loaders.flatMap((load, thread) => {
+        const positions = refs.flatMap((ref, position) => (threadOf(ref, threads) === thread ? [position] : []));
+        return positions.length > 0 ? [{ load, positions, own: positions.map((at) => refs[at] as SampleRef) }] : [];
+      });
+      const ports = requestDownloads?.(
+        shares.map(({ own }) => own),
+        following,
+      );
+      const parts = await Promise.all(
+        shares.map(async ({ load, positions, own }, i) => ({
+          ...(await load({ refs: own, rows: own.length, port: ports?.[i] })),
+          positions,
+        })),
+      );
       const whole = parts.find(({ positions }) => positions.length === blockSize);
       if (whole) return { input: whole.input, present: whole.present };
       const [input, present] = [new Uint8Array(blockSize * rowBytes), refs.map(() => false)];
@@ -81,42 +114,17 @@ export function threadOf({ index, window }: SampleRef, threads: number): number 
   return Math.floor((hash / 2 ** 32) * threads);
 }
 
-function localParts(loaderOf: LoaderOf): LoadParts {
-  return (refs) => {
-    const assigned = refs.map(loaderOf);
-    return Array.from(new Set(assigned), async (load) => {
-      const positions = [...refs.keys()].filter((position) => assigned[position] === load);
-      const own = refs.filter((_, position) => assigned[position] === load);
-      return { ...(await load({ refs: own, rows: own.length })), positions };
-    });
-  };
-}
-
-/** Passes each sample to its thread as soon as it is downloaded. */
-function remoteParts(samples: SampleReader, manifest: DataManifest, loaderOf: LoaderOf): LoadParts {
-  const [withMemory, withDownload] = [semaphore(downloadedBytesMax), semaphore(downloadsMax)];
-  /** Unread samples of all pending blocks. They are announced again, because expect() replaces its previous list. */
-  const unread = new Set<SampleRef>();
-  const isOpenable = (ref: SampleRef): boolean => bytesListed(manifest, ref) <= sampleBytesMax;
-  const download = async (ref: SampleRef): Promise<Uint8Array<ArrayBuffer> | undefined> => {
-    try {
-      // A file that is too large is not downloaded: the thread opens it locally, or reports it as a bad sample.
-      if (!isOpenable(ref)) return (await samples.fileOf(ref)) === null ? new Uint8Array() : undefined;
-      // The reader keeps its bytes, so the thread receives a copy.
-      return new Uint8Array(await samples.read(ref));
-    } finally {
-      unread.delete(ref);
-    }
-  };
-  return (refs, following) => {
-    for (const ref of refs) unread.add(ref);
-    samples.expect([...unread, ...following].filter(isOpenable));
-    return refs.map((ref, position) =>
-      withMemory(bytesListed(manifest, ref) || assumedBytes, async () => {
-        const content = await withDownload(1, () => download(ref));
-        return { ...(await loaderOf(ref)({ refs: [ref], rows: 1, content })), positions: [position] };
-      }),
-    );
+/** The thread starts with the first request, so a job whose features are all cached never starts it. */
+function loaderThread(options: () => LoaderOptions, onBad: RowSourceOptions['onBad']) {
+  const load = requestThread<RowRequest, LoadReply>(() =>
+    startThread(programFile('loading'), { workerData: options() }).on('message', (message: FromLoader) => {
+      if ('bad' in message) onBad(message.bad);
+    }),
+  );
+  return async (request: RowRequest): Promise<InputBlock> => {
+    const reply = await load(request, request.port && [request.port]);
+    if ('code' in reply) throw new ThawError(errorCodeOf(reply.code), reply.message);
+    return reply;
   };
 }
 

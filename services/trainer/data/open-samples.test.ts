@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { readdir, writeFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { contentDigits, type DataManifest, type SampleColumns, type SetName } from '@thaw/common/data/manifest.ts';
 import { contentOf } from '@thaw/common/data/sample-file.ts';
-import type { FetchedSample } from '@thaw/common/wire/client/sample-client.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import type { JobContext } from '../train/stage/job-context.ts';
-import { openSamples } from './open-samples.ts';
+import type { FetchSample } from '../comms/sample-fetcher.ts';
+import { downloadedTexts, openedDownloads } from '../testing/opened-downloads.ts';
 import { sampleCacheFolder } from './sample-cache.ts';
+import { scratchFolder } from './sample-downloads.ts';
 
 const names = ['0', '1', '2'];
 const textOf = (set: string, name: string): string => `${set} ${name}`;
@@ -29,133 +30,89 @@ interface Circumstances {
   readonly here?: readonly SetName[];
   readonly disk?: number;
   readonly isRead?: boolean;
-  /** What the coordinator sends in place of samples, by their texts. */
-  readonly instead?: Readonly<Record<string, FetchedSample>>;
 }
 
-/** A host that has only the listed splits. */
-async function aHost(context: TestContext, { here = [], disk, isRead = true, instead = {} }: Circumstances = {}) {
+const positions = names.map((_, index) => ({ set: 'train', index }) as const);
+const all = names.map((name) => textOf('train', name));
+
+/** A host that has only the listed splits. `instead` holds the texts that the coordinator sends next. */
+async function aHost(context: TestContext, { here = ['test'], disk = 1e6, isRead = true }: Circumstances = {}) {
   const folder = await temporaryFolder(context);
   for (const set of here) for (const name of names) await writeFiles(folder, { [`${set}/${name}`]: textOf(set, name) });
   const [train, validation, ofTest] = (['train', 'validation', 'test'] as const).map((set) => columnsOf(set, isRead));
   const sets = { train, validation, test: ofTest } as DataManifest['sets'];
   const manifest: DataManifest = { classes: ['a'], sets, digest: 'sha256:data' };
-  const asked: string[] = [];
-  const said: unknown[] = [];
-  const cacheDirectory = path.join(folder, 'cache');
-  const job = { trainers: { cache: { diskBytes: disk ?? 10_000 } } } as JobContext['job'];
-  const open = () =>
-    openSamples({
-      context: { job, manifest, dataRoot: folder },
-      servedRoot: '/data',
-      cacheDirectory,
-      log: { info: (fields: unknown) => void said.push(fields), warn: assert.fail } as never,
-      link: {
-        async fetchSamples({ dataDigest, set, rows }) {
-          assert.equal(dataDigest, manifest.digest);
-          asked.push(`${set} ${rows.join()}`);
-          const texts = rows.map((row) => textOf(set, names[row] as string));
-          return texts.map((text) => instead[text] ?? new TextEncoder().encode(text));
-        },
-      },
-    });
-  const readAll = async (): Promise<string[]> => {
-    const { samples } = await open();
-    const places = (['train', 'test'] as const).flatMap((set) => names.map((_, index) => ({ set, index })));
-    samples.expect(places);
-    return Promise.all(places.map(async (place) => Buffer.from(await samples.read(place)).toString()));
+  const [asked, instead]: [number[], string[]] = [[], []];
+  const fetch: FetchSample = async ({ set, row, write }) => {
+    asked.push(row);
+    await write(Buffer.from(instead.shift() ?? textOf(set, String(row))));
   };
-  return { folder, cacheDirectory, sets, asked, said, open, readAll };
+  const open = () => openedDownloads({ manifest, folder, fetch, diskBytes: disk, scratchBytes: 1 });
+  return { folder, sets, asked, instead, open, readAll: async () => downloadedTexts(await open(), positions) };
 }
 
-const all = ['train', 'test'].flatMap((set) => names.map((name) => textOf(set, name)));
-
-test('a trainer with the data asks nobody and leaves the disk to features', async (context) => {
-  const { asked, said, open, readAll } = await aHost(context, { here: ['train', 'validation', 'test'] });
-  assert.deepEqual(await readAll(), all);
-  const { areLocal, cacheBytes } = await open();
-  assert.deepEqual([asked, said, areLocal, cacheBytes], [[], [], true, 0]);
+test('a trainer with the data downloads nothing and leaves the disk to features', async (context) => {
+  const { requestDownloads, cacheBytes } = await (
+    await aHost(context, { here: ['train', 'validation', 'test'] })
+  ).open();
+  assert.deepEqual([requestDownloads, cacheBytes], [undefined, 0]);
 });
 
-test('missing splits are downloaded from the coordinator once per host', async (context) => {
-  const { asked, said, readAll, folder } = await aHost(context, { here: ['test'] });
-  for (let trainer = 0; trainer < 3; trainer++) assert.deepEqual(await readAll(), all);
-  assert.deepEqual(asked, ['train 0,1,2']);
-  assert.deepEqual(said[0], { folder, sets: ['train', 'validation'] });
+test('only missing splits are downloaded, once per host', async (context) => {
+  const { asked, open } = await aHost(context);
+  for (let trainer = 0; trainer < 3; trainer++)
+    assert.deepEqual(await downloadedTexts(await open(), [{ set: 'test', index: 0 }, ...positions]), [null, ...all]);
+  assert.deepEqual(asked, [0, 1, 2]);
 });
 
-for (const isRead of [true, false])
-  test(`a sample corrupted on disk is downloaded again (hashed beforehand: ${isRead})`, (context) =>
-    damaged(context, isRead));
-
-async function damaged(context: TestContext, isRead: boolean): Promise<void> {
-  const { asked, readAll, cacheDirectory } = await aHost(context, { here: ['test'], isRead });
-  await readAll();
-  const kept = path.join(cacheDirectory, sampleCacheFolder);
-  const file = path.join(kept, (await readdir(kept))[0] as string);
-  const bytes = await readFile(file);
-  bytes[bytes.length - 1] = 0;
-  await writeFile(file, bytes);
-  assert.deepEqual(await readAll(), all);
-  assert.deepEqual(asked, ['train 0,1,2', 'train 2']);
-  await rm(file);
-  assert.deepEqual(await readAll(), all);
-  assert.deepEqual(asked.slice(2), ['train 0,1']);
+for (const isRead of [true, false]) {
+  test(`a sample corrupted on disk is downloaded again (hashed beforehand: ${isRead})`, async (context) => {
+    const { asked, readAll, folder } = await aHost(context, { isRead });
+    await readAll();
+    const cached = path.join(folder, sampleCacheFolder);
+    await writeFile(path.join(cached, (await readdir(cached))[0] as string), 'train X');
+    assert.deepEqual([await readAll(), await readAll(), asked.length], [all, all, 4]);
+  });
 }
 
-test('a sample without a digest must match its first read', async (context) => {
-  const { open, folder } = await aHost(context, { here: ['train', 'validation', 'test'], isRead: false });
-  const { samples } = await open();
-  const place = { set: 'test', index: 1 } as const;
-  for (let epoch = 0; epoch < 2; epoch++) assert.equal(Buffer.from(await samples.read(place)).toString(), 'test 1');
-  // Other rows and splits are tracked separately.
-  for (const other of [
-    { ...place, index: 2 },
-    { ...place, set: 'train' },
+test('a sample corrupted in transit is fetched again, and a changed one fails with its remote path', async (context) => {
+  const { instead, readAll } = await aHost(context);
+  instead.push('changed', 'changed', 'corrupted');
+  const [first, ...others] = await readAll();
+  assert.match(`${first}`, /^DataInvalid: \/data\/train\/0: found bytes/);
+  assert.deepEqual(others, all.slice(1));
+});
+
+test('without a disk cache, a sample without a digest must match its first download', async (context) => {
+  const { open, instead } = await aHost(context, { isRead: false, disk: 0 });
+  const opened = await open();
+  assert.deepEqual(await downloadedTexts(opened, positions), all);
+  instead.push('TRAIN 0');
+  assert.match(`${await downloadedTexts(opened, positions)}`, /^DataInvalid: .*,train 1,train 2$/);
+});
+
+test('cached samples reserve their size on disk, up to a quarter of the disk budget', async (context) => {
+  for (const [disk, expected] of [
+    [1e6, 6 * 4096],
+    [403, 100],
   ] as const)
-    await samples.read(other);
-  await writeFile(path.join(folder, 'test', '1'), 'TEST 1');
-  await assert.rejects(samples.read(place), { code: 'DataInvalid', message: /changed/ });
+    assert.equal((await (await aHost(context, { disk })).open()).cacheBytes, expected);
 });
 
-test('without a disk every trainer fetches for itself', async (context) => {
-  const { asked, readAll, cacheDirectory } = await aHost(context, { here: ['test'], disk: 0 });
-  for (let trainer = 0; trainer < 2; trainer++) assert.deepEqual(await readAll(), all);
-  assert.equal(asked.length, 2);
-  await assert.rejects(readdir(cacheDirectory));
-});
-
-test('only local samples have a file, and cached samples use at most a quarter of the disk budget', async (context) => {
-  const { open, folder } = await aHost(context, { here: ['test'], disk: 403, isRead: false });
-  const { samples, areLocal, cacheBytes } = await open();
-  const files = [await samples.fileOf({ set: 'train', index: 1 }), await samples.fileOf({ set: 'test', index: 1 })];
-  assert.deepEqual([files, areLocal, cacheBytes], [[null, path.join(folder, 'test', '1')], false, 100]);
-});
-
-test('each cached sample reserves its size plus 100 bytes, within the sample budget', async (context) => {
-  const { cacheBytes } = await (await aHost(context, { here: ['test'] })).open();
-  assert.equal(cacheBytes, 3 * ('train 0'.length + 100) + 3 * ('validation 0'.length + 100));
-  const { asked, readAll } = await aHost(context, { here: ['test'], disk: 400 });
-  for (let trainer = 0; trainer < 2; trainer++) await readAll();
-  assert.deepEqual(asked, ['train 0,1,2', 'train 0,1,2']);
-});
-
-test('a sample missing or changed at the coordinator fails individually, with its remote path', async (context) => {
-  const gone = { code: 'SourceNotFound', message: 'gone' } as const;
-  const instead = { 'train 0': gone, 'train 1': new TextEncoder().encode('changed') };
-  const { samples } = await (await aHost(context, { instead })).open();
-  const places = names.map((_, index) => ({ set: 'train', index }) as const);
-  samples.expect(places);
-  const [first, second, third] = places.map((place) => samples.read(place).then((bytes) => `${Buffer.from(bytes)}`));
-  await Promise.all([
-    assert.rejects(first as Promise<string>, gone),
-    assert.rejects(second as Promise<string>, { code: 'DataInvalid', message: /^\/data\/train\/1: found bytes/ }),
-  ]);
-  assert.equal(await third, 'train 2');
+test('a trainer deletes evicted files, its scratch folder, and those of dead trainers on its host', async (context) => {
+  const { folder, open } = await aHost(context);
+  const scratch = path.join(folder, scratchFolder);
+  const [dead, ...others] = [`${2 ** 30}@${hostname()}`, `${2 ** 30}@elsewhere`, `${process.ppid}@${hostname()}`];
+  for (const name of [dead, ...others]) await writeFiles(scratch, { [`${name}/0`]: 'video' });
+  const opened = await open();
+  await downloadedTexts(opened, positions);
+  assert.equal((await readdir(path.join(scratch, `${process.pid}@${hostname()}`))).length, 1);
+  await opened.close();
+  assert.deepEqual((await readdir(scratch)).sort(), others.sort());
 });
 
 test('a split that is empty or has no content IDs is not requested from the coordinator', async (context) => {
   const { open, sets } = await aHost(context, { here: ['train'] });
   Object.assign(sets, { validation: { ...sets.validation, ids: [] }, test: { ...sets.test, contents: undefined } });
-  assert.equal((await open()).areLocal, true);
+  assert.equal((await open()).requestDownloads, undefined);
 });

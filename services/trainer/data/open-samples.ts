@@ -1,25 +1,17 @@
 // Decides where a trainer reads the job's samples. Splits whose files are on this machine are read locally. Other
-// splits are downloaded from the coordinator and cached on disk, space permitting.
+// splits are downloaded by the comms thread.
 
 import { access } from 'node:fs/promises';
-import {
-  columnsOf,
-  type DataManifest,
-  fileIdentityOf,
-  type SampleColumns,
-  type SetName,
-  setNames,
-} from '@thaw/common/data/manifest.ts';
-import { assumedBytes, sampleFile } from '@thaw/common/data/sample-file.ts';
+import { downloadBudget, fileSizes } from '@thaw/common/data/download-budget.ts';
+import { type SampleColumns, type SetName, setNames } from '@thaw/common/data/manifest.ts';
+import { writeManifest } from '@thaw/common/data/manifest-file.ts';
+import { sampleBytesMax, sampleFile } from '@thaw/common/data/sample-file.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import type { FetchedSample } from '@thaw/common/wire/client/sample-client.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
 import { diskBudget } from '../cache/open-store.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
-import { detectChanges } from './detect-changes.ts';
-import { type FetchRows, fetchedSamples } from './fetched-samples.ts';
-import { bytesToCache, type NamedSample, type SampleCache, sampleCache } from './sample-cache.ts';
-import { localSamples, type SampleReader } from './sample-reader.ts';
+import type { RequestDownloads } from './lease-channel.ts';
 
 export interface OpenSamplesOptions {
   readonly context: Pick<JobContext, 'job' | 'manifest' | 'dataRoot'>;
@@ -28,14 +20,13 @@ export interface OpenSamplesOptions {
   readonly cacheDirectory: string;
   /** Disk budget of the whole cache, as passed to the feature store. */
   readonly diskBytes?: number | undefined;
-  readonly link: Pick<CommsLink, 'fetchSamples'>;
+  readonly link: Pick<CommsLink, 'openDownloads' | 'requestDownloads'>;
   readonly log: Pick<Logger, 'info' | 'warn'>;
 }
 
 export interface OpenedSamples {
-  readonly samples: SampleReader;
-  /** Whether all samples are on this machine. */
-  readonly areLocal: boolean;
+  /** Absent if all samples are on this machine. */
+  readonly requestDownloads?: RequestDownloads;
   /** Bytes of the disk budget reserved for samples. */
   readonly cacheBytes: number;
 }
@@ -44,56 +35,32 @@ export interface OpenedSamples {
 const diskShare = 0.25;
 
 export async function openSamples(options: OpenSamplesOptions): Promise<OpenedSamples> {
-  const { context, servedRoot, cacheDirectory, log } = options;
-  const { manifest, dataRoot: root } = context;
-  const local = detectChanges(localSamples({ manifest, root }), { manifest, root });
-  const remote = await remoteSplits(context);
-  if (remote.size === 0) return { samples: local, areLocal: true, cacheBytes: 0 };
-  log.info({ folder: root, sets: [...remote] }, 'samples that are not on this machine come from the coordinator');
-  const wanted = sizesByContentId(manifest, remote);
-  const cacheBytes = Math.min(bytesToCache(wanted.values()), Math.floor(diskBudget(options) * diskShare));
-  const cache = await sampleCache({ cacheDirectory, budgetBytes: cacheBytes, wanted, log });
-  const served = { manifest, root: servedRoot };
-  const fetched = detectChanges(fetchedSamples({ ...served, fetch: cachingFetch(cache, options) }), served);
-  const samples: SampleReader = {
-    expect: (upcoming) => fetched.expect(upcoming.filter(({ set }) => remote.has(set))),
-    read: (location) => (remote.has(location.set) ? fetched : local).read(location),
-    fileOf: (location) => (remote.has(location.set) ? fetched : local).fileOf(location),
-  };
-  return { samples, areLocal: false, cacheBytes };
-}
-
-/** Downloads and caches the samples that are not cached. It awaits the disk write, so pending writes cannot pile up. */
-function cachingFetch(cache: SampleCache, { context: { manifest }, link }: OpenSamplesOptions): FetchRows {
-  return async (set, rows, isRetry) => {
-    const columns = columnsOf(manifest, set);
-    const nameOf = (row: number): string => fileIdentityOf(columns, row) as string;
-    const found = new Map<number, FetchedSample>();
-    const readCached = async (row: number): Promise<void> => {
-      const bytes = await cache.read(nameOf(row));
-      if (bytes) found.set(row, bytes);
-    };
-    if (!isRetry) await Promise.all(rows.map(readCached));
-    const absent = rows.filter((row) => !found.has(row));
-    const downloaded =
-      absent.length === 0 ? [] : await link.fetchSamples({ dataDigest: manifest.digest, set, rows: absent });
-    const toCache: NamedSample[] = [];
-    for (const [i, sample] of downloaded.entries()) {
-      const row = absent[i] as number;
-      found.set(row, sample);
-      if (sample instanceof Uint8Array) toCache.push([nameOf(row), sample]);
-    }
-    await cache.write(toCache);
-    return rows.map((row) => found.get(row) as FetchedSample);
-  };
+  const { context, servedRoot, cacheDirectory, link, log } = options;
+  const { job, manifest, dataRoot } = context;
+  const sets = await remoteSplits(context);
+  if (sets.length === 0) return { cacheBytes: 0 };
+  log.info({ folder: dataRoot, sets }, 'samples that are not on this machine come from the coordinator');
+  const sizes = fileSizes(manifest, sets);
+  const totalBytes = sizes.reduce((sum, bytes) => sum + bytes, 0);
+  const cacheBytes = Math.min(totalBytes, Math.floor(diskBudget(options) * diskShare));
+  await link.openDownloads({
+    manifest: writeManifest(manifest),
+    sets,
+    servedRoot,
+    fileBytesMax: modalityOf(job.task).opensFiles ? Number.POSITIVE_INFINITY : sampleBytesMax,
+    cacheDirectory,
+    scratchBytes: downloadBudget(sizes),
+    cacheBytes,
+  });
+  return { requestDownloads: link.requestDownloads, cacheBytes };
 }
 
 /**
  * Returns the splits whose samples are not on this machine, judging by each split's first file. Splits listed without
  * digests or file stamps can only be read locally.
  */
-async function remoteSplits({ manifest, dataRoot }: Pick<JobContext, 'manifest' | 'dataRoot'>): Promise<Set<SetName>> {
-  const remote = new Set<SetName>();
+async function remoteSplits({ manifest, dataRoot }: Pick<JobContext, 'manifest' | 'dataRoot'>): Promise<SetName[]> {
+  const remote: SetName[] = [];
   for (const set of setNames) {
     if (!manifest.sets[set]?.ids.length || !hasContentIds(manifest.sets[set])) continue;
     const { file } = sampleFile(manifest, dataRoot, { set, index: 0 });
@@ -101,23 +68,11 @@ async function remoteSplits({ manifest, dataRoot }: Pick<JobContext, 'manifest' 
       () => true,
       () => false,
     );
-    if (!isHere) remote.add(set);
+    if (!isHere) remote.push(set);
   }
   return remote;
 }
 
 function hasContentIds({ contents, stamps }: SampleColumns): boolean {
   return contents !== undefined || stamps !== undefined;
-}
-
-/** The size in bytes of each sample file, by content ID. */
-function sizesByContentId(manifest: DataManifest, sets: ReadonlySet<SetName>): Map<string, number> {
-  const found = new Map<string, number>();
-  for (const set of sets) {
-    const columns = columnsOf(manifest, set);
-    for (let row = 0; row < columns.ids.length; row++) {
-      found.set(fileIdentityOf(columns, row) as string, columns.byteLengths[row] ?? assumedBytes);
-    }
-  }
-  return found;
 }

@@ -1,10 +1,13 @@
 // Sends numbered requests to a worker thread and matches its replies. The thread starts with the first request, and
 // keeps the process alive only while a request is pending.
 
-import type { Worker } from 'node:worker_threads';
+import type { MessagePort, Worker } from 'node:worker_threads';
 
 /** Rejects if the thread fails, and so does every later call. */
-export type ThreadRequest<Request, Reply> = (request: Request, transfer?: ArrayBuffer[]) => Promise<Reply>;
+export type ThreadRequest<Request, Reply> = (
+  request: Request,
+  transfer?: (ArrayBuffer | MessagePort)[],
+) => Promise<Reply>;
 
 /** A request or a reply as it is posted. Messages without an `id` are left to other listeners. */
 export type Numbered<Message> = Message & { readonly id: number };

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFile, rm } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { DurationCache } from '@thaw/common/data/duration-cache.ts';
@@ -162,28 +162,25 @@ test('only the training set is augmented', async (context) => {
   assert.ok(levels[0] !== levels[1] && levels[0] !== 40, `${levels}`);
 });
 
-/** A source whose rows contain the sample's start time. It records calls to expect(). */
+/** A source whose rows contain the sample's start time. */
 function aSourceOfStarts(columns: Partial<SampleColumns>) {
   const names = ['a', 'b', 'c'];
   const train = { ids: names, paths: names, labels: [0, 0, 0], byteLengths: [1, 1, 1], ...columns };
-  const expected: number[] = [];
-  const { loadBlock } = createRowSource({
+  return createRowSource({
     manifest: { classes: ['a'], sets: { train, validation: none, test: none }, digest: 'd' },
     samples: {
-      expect: (places) => expected.push(...places.map(({ index }) => index)),
       read: async () => new Uint8Array(),
-      fileOf: async () => null,
+      fileOf: () => assert.fail('it opens no files'),
     },
     reader: { key: '', rowBytes: 1, read: async ({ timeRange }) => Uint8Array.of(timeRange?.start ?? 0) },
     ...{ root: 'data', seed: 1, blockSize: 2, onBad() {} },
   });
-  return { loadBlock, expected };
 }
 
-test('a file of 2 GiB is a bad sample, and is not fetched ahead as the others are', async () => {
-  const { loadBlock, expected } = aSourceOfStarts({ byteLengths: [2 ** 31 - 1, 2 ** 31, 1] });
+test('a file of 2 GiB is a bad sample', async () => {
+  const { loadBlock } = aSourceOfStarts({ byteLengths: [2 ** 31 - 1, 2 ** 31, 1] });
   const { present } = await loadBlock(refsTo([1, 0]), refsTo([2, 1]));
-  assert.deepEqual({ present, expected }, { present: [false, true], expected: [0, 2] });
+  assert.deepEqual(present, [false, true]);
 });
 
 test('windows and whole samples are each read at their own time range', async () => {
@@ -201,7 +198,7 @@ test('a reader that opens files gets one of any size, its seconds, the framing, 
   };
   const { loadBlock } = createRowSource({
     manifest: { classes: ['a'], sets: { train, validation: none, test: none }, digest: 'd' },
-    samples: { expect() {}, read: () => assert.fail('its bytes are not read'), fileOf: async () => '/data/a.mp4' },
+    samples: { read: () => assert.fail('its bytes are not read'), fileOf: async () => '/data/a.mp4' },
     reader: {
       ...{ key: '', rowBytes: 1, opensFiles: true, secondsOf: async () => 90 },
       async read(sample, stream) {
@@ -215,4 +212,16 @@ test('a reader that opens files gets one of any size, its seconds, the framing, 
   await loadBlock([{ set: 'train', index: 0, view: 3, framing }]);
   const sample = { bytes: '/data/a.mp4', timeRange: undefined, fileSeconds: 90, framing };
   assert.deepEqual(given, [sample, viewStream(5, 3, 'id').uniform()]);
+});
+
+test('a local sample without a digest must match its first read', async (context) => {
+  const root = await temporaryFolder(context);
+  const train = { ids: ['a'], paths: ['a'], labels: [0], byteLengths: [1], stamps: ['5'.repeat(32)] };
+  const manifest = { classes: ['a'], sets: { train, validation: none, test: none }, digest: 'd' };
+  const reader = { key: '', rowBytes: 1, read: async () => Uint8Array.of(1) };
+  const { loadBlock } = createRowSource({ manifest, root, reader, seed: 1, blockSize: 2, onBad() {} });
+  await writeFile(path.join(root, 'a'), 'a');
+  await loadBlock(refsTo([0, 0]));
+  await writeFile(path.join(root, 'a'), 'A');
+  await assert.rejects(loadBlock(refsTo([0])), { code: 'DataInvalid' });
 });

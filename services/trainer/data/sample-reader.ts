@@ -1,4 +1,4 @@
-// A common interface for reading sample bytes from local files or from the coordinator.
+// Reads and verifies the samples that are on this machine.
 
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import {
@@ -13,15 +13,13 @@ import {
 } from '@thaw/common/data/sample-file.ts';
 
 export interface SampleReader {
-  /** Announces upcoming reads in order, so they can be prefetched. */
-  expect(locations: readonly SamplePosition[]): void;
   /** Reads a sample's raw bytes. Throws SourceNotFound, or DataInvalid if they have changed. */
   read(location: SamplePosition): Promise<Uint8Array>;
   /**
-   * Returns the sample's local file, or its byte range within a file, for decoders that need only part of it. Null if
-   * the sample is available only as bytes. Throws like `read`.
+   * Returns the sample's local file, or its byte range within a file, for decoders that need only part of it.
+   * Throws like `read`.
    */
-  fileOf(location: SamplePosition): Promise<string | FileRange | null>;
+  fileOf(location: SamplePosition): Promise<string | FileRange>;
 }
 
 export interface SampleRoot {
@@ -36,7 +34,6 @@ export function localSamples({ manifest, root }: SampleRoot): SampleReader {
    */
   const checked = new Map<string, { readonly stamp: string; readonly done: Promise<void> }>();
   return {
-    expect: () => undefined,
     async fileOf(location) {
       const sample = sampleFile(manifest, root, location);
       const stamp = await sampleStamp(sample);

@@ -144,7 +144,7 @@ function linkTo({ welcome, blobs }: ServedJob, inbox: Inbox, ports: readonly Mes
     welcome: async () => welcome,
     retryBucketFor: unasked,
     startCollectives: () => ports,
-    ...{ requestLeave: unasked, fetchSamples: unasked, close: unasked },
+    ...{ requestLeave: unasked, openDownloads: unasked, requestDownloads: unasked, close: unasked },
     features: { list: unasked, read: unasked, write: unasked },
   };
 }

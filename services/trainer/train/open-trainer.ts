@@ -42,15 +42,15 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const dataRoot = options.dataFolder || welcome.dataRoot;
   const context = await fetchJob(link, { ...welcome, dataRoot }, options);
   if (context.job.bucket) link.retryBucketFor(context.job.bucket.retrySeconds);
-  const { samples, areLocal, cacheBytes } = await openSamples({
+  const { requestDownloads, cacheBytes } = await openSamples({
     ...options,
     context,
     servedRoot: welcome.dataRoot,
     link,
   });
   const loaded = await loadJobModel(context, {
-    ...{ samples, lengths: new DurationCache(options.cacheDirectory) },
-    ...(areLocal && { loaderCacheDirectory: options.cacheDirectory }),
+    requestDownloads,
+    lengths: new DurationCache(options.cacheDirectory),
     onBad(bad) {
       for (const { set, id, reason } of bad) {
         options.log.warn({ set, id, reason }, 'bad sample');

@@ -21,6 +21,7 @@ export interface Heartbeat {
   'exchangeSeconds'?: (number | string);
   'gradientBytes'?: (number | string | Long);
   'activitySeconds'?: ({[key: string]: number | string});
+  'bucketProblem'?: (string);
 }
 
 export interface Heartbeat__Output {
@@ -42,4 +43,5 @@ export interface Heartbeat__Output {
   'exchangeSeconds': (number);
   'gradientBytes': (number);
   'activitySeconds': ({[key: string]: number});
+  'bucketProblem': (string);
 }

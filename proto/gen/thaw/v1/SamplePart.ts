@@ -10,6 +10,7 @@ export interface SamplePart {
   'data'?: (Buffer | Uint8Array | string);
   'unreadable'?: (_thaw_v1_UnreadableSample | null);
   'address'?: (_thaw_v1_SampleAddress | null);
+  'isOpenEnded'?: (boolean);
 }
 
 export interface SamplePart__Output {
@@ -18,4 +19,5 @@ export interface SamplePart__Output {
   'data': (Buffer);
   'unreadable': (_thaw_v1_UnreadableSample__Output | null);
   'address': (_thaw_v1_SampleAddress__Output | null);
+  'isOpenEnded': (boolean);
 }

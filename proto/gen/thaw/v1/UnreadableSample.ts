@@ -4,9 +4,11 @@
 export interface UnreadableSample {
   'code'?: (string);
   'message'?: (string);
+  'isTransient'?: (boolean);
 }
 
 export interface UnreadableSample__Output {
   'code': (string);
   'message': (string);
+  'isTransient': (boolean);
 }

@@ -160,6 +160,7 @@ function aHeartbeat(changes: Partial<Heartbeat__Output>): Heartbeat__Output {
     activitySeconds: {},
     ticks: 0,
     waitingFor: '',
+    bucketProblem: '',
     metrics: {},
     learningRate: 0.001,
     gradientNorm: 1,

@@ -9,18 +9,17 @@ import type { SamplesChunk } from '@thaw/proto/gen/thaw/v1/SamplesChunk.ts';
 import type { SamplesRequest__Output } from '@thaw/proto/gen/thaw/v1/SamplesRequest.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 import { connectSamples } from './connect.ts';
-import { type FetchedSample, fetchOrLocate, fetchSamples } from './sample-client.ts';
+import { fetchSamples, type SampleReceiver } from './sample-client.ts';
 
 type Fetch = handleServerStreamingCall<SamplesRequest__Output, SamplesChunk>;
 
-const wanted = { dataDigest: 'sha256:d', set: 'train', rows: [7, 3, 5] };
 const bytesOf = new Map([
   [7, Buffer.from('seven')],
   [3, Buffer.from('a long three')],
   [5, Buffer.alloc(0)],
 ]);
 
-async function fetchedFrom(context: TestContext, fetch: Fetch): Promise<readonly FetchedSample[]> {
+async function fetchedFrom(context: TestContext, fetch: Fetch): Promise<unknown[]> {
   const server = new Server();
   server.addService(thawProto().Samples.service, { Fetch: fetch });
   const port = await new Promise<number>((resolve, reject) => {
@@ -33,11 +32,23 @@ async function fetchedFrom(context: TestContext, fetch: Fetch): Promise<readonly
     client.close();
     server.forceShutdown();
   });
-  return fetchSamples(client, wanted);
+  return fetchAll(client);
 }
 
-const texts = (samples: readonly FetchedSample[]): unknown[] =>
-  samples.map((sample) => (sample instanceof Uint8Array ? Buffer.from(sample).toString() : sample));
+/** Each sample's text, URL or error. */
+async function fetchAll(client: SamplesClient, wantsBytes = true): Promise<unknown[]> {
+  const found: unknown[] = [];
+  const receivers = [...bytesOf.keys()].map((row): SampleReceiver => {
+    const chunks: Uint8Array[] = [];
+    return {
+      row,
+      write: (chunk) => chunks.push(chunk),
+      end: ({ unreadable, address }) => found.push(unreadable ?? address ?? String(Buffer.concat(chunks))),
+    };
+  });
+  await fetchSamples(client, { dataDigest: 'sha256:d', set: 'train', receivers, wantsBytes });
+  return found;
+}
 
 test('an interrupted call resumes at the same byte', async (context) => {
   const asked: unknown[] = [];
@@ -55,7 +66,7 @@ test('an interrupted call resumes at the same byte', async (context) => {
     }
     call.end();
   });
-  assert.deepEqual(texts(samples), ['seven', 'a long three', '']);
+  assert.deepEqual(samples, ['seven', 'a long three', '']);
   assert.deepEqual(asked, [
     ['sha256:d', 'train', [7, 3, 5], 0],
     ['sha256:d', 'train', [3, 5], 1],
@@ -64,7 +75,7 @@ test('an interrupted call resumes at the same byte', async (context) => {
 });
 
 test('a sample that the coordinator cannot read, at once or in its middle, leaves the others as they are', async (context) => {
-  const unreadable = { code: 'SourceNotFound', message: 'gone' };
+  const unreadable = { code: 'SourceNotFound', message: 'gone', isTransient: false };
   const samples = await fetchedFrom(context, (call) => {
     call.write({ parts: [{ row: 7, unreadable }] });
     call.write({ parts: [{ row: 3, totalBytes: 12, data: Buffer.from('a lo') }] });
@@ -76,7 +87,7 @@ test('a sample that the coordinator cannot read, at once or in its middle, leave
     });
     call.end();
   });
-  assert.deepEqual(texts(samples), [unreadable, unreadable, 'five']);
+  assert.deepEqual(samples, [unreadable, unreadable, 'five']);
 });
 
 const aPart = (row: number, totalBytes: number, text: string) => ({ row, totalBytes, data: Buffer.from(text) });
@@ -111,16 +122,12 @@ function answering(...parts: object[]) {
 test('samples may arrive as a mix of URLs and bytes', async () => {
   const address = { url: 'bucket/seven', stamp: 'x', offset: 2, bytes: 5 };
   const { client, told } = answering({ row: 7, totalBytes: 5, address }, aPart(3, 2, 'ab'), { row: 5, address });
-  assert.deepEqual(await fetchOrLocate(client, { ...wanted, wantsBytes: false }), [
-    address,
-    Uint8Array.of(97, 98),
-    address,
-  ]);
+  assert.deepEqual(await fetchAll(client, false), [address, 'ab', address]);
   assert.deepEqual(told[0], { wantsBytes: false });
 });
 
 test('bytes are asked for where only bytes will do, and a call that goes wrong is cancelled', async () => {
   const { client, told } = answering(aPart(3, 1, 'x'));
-  await assert.rejects(fetchSamples(client, wanted), { code: 'ProtocolViolation' });
+  await assert.rejects(fetchAll(client), { code: 'ProtocolViolation' });
   assert.deepEqual(told, [{ wantsBytes: true }, 'cancelled']);
 });

@@ -60,7 +60,7 @@ async function makeThumbnail(shown: ShownFile, options: ThumbnailOptions): Promi
       return { kind: 'quoted', text: shortened(text, quotedCharactersMax) };
     }
     if (remote) {
-      const bytes = await remote.read({ ...shown.piece, path: shown.path });
+      const bytes = await remote.read({ ...shown.piece, path: shown.path }, { isPreview: true });
       return { kind: 'made', ...(await modality.thumbnail(bytes, shown.timeRange)) };
     }
     const sample = { file: resolveSample(root, shown.path), content: undefined, bytes: undefined, ...shown.piece };

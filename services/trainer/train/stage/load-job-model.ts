@@ -4,9 +4,8 @@ import type { RowReader } from '@thaw/common/modalities/modality.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { LoadBlock } from '../../cache/input-level.ts';
-import { gpuLoader } from '../../data/loader-pool.ts';
+import { gpuLoader, loaderPool } from '../../data/loader-pool.ts';
 import { createRowSource, type RowSourceOptions } from '../../data/row-source.ts';
-import { threadedRowSource } from '../../data/threaded-row-source.ts';
 import { createEngine } from '../../engine/create-engine.ts';
 import type { Engine, EngineModel } from '../../engine/engine.ts';
 import type { JobContext } from './job-context.ts';
@@ -21,15 +20,12 @@ export interface LoadedModel {
   readonly blocksAhead?: number;
 }
 
-export interface SampleOptions extends Pick<RowSourceOptions, 'samples' | 'lengths' | 'onBad'> {
-  /** The cache folder for a data loader thread. Set only if all samples are local, which that thread requires. */
-  readonly loaderCacheDirectory?: string;
-}
+export type SampleOptions = Pick<RowSourceOptions, 'requestDownloads' | 'lengths' | 'onBad'>;
 
 /** Opens the engine and loads the job's model, once per process. Throws SetupMissing or EngineUnavailable. */
 export async function loadJobModel(
   { job, graph, source, manifest, dataRoot }: JobContext,
-  { loaderCacheDirectory, ...samples }: SampleOptions,
+  { lengths, ...samples }: SampleOptions,
 ): Promise<LoadedModel> {
   const { engine: kind, threads, gpus, products } = job.trainers;
   const engine = await createEngine({ kind, threads, gpus, products });
@@ -38,27 +34,11 @@ export async function loadJobModel(
   const model = engine.loadModel(graph, source, modality.toInput(settings));
   const reader = await modality.open({ settings, augment: job.data.augment });
   const { augment } = job.data;
-  const reading = { manifest, root: dataRoot, seed: job.train.seed, blockSize: blockSizeOf(graph) };
-  if (gpus > 0) {
-    const isLocal = loaderCacheDirectory !== undefined;
-    const loader = gpuLoader({
-      ...reading,
-      task: job.task,
-      settings,
-      augment,
-      rowBytes: reader.rowBytes,
-      cacheDirectory: samples.lengths?.cacheDirectory,
-      remote: isLocal ? undefined : samples.samples,
-      onBad: samples.onBad,
-    });
-    return { engine, model, reader, ...loader };
-  }
-  const rows =
-    loaderCacheDirectory !== undefined && reader.opensFiles
-      ? threadedRowSource({
-          ...{ ...reading, task: job.task, settings, augment, cacheDirectory: loaderCacheDirectory },
-          onBad: samples.onBad,
-        })
-      : createRowSource({ ...reading, ...samples, reader });
+  const reading = { ...samples, manifest, root: dataRoot, seed: job.train.seed, blockSize: blockSizeOf(graph) };
+  const { rowBytes } = reader;
+  const pool = { ...reading, task: job.task, settings, augment, rowBytes, cacheDirectory: lengths?.cacheDirectory };
+  if (gpus > 0) return { engine, model, reader, ...gpuLoader(pool) };
+  // Decoding a video takes several ffmpeg runs, which a blocked compute thread could not start.
+  const rows = reader.opensFiles ? loaderPool({ ...pool, threads: 1 }) : createRowSource({ ...reading, reader });
   return { engine, model, reader, loadBlock: rows.loadBlock };
 }

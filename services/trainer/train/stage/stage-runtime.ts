@@ -56,6 +56,8 @@ export interface StageRuntime extends TrainingStage {
   /** Evaluates the previous task; null without retention. */
   readonly previousTask: PreviousTaskProgram | null;
   readonly loadBlock: LoadBlock;
+  /** Awaits samples, unless a newer directive arrives first. */
+  readonly interruptible: CommsLink['interruptible'];
   /** Whether batches are the samples' bytes: on a device, in a stage without frozen layers. */
   readonly takesSamples: boolean;
   /** The spatial layout of an input row and of a boundary feature row; empty for a boundary without spatial axes. */
@@ -79,7 +81,7 @@ export interface Stages extends TrainedStages<StageRuntime> {
 export interface StagesOptions {
   readonly context: JobContext;
   readonly model: EngineModel;
-  readonly link: Pick<CommsLink, 'check'>;
+  readonly link: Pick<CommsLink, 'check' | 'interruptible'>;
   readonly features: StageFeaturesFactory;
   readonly log: Pick<Logger, 'warn'>;
 }
@@ -147,7 +149,7 @@ export function createStages(options: StagesOptions): Stages {
     const changed = (): void => {
       changes += 1;
     };
-    const parts = { context, model, index, stage, statistics, program, previousTask, features, state, changed };
+    const parts = { context, model, link, index, stage, statistics, program, previousTask, features, state, changed };
     const step = openStep(parts);
     const runtime = stageRuntime(parts, step);
     current = { index, runtime, step, features };
@@ -257,7 +259,7 @@ function changingNames({ layout, statistics }: Pick<StageRuntime, 'layout' | 'st
   return [...layout.entries.map(({ name }) => name), ...statisticsNames(statistics.moved)];
 }
 
-interface RuntimeParts {
+interface RuntimeParts extends Pick<StagesOptions, 'link'> {
   readonly context: JobContext;
   readonly model: EngineModel;
   readonly index: number;
@@ -289,6 +291,7 @@ function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
     previousTask:
       previousTask && features.previousTask ? { program: previousTask, features: features.previousTask } : null,
     loadBlock: features.loadBlock,
+    interruptible: parts.link.interruptible,
     takesSamples: features.takesSamples,
     grids: { input: inputGrids(context.graph), boundary: boundaryGrids(context.graph, program.partition.boundary) },
     stepsPerEpoch: steps,

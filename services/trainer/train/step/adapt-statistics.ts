@@ -94,7 +94,7 @@ async function measureShard(
   let count = 0;
   for (const [i, refs] of blocks.entries()) {
     const following = blocks.slice(i + 1, i + 1 + followingMax / blockSize).flat();
-    const { input, present } = await runtime.loadBlock(refs, following);
+    const { input, present } = await link.interruptible(runtime.loadBlock(refs, following));
     link.check(revision);
     const samples = present.filter(Boolean).length;
     link.board.tick(refs.length);

@@ -39,6 +39,7 @@ function batchesOf(mixup: Mixing | null) {
     },
     runtime: {
       ...{ stage: { microBatch: 4 }, stepsPerEpoch: 3, features: { rows }, loadBlock },
+      interruptible: (work: Promise<unknown>) => work,
       grids: { input: [{ offset: 0, height: 1, width: 1, channels: 1 }], boundary: [] },
       program: { partition: { boundaryFloats: 1 }, features: (input: Uint8Array) => Float32Array.from(input) },
     },

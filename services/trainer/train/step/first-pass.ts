@@ -7,7 +7,6 @@ import { columnsOf, fileNameOf } from '@thaw/common/data/manifest.ts';
 import { assumedBytes, type SamplePosition } from '@thaw/common/data/sample-file.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { SampleRef } from '../../cache/level.ts';
-import { defaultFetchLimits } from '../../data/fetched-samples.ts';
 import { probeSamples } from '../probe/probe.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import { rowsNewIn, trainRefs } from '../stage/train-refs.ts';
@@ -15,8 +14,8 @@ import { assignByFile } from './assign-by-file.ts';
 import { epochBatches } from './epoch-batches.ts';
 import { type FillWork, remainingViews } from './epoch-data.ts';
 
-/** Maximum file bytes per group. A group's files stay in memory while its views are computed. */
-const groupBytesMax = defaultFetchLimits.windowBytes / 2;
+/** Maximum file bytes per group. A group's files stay on disk while its views are computed. */
+const groupBytesMax = 32 * 2 ** 20;
 
 /** The samples that the first pass assigns to this member, in the order in which it computes them. */
 export function assignedRefs(work: FillWork): SampleRef[] {

@@ -10,6 +10,7 @@ const refs = (...indices: readonly number[]): SampleRef[] => indices.map((index)
 function opened() {
   const loaded: string[] = [];
   const input = mixedInput({
+    interruptible: (work: Promise<unknown>) => work,
     blockSize: 2,
     grids: [{ height: 1, width: 2, channels: 1 }],
     program: {

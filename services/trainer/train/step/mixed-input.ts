@@ -5,11 +5,12 @@ import type { Grid } from '@thaw/common/model/grid.ts';
 import type { InputBlock, LoadBlock } from '../../cache/input-level.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { refKey } from '../../cache/level.ts';
+import type { CommsLink } from '../../comms/comms-link.ts';
 import type { StageProgram } from '../../engine/engine.ts';
 import type { FeatureBatch } from '../stage/batch-source.ts';
 import { type Mix, mixRows } from './mix.ts';
 
-export interface MixedInputOptions {
+export interface MixedInputOptions extends Pick<CommsLink, 'interruptible'> {
   readonly program: StageProgram;
   readonly loadBlock: LoadBlock;
   readonly blockSize: number;
@@ -45,7 +46,7 @@ export function mixedInput(options: MixedInputOptions): MixedInput {
   const samples = blockPrefetcher((refs) => load(options, refs, rowBytes));
   return {
     async rows(refs, { mix, partnersOf, rows, upcoming }) {
-      const { input, present } = await samples.take(refs);
+      const { input, present } = await options.interruptible(samples.take(refs));
       samples.start(upcoming);
       const partners = partnersOf(present);
       const share = mixRows(input, rowBytes, { mix, partners, grids });

@@ -12,6 +12,7 @@ import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses
 import type { SampleRef } from '../../cache/level.ts';
 import { tensorSetOf } from '../../collective/announce.ts';
 import { singleMemberCollective, singleMemberGeneration } from '../../collective/single-member.ts';
+import { Superseded } from '../../comms/inbox.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import { createEngine } from '../../engine/create-engine.ts';
 import type { EngineModel } from '../../engine/engine.ts';
@@ -204,11 +205,23 @@ test('samples are measured in the order of the first epoch, and an empty shard r
   );
 });
 
+test('a newer directive ends the wait for samples', async () => {
+  const link = {
+    board: progressBoard(newBoardBuffer()),
+    interruptible: () => Promise.reject(new Superseded()),
+  } as never;
+  await assert.rejects(measured(withGradient(1, 1), -1, { link, loadBlock: () => new Promise(() => {}) }), Superseded);
+});
+
 test('a measurement that is no longer wanted ends, and frees its program', async ({ mock }) => {
   const model = withGradient(1, 1);
   const dispose = mock.method(model.stageProgram({} as never), 'dispose');
   const board = progressBoard(newBoardBuffer());
-  const link = { board, check: (revision: number) => assert.fail(`${revision} is superseded`) } as never;
+  const link = {
+    board,
+    interruptible: (work: unknown) => work,
+    check: (revision: number) => assert.fail(`${revision} is superseded`),
+  } as never;
   await assert.rejects(measured(model, -1, { link, loadBlock: reading(true) }), /1 is superseded/);
   assert.deepEqual([dispose.mock.callCount(), board.phase(), board.get('total')], [1, 'compute', 23]);
 });

@@ -130,6 +130,7 @@ export function anEpoch(options: Options = {}) {
     layout,
     features: recorded(features, asked),
     loadBlock,
+    interruptible: quietLink.interruptible,
     grids: { input: [{ offset: 0, height: 1, width: 1, channels: 1 }], boundary: [] },
     stepsPerEpoch: perEpoch,
     stageSteps: stageEpochs * perEpoch,

@@ -1,0 +1,191 @@
+// Downloads a trainer's samples in the comms thread. Each file is streamed into this process's scratch folder, hashed on
+// the way, and verified before a loader sees it.
+
+import { createHash } from 'node:crypto';
+import { appendFile, mkdir, readdir, rm } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import path from 'node:path';
+import {
+  columnsOf,
+  contentDigits,
+  type DataManifest,
+  fileIdentityOf,
+  fileNameOf,
+  type SetName,
+} from '@thaw/common/data/manifest.ts';
+import { readManifest } from '@thaw/common/data/manifest-file.ts';
+import { requireDigest, type SamplePosition, sampleFile } from '@thaw/common/data/sample-file.ts';
+import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import type { Logger } from '@thaw/common/system/logger.ts';
+import { isRunning } from '@thaw/common/system/running-process.ts';
+import type { FetchSample } from '../comms/sample-fetcher.ts';
+import { firstReads } from './detect-changes.ts';
+import { type DownloadedFile, DownloadScheduler, type DownloadStore, type WantedFile } from './download-scheduler.ts';
+import { type DownloadRequest, lend, type SampleLease } from './lease-channel.ts';
+import { type HashedFile, type SampleCache, sampleCache } from './sample-cache.ts';
+
+/** The folder under the cache directory that has a scratch folder for each trainer process. */
+export const scratchFolder = 'downloading';
+
+export interface DownloadSettings {
+  /** The serialized manifest. */
+  readonly manifest: Uint8Array;
+  /** The splits that are not on this machine. */
+  readonly sets: readonly SetName[];
+  /** The data's folder on the coordinator's machine, for messages about its files. */
+  readonly servedRoot: string;
+  /** Larger files are not downloaded, because they cannot be decoded. */
+  readonly fileBytesMax: number;
+  readonly cacheDirectory: string;
+  /** Budgets of the scratch folder and of the host's sample cache. */
+  readonly scratchBytes: number;
+  readonly cacheBytes: number;
+}
+
+export interface SampleDownloads {
+  request(request: DownloadRequest): void;
+  /** Deletes the scratch folder. */
+  close(): Promise<void>;
+}
+
+type SampleDownload = WantedFile & SamplePosition;
+
+const notDownloaded: SampleLease = { path: Promise.resolve(null), release: () => undefined };
+
+/** Throws StorageFailed. */
+export async function sampleDownloads(
+  settings: DownloadSettings,
+  fetch: FetchSample,
+  log: Pick<Logger, 'warn'>,
+): Promise<SampleDownloads> {
+  const { sets, servedRoot, fileBytesMax, cacheDirectory, scratchBytes, cacheBytes } = settings;
+  const manifest = readManifest(settings.manifest);
+  const folder = await claimScratchFolder(path.join(cacheDirectory, scratchFolder));
+  const cache = await sampleCache({
+    cacheDirectory,
+    budgetBytes: cacheBytes,
+    wanted: identitiesIn(manifest, sets),
+    log,
+  });
+  const scheduler = new DownloadScheduler(scratchStore({ manifest, servedRoot, folder, cache, fetch }), scratchBytes);
+  const isDownloaded = ({ set, index }: SamplePosition): boolean =>
+    sets.includes(set) && (columnsOf(manifest, set).byteLengths[index] ?? 0) <= fileBytesMax;
+  const filesOf = (positions: readonly SamplePosition[]): SampleDownload[] =>
+    positions.filter(isDownloaded).map(({ set, index }) => {
+      const columns = columnsOf(manifest, set);
+      return { set, index, key: fileNameOf(columns, index), bytes: columns.byteLengths[index] };
+    });
+  return {
+    request({ groups, following }) {
+      const leases = scheduler.request(filesOf(groups.flatMap(({ positions }) => positions)), filesOf(following));
+      const nextLease = (position: SamplePosition) => (isDownloaded(position) && leases.shift()) || notDownloaded;
+      for (const { port, positions } of groups) lend(port, positions.map(nextLease));
+    },
+    close: () => remove(folder),
+  };
+}
+
+interface StoreOptions extends Pick<DownloadSettings, 'servedRoot'> {
+  readonly manifest: DataManifest;
+  readonly folder: string;
+  readonly cache: SampleCache;
+  readonly fetch: FetchSample;
+}
+
+function scratchStore({
+  manifest,
+  servedRoot: root,
+  folder,
+  cache,
+  fetch,
+}: StoreOptions): DownloadStore<SampleDownload> {
+  const requireUnchanged = firstReads({ manifest, root });
+  let files = 0;
+  let removals: Promise<void> = Promise.resolve();
+
+  /** A second try fixes corruption in transit, but not a file that has changed at the coordinator. */
+  const fetchVerified = async ({ set, index }: SamplePosition, file: string): Promise<HashedFile> => {
+    const sample = sampleFile(manifest, root, { set, index });
+    const attempt = () => writeHashed(file, (write) => fetch({ dataDigest: manifest.digest, set, row: index, write }));
+    const first = await attempt();
+    if (sample.content === undefined || sample.content === first.content) return first;
+    const second = await attempt();
+    requireDigest(sample, second.content);
+    return second;
+  };
+
+  return {
+    async download(position): Promise<DownloadedFile> {
+      const file = path.join(folder, String(files++));
+      const identity = fileIdentityOf(columnsOf(manifest, position.set), position.index) as string;
+      await removals;
+      try {
+        const cached = await cache.restore(identity, file);
+        const found = cached ?? (await fetchVerified(position, file));
+        requireUnchanged(position, found.content);
+        if (!cached) await cache.keep(identity, found);
+        return found;
+      } catch (thrown) {
+        await remove(file);
+        throw thrown;
+      }
+    },
+    remove(file) {
+      removals = Promise.all([removals, remove(file)]).then(() => undefined);
+    },
+  };
+}
+
+/** Chunks are collected up to this size, so a small file takes one write. */
+const writeBytes = 2 ** 18;
+
+async function writeHashed(
+  file: string,
+  produce: (write: (chunk: Uint8Array) => Promise<void>) => Promise<void>,
+): Promise<HashedFile> {
+  const hash = createHash('sha256');
+  const chunks: Uint8Array[] = [];
+  let [bytes, written] = [0, 0];
+  const flush = async (): Promise<void> => {
+    await appendFile(file, Buffer.concat(chunks.splice(0)), { flag: written === 0 ? 'w' : 'a' }).catch(
+      (thrown: unknown) => {
+        throw storageFailed(thrown, file, 'downloading a sample');
+      },
+    );
+    written = bytes;
+  };
+  await produce(async (chunk) => {
+    hash.update(chunk);
+    chunks.push(chunk);
+    bytes += chunk.length;
+    if (bytes - written >= writeBytes) await flush();
+  });
+  await flush();
+  return { path: file, bytes, content: hash.digest('hex').slice(0, contentDigits) };
+}
+
+/** Creates an empty folder for this process, and deletes those that killed trainers on this host have left. */
+async function claimScratchFolder(parent: string): Promise<string> {
+  const nameOf = (pid: number): string => `${pid}@${hostname()}`;
+  for (const name of await readdir(parent).catch(() => [])) {
+    const pid = Number.parseInt(name, 10);
+    if (name === nameOf(pid) && (pid === process.pid || !isRunning(pid))) await remove(path.join(parent, name));
+  }
+  const folder = path.resolve(parent, nameOf(process.pid));
+  await mkdir(folder, { recursive: true }).catch((thrown: unknown) => {
+    throw storageFailed(thrown, folder, 'creating the folder for downloaded samples');
+  });
+  return folder;
+}
+
+/** A file that cannot be deleted only wastes space until the next trainer starts. */
+function remove(location: string): Promise<void> {
+  return rm(location, { recursive: true, force: true, maxRetries: 2 }).catch(() => undefined);
+}
+
+function* identitiesIn(manifest: DataManifest, sets: readonly SetName[]): Generator<string> {
+  for (const set of sets) {
+    const columns = columnsOf(manifest, set);
+    for (let row = 0; row < columns.ids.length; row++) yield fileIdentityOf(columns, row) as string;
+  }
+}
