@@ -4,10 +4,11 @@
 import { earlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ChangedSample } from '@thaw/datasets/changed-sample.ts';
+import { isRemoteData } from '@thaw/datasets/remote/remote-source.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { SavedJob } from './output/saved-job.ts';
-import { openStoredDataset, type ResumeOptions } from './resumed-dataset.ts';
+import { openStoredDataset, openUnlistedDataset, type ResumeOptions } from './resumed-dataset.ts';
 
 /**
  * Prepares the job again. Throws what prepareJob() throws, or OutputConflict if a sample has changed. Whether it is
@@ -28,12 +29,19 @@ export async function prepareAgain(given: ResumeOptions, saved: SavedJob): Promi
     ...(resolved.trainers.engine === 'wasm' && { hasTensorflow: false }),
     ...(commit !== undefined && { begunWith: { source: resolved.model.source, commit } }),
   };
+  const unlisted = options.isFailover ? await openUnlistedDataset(options, saved) : null;
+  const takenOver = unlisted && (await prepareJob({ ...options, stored: unlisted }));
+  if (takenOver?.jobDigest === jobDigest) return takenOver;
   // Reading the dataset again shows whether it has changed, which the user needs to know.
   const attempt = await prepareJob(options).catch((thrown: unknown) => ({ thrown }));
+  const isRemote = isRemoteData(resolved.data.source);
+  if ('thrown' in attempt && isRemote && isAccessError(attempt.thrown)) throw attempt.thrown;
   const current = 'thrown' in attempt ? null : attempt;
   if (current?.jobDigest === jobDigest) return current;
   let withSameData = current?.manifest.digest === dataDigest ? current : undefined;
   const opened = withSameData ? null : await openStoredDataset(options, saved, current);
+  // No earlier rules can restore an object, and trying them would list the bucket each time.
+  if (opened && 'change' in opened && isRemoteData(opened.file)) throw sampleChanged(saved, opened, current);
   const stored = opened && 'data' in opened ? opened : undefined;
   // The rules also affect the model. If no version gives the same job, one with the same data shows what has changed.
   for (const dataRules of stored ? [undefined, ...earlierRules] : earlierRules) {
@@ -51,9 +59,18 @@ export async function prepareAgain(given: ResumeOptions, saved: SavedJob): Promi
   return attempt;
 }
 
-function sampleChanged({ resolved, jobDigest }: SavedJob, sample: ChangedSample, current: PreparedJob): ThawError {
+/** Whether a source could not be read at all, which does not show that the dataset has changed. */
+function isAccessError(thrown: unknown): boolean {
+  return thrown instanceof ThawError && ['SourceNotFound', 'BucketUnavailable', 'SettingInvalid'].includes(thrown.code);
+}
+
+function sampleChanged(
+  { resolved, jobDigest }: SavedJob,
+  sample: ChangedSample,
+  current: PreparedJob | null,
+): ThawError {
   const found = `the dataset ${resolved.data.source} has changed: ${sample.file} ${sample.change}`;
   return new ThawError('OutputConflict', `${found}; restore the file to resume the run, or start a new run`, {
-    data: { found: jobDigest, wanted: current.jobDigest },
+    data: { found: jobDigest, wanted: current?.jobDigest },
   });
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
+import { appendFile, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
@@ -22,8 +22,9 @@ import {
   writeTinyQuestions,
   writeTinyTexts,
 } from '../../test/support/fixtures/tiny-texts.ts';
+import { serveHttp } from '../../test/support/loopback-server.ts';
 import { diskBlobStore } from './adapters/blob-store.ts';
-import { saveDataset } from './output/saved-dataset.ts';
+import { readSavedDataset, saveDataset } from './output/saved-dataset.ts';
 import { readSavedJob, requireSameJob, writeSavedJob } from './output/saved-job.ts';
 import { prepareAgain } from './prepare-again.ts';
 import type { ResumeOptions } from './resumed-dataset.ts';
@@ -124,12 +125,56 @@ for (const [spec, write, file, added] of [
   });
 }
 
-test('a run on a bucket keeps its samples after objects are added', async (context) => {
+test('a run resumes after its dataset has both moved and grown', async (context) => {
   const folder = await imageFolder(context);
-  const objects = (count: number) =>
-    Object.fromEntries(Array.from({ length: count }, (_, i) => [`${i % 2 ? 'cat' : 'dog'}/${i}.png`, `image ${i}`]));
+  const { begun, resume } = await stoppedRun(folder);
+  await rename(path.join(folder, 'images'), path.join(folder, 'moved'));
+  await writeImages(path.join(folder, 'moved'), { classes: ['stripes'], perClass: 10 });
+  const again = await resume({ jobText: aTinyJob({ spec: { data: { source: 'file:moved' } } }) });
+  assert.deepEqual([bytesOf(again), again.dataRoot], [bytesOf(begun), path.join(folder, 'moved')]);
+});
+
+const objects = (count: number, prefix = '') =>
+  Object.fromEntries(
+    Array.from({ length: count }, (_, i) => [`${prefix}${i % 2 ? 'cat' : 'dog'}/${i}.png`, `image ${i}`]),
+  );
+
+async function runOnBucket(context: TestContext) {
   const s3 = { endpoint: await smallBucket(context, objects(20)) };
-  const { begun, resume } = await stoppedRun(folder, { data: { source: 's3://data' } }, { s3 });
+  return stoppedRun(await imageFolder(context), { data: { source: 's3://data' } }, { s3 });
+}
+
+test('a deleted or replaced object is named, also if its size is unchanged', async (context) => {
+  const { resume } = await runOnBucket(context);
+  for (const [now, message] of [
+    [objects(19), /s3:\/\/data\/cat\/19\.png is missing/],
+    [{ ...objects(20), 'dog/4.png': 'IMAGE 4' }, /s3:\/\/data\/dog\/4\.png has been modified/],
+  ] as const) {
+    await assert.rejects(resume({ s3: { endpoint: await smallBucket(context, now) } }), {
+      code: 'OutputConflict',
+      message,
+    });
+  }
+});
+
+test('a failed listing fails a resume with its own error, and a failover needs no listing', async (context) => {
+  const { begun, resume } = await runOnBucket(context);
+  const s3 = { endpoint: `http://${await serveHttp(context, (_, response) => response.writeHead(403).end())}` };
+  await assert.rejects(resume({ s3 }), { code: 'SourceNotFound', message: /403/ });
+  const again = await resume({ s3, isFailover: true });
+  assert.deepEqual([bytesOf(again), changeWarnings(again)], [bytesOf(begun), []]);
+});
+
+test('a run follows a dataset that has moved and grown in its bucket', async (context) => {
+  const { begun, resume, out } = await runOnBucket(context);
+  const jobText = aTinyJob({ spec: { data: { source: 's3://data/moved' } } });
+  const again = await resume({ jobText, s3: { endpoint: await smallBucket(context, objects(30, 'moved/')) } });
+  await saveDataset(out, again);
+  assert.deepEqual([bytesOf(again), (await readSavedDataset(out))?.remote?.root], [bytesOf(begun), 's3://data/moved']);
+});
+
+test('a run on a bucket keeps its samples after objects are added', async (context) => {
+  const { begun, resume } = await runOnBucket(context);
   const again = await resume({ s3: { endpoint: await smallBucket(context, objects(30)) } });
   assert.deepEqual(bytesOf(again), bytesOf(begun));
   const { paths, stamps } = again.manifest.sets.train;

@@ -8,6 +8,7 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { type ChangedSample, firstChangedSample } from '@thaw/datasets/changed-sample.ts';
 import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
 import { folderOf, locate } from '@thaw/datasets/locate-source.ts';
+import { firstChangedObject } from '@thaw/datasets/remote/changed-object.ts';
 import { filesOf } from '@thaw/datasets/remote/remote-listing.ts';
 import { bucketRoot, webRoot } from '@thaw/fetching/remote-root.ts';
 import type { PrepareOptions } from '@thaw/plan/prepare-job.ts';
@@ -27,6 +28,8 @@ export interface ResumeOptions extends PrepareOptions {
   readonly out: string;
   /** Shows a warning to the user who resumes the run. */
   readonly warn?: ((message: string) => void) | undefined;
+  /** True if the run is still going, and only its coordinator is new. */
+  readonly isFailover?: boolean;
 }
 
 const field = 'spec.data.source';
@@ -40,18 +43,41 @@ export async function openStoredDataset(
   saved: SavedJob,
   current: PreparedJob | null,
 ): Promise<StoredDataset | ChangedSample | null> {
-  const manifest = hasSameSource(options, saved) ? await findManifest(options.out, saved.dataDigest) : null;
+  const source = sourceChange(options, saved);
+  const manifest = source.hasSameSettings ? await findManifest(options.out, saved.dataDigest) : null;
   if (!manifest) return null;
   // A run of an earlier release has only a manifest. The current summary would describe another reading.
   const fallback = { missing: [], ...(current && datasetOf(current)), reading: { unused: [] } };
-  const { remote, prompts, questions, ...facts }: SavedDataset = (await readSavedDataset(options.out)) ?? fallback;
-  const samples = await locateSamples(manifest, { source: saved.resolved.data.source, remote }, options);
-  if (!samples) return null;
-  // Remote samples are compared with their ETags when they are read.
-  const changed = samples.remote ? null : await firstChangedSample(samples, options);
-  if (changed) return changed;
-  const { task, data, model } = saved.resolved;
-  const warnings = [changedWarning(manifest)];
+  const facts: SavedDataset = (await readSavedDataset(options.out)) ?? fallback;
+  const stored = { manifest, facts, source };
+  const samples = facts.remote ? await remoteSamples(stored, current, options) : await localSamples(stored, options);
+  if (!samples || 'change' in samples) return samples;
+  return storedDataset(saved, facts, samples, [changedWarning(manifest)]);
+}
+
+/**
+ * Returns a run's remote dataset without asking its server; null for a local or moved one. Samples are still compared
+ * with their ETags when they are read.
+ */
+export async function openUnlistedDataset(options: ResumeOptions, saved: SavedJob): Promise<StoredDataset | null> {
+  const { hasSameSettings, hasMoved } = sourceChange(options, saved);
+  const facts = await readSavedDataset(options.out);
+  if (!facts?.remote || !hasSameSettings || hasMoved) return null;
+  const manifest = await findManifest(options.out, saved.dataDigest);
+  const { root, hasEtags } = facts.remote;
+  return (
+    manifest && storedDataset(saved, facts, { manifest, root, remote: filesOf(openRoot(root, options), hasEtags) }, [])
+  );
+}
+
+type Samples = Pick<IndexedDataset, 'manifest' | 'root' | 'remote'>;
+
+function storedDataset(
+  { resolved: { task, data, model } }: SavedJob,
+  { remote: _, prompts, questions, ...facts }: SavedDataset,
+  samples: Samples,
+  warnings: string[],
+): StoredDataset {
   return {
     data: {
       ...facts,
@@ -68,30 +94,66 @@ export async function openStoredDataset(
   };
 }
 
-/** Whether the settings that select and tokenize the samples are unchanged. The job digest does not cover them. */
-function hasSameSource(options: PrepareOptions, saved: SavedJob): boolean {
-  const [before, now] = [saved, options].map(({ jobText, fileName, set }) => {
+interface SourceChange {
+  /** The `data.source` of the job file now. */
+  readonly location: string;
+  readonly hasMoved: boolean;
+  /** Whether the settings that select and tokenize the samples are unchanged. The job digest does not cover them. */
+  readonly hasSameSettings: boolean;
+}
+
+function sourceChange(options: PrepareOptions, saved: SavedJob): SourceChange {
+  const read = ({ jobText, fileName, set }: PrepareOptions | SavedJob) => {
     const { data, model, retention } = parseJobFile(jobText, fileName, set).job.spec;
-    return [data.source, data.columns, data.encoding, data.ignore, data.split, model.input, retention?.source];
-  });
-  return isDeepStrictEqual(before, now);
+    const settings = [data.columns, data.encoding, data.ignore, data.split, model.input, retention?.source];
+    return { location: data.source, settings };
+  };
+  const [before, { location, settings }] = [read(saved), read(options)];
+  return {
+    location,
+    hasMoved: location !== before.location,
+    hasSameSettings: isDeepStrictEqual(before.settings, settings),
+  };
+}
+
+interface StoredRun {
+  readonly manifest: DataManifest;
+  readonly facts: SavedDataset;
+  readonly source: SourceChange;
 }
 
 /** Returns null if the dataset's folder does not exist. */
-async function locateSamples(
-  manifest: DataManifest,
-  { source, remote }: Pick<SavedDataset, 'remote'> & { readonly source: string },
+async function localSamples(
+  { manifest, source }: StoredRun,
   options: ResumeOptions,
-): Promise<Pick<IndexedDataset, 'manifest' | 'root' | 'remote'> | null> {
+): Promise<Samples | ChangedSample | null> {
+  const verified = async (samples: Samples) => (await firstChangedSample(samples, options)) ?? samples;
   const extracted = await withExtractedFile(manifest, options);
-  if (extracted) return extracted;
-  if (remote) {
-    const { root, hasEtags } = remote;
-    const opened = root.startsWith('s3:') ? bucketRoot(root, field, options.s3 ?? {}) : webRoot(`${root}/`, field);
-    return { manifest, root, remote: filesOf(opened, hasEtags) };
-  }
-  const location = await locate(source, field, { ...options, baseDirectory: options.baseDir }).catch(() => null);
-  return location === null ? null : { manifest, root: await folderOf(location) };
+  // Extracted samples cannot show whether a dataset at another location is the one that they came from.
+  if (extracted) return source.hasMoved ? null : verified(extracted);
+  const location = await locate(source.location, field, { ...options, baseDirectory: options.baseDir }).catch(
+    () => null,
+  );
+  return location === null ? null : verified({ manifest, root: await folderOf(location) });
+}
+
+/** Returns null if the dataset has moved to a location where its samples cannot be verified. */
+async function remoteSamples(
+  { manifest, facts, source }: StoredRun,
+  current: PreparedJob | null,
+  options: ResumeOptions,
+): Promise<Samples | ChangedSample | null> {
+  const location = source.hasMoved ? current && datasetOf(current).remote : facts.remote;
+  if (!location) return null;
+  const root = openRoot(location.root, options);
+  const samples = { manifest, root: location.root, remote: filesOf(root, location.hasEtags) };
+  if ('bucket' in root) return (await firstChangedObject(root, manifest, current?.manifest)) ?? samples;
+  // A web server has no listing.
+  return source.hasMoved ? null : samples;
+}
+
+function openRoot(root: string, { s3 = {} }: ResumeOptions) {
+  return root.startsWith('s3:') ? bucketRoot(root, field, s3) : webRoot(`${root}/`, field);
 }
 
 function changedWarning({ sets }: DataManifest): string {

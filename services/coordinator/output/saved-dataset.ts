@@ -31,10 +31,11 @@ export function datasetOf({ plan, missing, labelForm, questions, remote, dataRoo
   return { reading, missing, labelForm, prompts, questions, remote: location };
 }
 
-/** Saves the dataset's facts and extracted samples, unless the run has saved them already. Throws StorageFailed. */
+/** Saves the dataset's facts and extracted samples once, and again if its bucket has moved. Throws StorageFailed. */
 export async function saveDataset(out: string, prepared: PreparedJob): Promise<void> {
-  if (await readSavedDataset(out)) return;
+  const before = await readSavedDataset(out);
   const saved = { version: savedDatasetVersion, ...datasetOf(prepared) };
+  if (before && before.remote?.root === saved.remote?.root) return;
   await writeJsonAtomic(factsFile(out), saved, 'saving the dataset summary in the output folder');
   const extracted = extractedFile(prepared.manifest);
   if (extracted === null) return;
