@@ -10,6 +10,7 @@ import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
+import type { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
@@ -96,6 +97,8 @@ export interface RunOptions {
   readonly mlflow?: MlflowEnvironment | null;
   /** Shows a warning to the user. */
   readonly warn?: (message: string) => void;
+  /** Tracks this process's failing requests to a bucket. */
+  readonly bucketPatience?: BucketPatience;
   /** Called when all servers listen. */
   readonly ready: (announcement: Announcement) => void;
   /** Receives the shutdown functions before the job starts. Throws if the job has already been cancelled. */
@@ -303,6 +306,8 @@ async function coordinate({
     clock: systemClock,
     startedAt: systemClock.monotonic() - 1000 * process.uptime(),
     log,
+    warn: options.warn,
+    ownRequests: options.bucketPatience,
     store: { save: (state) => orFullDisk(out, () => store.save(state)) },
     stream: { append: (event) => orFullDisk(out, () => stream.append(event)), project: stream.project },
     sessions,

@@ -1,8 +1,13 @@
 // A job's lifecycle: prepares it, claims the output folder, runs it and records the outcome. A resumed run uses the job
 // file in its output folder. Another file may be given, but must describe the same job.
 
+import { readFile } from 'node:fs/promises';
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
+import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
+import type { JobEvent } from '@thaw/common/results/job-event.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
@@ -11,11 +16,12 @@ import { jobFolder, withMovedHint } from './output/job-folder.ts';
 import { openToken } from './output/job-token.ts';
 import { claimOutput, reclaimOutput, removeStates, requireJobMarker, writeJobMarker } from './output/output-folder.ts';
 import { saveDataset } from './output/saved-dataset.ts';
-import { type JobText, readSavedJob, requireSameJob, writeSavedJob } from './output/saved-job.ts';
+import { type JobText, readSavedJob, requireSameJob, type SavedJob, writeSavedJob } from './output/saved-job.ts';
 import { prepareAgain } from './prepare-again.ts';
 import { concludeRun } from './repeat/conclude-run.ts';
 import { servedDefaults, withServed } from './repeat/served-model.ts';
 import { type NatsUrls, type RunOptions, runJob, type ShutdownHandle } from './run-job.ts';
+import { bucketWaitStatus } from './runtime/bucket-wait.ts';
 
 export interface ServeOptions
   extends Omit<PrepareOptions, keyof JobText>,
@@ -51,16 +57,23 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   const savedJob = resume || takeOver ? await readSavedJob(out) : null;
   const text = options.given ?? (savedJob && { ...savedJob, baseDir: jobFolder(savedJob, out) });
   invariant(text !== null, 'a new run must have a job file');
-  const given = { ...options, ...text };
+  let isPreparing = true;
+  // A running job reports its waits itself.
+  const patience = new BucketPatience((problem) => isPreparing && reportWait(options, problem));
+  const { bucket } = parseJobFile(text.jobText, text.fileName, text.set).job.spec;
+  if (bucket) patience.retrySeconds = bucket.retrySeconds;
+  const s3 = { ...options.s3, outages: { patience, isEndpointConfirmed: savedJob !== null } };
+  const given = { ...options, ...text, s3, isFailover: takeOver && !(await wasSuspended(out)) };
   const preparing = savedJob ? prepareAgain(given, savedJob) : prepareJob({ ...given, ...(await servedDefaults(out)) });
   const withServedModel = preparing.then((alone) => withServed(alone, out));
   const prepared = await Promise.race([withServedModel, early.requested]).catch((thrown: unknown) => {
     throw savedJob && !options.given ? withMovedHint(thrown, out) : thrown;
   });
+  isPreparing = false;
   if (savedJob) requireSameJob(savedJob, prepared);
   const plan = planWithOptions(prepared.plan, options);
   const { uid, ...claimed } = await claim(options, prepared);
-  if (!savedJob) await writeSavedJob(out, text, prepared);
+  if (!savedJob || hasNewDataAccess(savedJob, prepared)) await writeSavedJob(out, text, prepared);
   await saveDataset(out, prepared);
   const token = await openToken(out, options.token);
   const log = options.openLog();
@@ -78,6 +91,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
     uid,
     token,
     log,
+    bucketPatience: patience,
     started(runHandle: ShutdownHandle): void {
       early.check();
       shutdown = runHandle;
@@ -118,6 +132,25 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
       log.error({ err: error }, 'could not record the outcome in the output folder'),
     );
   }
+}
+
+/** Reports a wait for the bucket to the operator or the terminal, before the job has a status of its own. */
+function reportWait({ waiting, warn }: ServeOptions, problem: string | null): void {
+  if (problem === null) waiting?.report({ reason: 'Preparing', message: 'the coordinator is loading the dataset' });
+  else if (waiting) waiting.report(bucketWaitStatus(problem));
+  else warn?.(bucketWaitStatus(problem).message);
+}
+
+/** A restarted coordinator reads the saved job file, which must therefore follow a dataset that has moved. */
+function hasNewDataAccess({ resolved }: SavedJob, { job }: PreparedJob): boolean {
+  return resolved.data.source !== job.data.source || resolved.bucket?.retrySeconds !== job.bucket?.retrySeconds;
+}
+
+/** On a cluster, the coordinator that resumes a suspended job also starts by taking it over. */
+async function wasSuspended(out: string): Promise<boolean> {
+  const events = await readFile(resultFiles(out).events, 'utf8').catch(() => '');
+  const lastOf = (kind: JobEvent['kind']): number => events.lastIndexOf(`"kind":"${kind}"`);
+  return lastOf('jobSuspended') > lastOf('jobResumed');
 }
 
 function planWithOptions(

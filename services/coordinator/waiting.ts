@@ -1,5 +1,5 @@
-// On a cluster, a coordinator may have to wait for uploads or for its broker before it can serve the job. It stays
-// alive and reports the reason to the operator at its regular gRPC address.
+// On a cluster, a coordinator may have to wait for uploads, its bucket or its broker before it can serve the job. It
+// stays alive and reports the reason to the operator at its regular gRPC address.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ServerWritableStream } from '@grpc/grpc-js';

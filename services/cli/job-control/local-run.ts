@@ -4,7 +4,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { adviceText, slowExchangeText } from '@thaw/common/results/advice-text.ts';
-import { describePhase } from '@thaw/common/results/describe-phase.ts';
+import { bucketWaitReason, describePhase } from '@thaw/common/results/describe-phase.ts';
 import { isTerminalPhase } from '@thaw/common/results/phase.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
@@ -82,7 +82,8 @@ export function localRun(world: World, run: FoundRun): RunHandle {
 
 /** `page` is the URL of the live page, or null to omit it. */
 function runningStatus({ out, shown }: FoundRun, status: JobStatus__Output, page: string | null): RunStatus {
-  const warning = status.slowExchange && { warning: slowExchangeText(status.slowExchange) };
+  const slow = status.slowExchange && { warning: slowExchangeText(status.slowExchange) };
+  const warning = status.reason === bucketWaitReason ? { warning: status.message } : slow;
   const facts = { out, running: true, ...status, ...warning, ...(page !== null && { page }) };
   const words = { doing: describePhase(status), advice: adviceText(status), output: shown };
   return {

@@ -22,6 +22,7 @@ type PhaseProgress = Pick<JobProgress__Output, 'phase' | 'phaseDone' | 'phaseTot
 
 /** Describes the phase in one line, with progress counts if trainers report them. */
 export function describePhase({ state, reason, progress }: PhaseStatus): string {
+  if (reason === bucketWaitReason) return 'waiting for the bucket';
   switch (state) {
     case 'Preparing':
       return 'preparing';
@@ -41,6 +42,9 @@ export function describePhase({ state, reason, progress }: PhaseStatus): string 
       return state.toLowerCase();
   }
 }
+
+/** The reason in the status of a job whose bucket keeps failing. The status message has the error. */
+export const bucketWaitReason = 'WaitingForBucket';
 
 /** Seconds below which the rest of a phase is not forecast. */
 const secondsShownMin = 10;

@@ -22,6 +22,7 @@ import type { Checkpoint, SeenBadSamples, StageResult } from '../core/state/stat
 import { isTerminal, type JobState } from '../core/state/state.ts';
 import { sameStored } from '../core/state/stored-form.ts';
 import { activityLedger } from './activity-ledger.ts';
+import { createBucketWait } from './bucket-wait.ts';
 import { createDepartures, type Departure, type Departures } from './departures.ts';
 import { createDirectives } from './directives.ts';
 import { createHeartbeats } from './heartbeats.ts';
@@ -59,6 +60,7 @@ export class Coordinator {
   readonly #liveness = createLiveness();
   readonly #seenSamples;
   readonly #heartbeats = createHeartbeats();
+  readonly #bucketWait;
   readonly #activities;
   readonly #advisor;
   readonly #directives;
@@ -98,6 +100,7 @@ export class Coordinator {
     this.#storedAt = ports.clock.monotonic();
     this.#checkpointAt = this.#storedAt;
     this.#checkpointStoredAt = this.#storedAt;
+    this.#bucketWait = createBucketWait(this.#heartbeats, ports);
     this.#activities = activityLedger(taken, ports.startedAt ?? this.#storedAt);
     this.#directives = createDirectives(ports.sessions);
     this.#advisor = scaleAdvisor(ports.trainerSlots);
@@ -209,6 +212,7 @@ export class Coordinator {
   status(): JobStatus__Output {
     return {
       ...jobStatus(displayedState(this.#state), this.#beats(), this.#ports.clock.wall()),
+      ...this.#bucketWait.status(this.#state),
       advice: this.#advisor.advice,
       slowExchange: this.#advisor.slowExchange,
     };
@@ -447,6 +451,7 @@ export class Coordinator {
         resentAt = now;
         this.#directives.resend(this.#state);
       }
+      this.#bucketWait.observe(this.#state);
       this.#advise();
       if (now - this.#storedAt >= renewMilliseconds) this.#renew();
       if (now - this.#checkpointAt >= this.#state.plan.snapshotSeconds * 1000) this.#checkpointDue(now);

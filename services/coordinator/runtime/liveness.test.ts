@@ -120,6 +120,14 @@ describe('a trainer whose heartbeats continue', () => {
     assert.deepEqual([idle, waiting], [[`${101 + limit} s: ${hung}`], [`${100 + limit} s: ${hung}`]]);
   });
 
+  it('gets no more time after an outage that ends with a tick', () => {
+    const losses = watched(500, (second) => ({
+      ticks: second < 300 ? Math.min(second, 1) : 2,
+      waitingFor: second > 6 && second < 300 ? 'the bucket' : '',
+    }));
+    assert.deepEqual(losses, [`${300 + limit} s: hung in compute: no progress for ${limit} s`]);
+  });
+
   it('counts again in another phase', () => {
     const losses = watched(3 * limit, (second) => ({ phase: second < 30 ? 'features' : 'compute' }));
     assert.deepEqual(losses, [`${30 + limit} s: hung in compute: no progress for ${limit} s`]);

@@ -1,5 +1,5 @@
 // Failure detector for trainers, in memory and based on monotonic time. If the coordinator itself stalls, the deadlines
-// are extended by that time. A trainer that waits for another one never counts as hung.
+// are extended by that time. A trainer that waits for another one or for data never counts as hung.
 
 /** Time for a trainer to reconnect after its session closes. */
 export const reconnectMilliseconds = 1000;
@@ -22,7 +22,7 @@ export interface Work {
   readonly phase: string;
   /** A progress counter that increases with each micro-batch or block of samples. */
   readonly ticks: number;
-  /** Name of the trainer that this one waits for, or empty. */
+  /** The trainers or the data source that this trainer waits for, or empty. */
   readonly waitingFor: string;
 }
 
@@ -108,7 +108,8 @@ function noteTicks(
   activity: Activity,
   { before, work, now }: { readonly before: Work | null; readonly work: Work; readonly now: number },
 ): void {
-  if (before?.phase !== work.phase) activity.tickedAt = null;
+  // A wait says nothing about the duration of a block.
+  if (before?.phase !== work.phase || work.waitingFor !== '') activity.tickedAt = null;
   else if (before.ticks !== work.ticks) {
     if (activity.tickedAt !== null && !isExpectedToTick(before)) noteTick(activity, now - activity.tickedAt);
     activity.tickedAt = now;

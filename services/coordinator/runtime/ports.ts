@@ -2,6 +2,7 @@
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
+import type { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
@@ -93,6 +94,10 @@ export interface CoordinatorPorts {
   /** When this process started, on the monotonic clock. The default is the time of the coordinator's creation. */
   readonly startedAt?: number;
   readonly log: Logger;
+  /** Shows a warning to the user. */
+  readonly warn?: ((message: string) => void) | undefined;
+  /** The state of this process's requests to a bucket. */
+  readonly ownRequests?: Pick<BucketPatience, 'problem'> | undefined;
   readonly store: StateStore;
   readonly stream: EventStream;
   readonly sessions: Sessions;

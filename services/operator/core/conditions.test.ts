@@ -116,6 +116,14 @@ describeCondition('Degraded', [
   ['that is over', { ...restarted(2), says: { state: 'Succeeded' } }, 'False AllWell'],
 ]);
 
+describeCondition('Running', [
+  [
+    'whose bucket is down',
+    { says: { reason: 'WaitingForBucket', message: 'waiting for the bucket: 503' } },
+    'False WaitingForBucket',
+  ],
+]);
+
 const slowExchange = { stage: 'all', share: 0.724, localSteps: 16, trainers: 1 };
 
 describeCondition('SlowExchange', [['whose exchange is slow', { says: { slowExchange } }, 'True ExchangeDominates']]);

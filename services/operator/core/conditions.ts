@@ -10,6 +10,7 @@ import {
 import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { slowExchangeText } from '@thaw/common/results/advice-text.ts';
+import { bucketWaitReason } from '@thaw/common/results/describe-phase.ts';
 import { activeTrainers, type Facts, isKnownToRun, isRecent, type Problem, podsOf, recentlyLostPod } from './facts.ts';
 import type { Outcome } from './outcome.ts';
 import { checkpointSecondsMax } from './overdue.ts';
@@ -91,6 +92,7 @@ function running(facts: Facts, outcome: Outcome | null): ConditionState {
     // The trainers and the coordinator keep their state until the broker is back.
     if (broker)
       return falseCondition(broker.reason, `training is stalled because the broker is down; ${broker.message}`);
+    if (reported.reason === bucketWaitReason) return falseCondition(reported.reason, reported.message);
     if (workingStates.includes(reported.state))
       return { status: 'True', reason: reported.state, message: reported.message };
     const problem = problemOf(facts, 'trainer');
