@@ -36,4 +36,4 @@ spec:
           trainable: ['head/**']
           epochs: 10
   # Autoscaling minimizes the run time: more trainers for the first pass over the videos, fewer afterwards.
-  trainers: {replicas: 1, max: 16, autoscale: {}, cache: {shared: 'file:features'}}
+  trainers: {replicas: 1, max: 16, autoscale: {}}

@@ -6,6 +6,7 @@ import type { BestEpoch as _thaw_v1_BestEpoch, BestEpoch__Output as _thaw_v1_Bes
 import type { BestStored as _thaw_v1_BestStored, BestStored__Output as _thaw_v1_BestStored__Output } from './thaw/v1/BestStored.ts';
 import type { BlockNorms as _thaw_v1_BlockNorms, BlockNorms__Output as _thaw_v1_BlockNorms__Output } from './thaw/v1/BlockNorms.ts';
 import type { CheckpointTaken as _thaw_v1_CheckpointTaken, CheckpointTaken__Output as _thaw_v1_CheckpointTaken__Output } from './thaw/v1/CheckpointTaken.ts';
+import type { ChunkAssignment as _thaw_v1_ChunkAssignment, ChunkAssignment__Output as _thaw_v1_ChunkAssignment__Output } from './thaw/v1/ChunkAssignment.ts';
 import type { Completion as _thaw_v1_Completion, Completion__Output as _thaw_v1_Completion__Output } from './thaw/v1/Completion.ts';
 import type { CoordinatorMessage as _thaw_v1_CoordinatorMessage, CoordinatorMessage__Output as _thaw_v1_CoordinatorMessage__Output } from './thaw/v1/CoordinatorMessage.ts';
 import type { Directive as _thaw_v1_Directive, Directive__Output as _thaw_v1_Directive__Output } from './thaw/v1/Directive.ts';
@@ -15,6 +16,8 @@ import type { EpochSums as _thaw_v1_EpochSums, EpochSums__Output as _thaw_v1_Epo
 import type { Evaluate as _thaw_v1_Evaluate, Evaluate__Output as _thaw_v1_Evaluate__Output } from './thaw/v1/Evaluate.ts';
 import type { Evaluated as _thaw_v1_Evaluated, Evaluated__Output as _thaw_v1_Evaluated__Output } from './thaw/v1/Evaluated.ts';
 import type { EvaluatedPart as _thaw_v1_EvaluatedPart, EvaluatedPart__Output as _thaw_v1_EvaluatedPart__Output } from './thaw/v1/EvaluatedPart.ts';
+import type { Extract as _thaw_v1_Extract, Extract__Output as _thaw_v1_Extract__Output } from './thaw/v1/Extract.ts';
+import type { Extracted as _thaw_v1_Extracted, Extracted__Output as _thaw_v1_Extracted__Output } from './thaw/v1/Extracted.ts';
 import type { Failure as _thaw_v1_Failure, Failure__Output as _thaw_v1_Failure__Output } from './thaw/v1/Failure.ts';
 import type { FeatureChoice as _thaw_v1_FeatureChoice, FeatureChoice__Output as _thaw_v1_FeatureChoice__Output } from './thaw/v1/FeatureChoice.ts';
 import type { FeatureWork as _thaw_v1_FeatureWork, FeatureWork__Output as _thaw_v1_FeatureWork__Output } from './thaw/v1/FeatureWork.ts';
@@ -67,6 +70,7 @@ export interface ProtoGrpcType {
       BestStored: MessageTypeDefinition<_thaw_v1_BestStored, _thaw_v1_BestStored__Output>
       BlockNorms: MessageTypeDefinition<_thaw_v1_BlockNorms, _thaw_v1_BlockNorms__Output>
       CheckpointTaken: MessageTypeDefinition<_thaw_v1_CheckpointTaken, _thaw_v1_CheckpointTaken__Output>
+      ChunkAssignment: MessageTypeDefinition<_thaw_v1_ChunkAssignment, _thaw_v1_ChunkAssignment__Output>
       Completion: MessageTypeDefinition<_thaw_v1_Completion, _thaw_v1_Completion__Output>
       CoordinatorMessage: MessageTypeDefinition<_thaw_v1_CoordinatorMessage, _thaw_v1_CoordinatorMessage__Output>
       Directive: MessageTypeDefinition<_thaw_v1_Directive, _thaw_v1_Directive__Output>
@@ -76,6 +80,8 @@ export interface ProtoGrpcType {
       Evaluate: MessageTypeDefinition<_thaw_v1_Evaluate, _thaw_v1_Evaluate__Output>
       Evaluated: MessageTypeDefinition<_thaw_v1_Evaluated, _thaw_v1_Evaluated__Output>
       EvaluatedPart: MessageTypeDefinition<_thaw_v1_EvaluatedPart, _thaw_v1_EvaluatedPart__Output>
+      Extract: MessageTypeDefinition<_thaw_v1_Extract, _thaw_v1_Extract__Output>
+      Extracted: MessageTypeDefinition<_thaw_v1_Extracted, _thaw_v1_Extracted__Output>
       Failure: MessageTypeDefinition<_thaw_v1_Failure, _thaw_v1_Failure__Output>
       FeatureChoice: MessageTypeDefinition<_thaw_v1_FeatureChoice, _thaw_v1_FeatureChoice__Output>
       FeatureWork: MessageTypeDefinition<_thaw_v1_FeatureWork, _thaw_v1_FeatureWork__Output>

@@ -5,6 +5,7 @@ import { type ClassCounts, classCounts } from '@thaw/common/data/class-counts.ts
 import type { PerSplit } from '@thaw/common/data/manifest.ts';
 import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
 import { epochsOf, type WindowCounts } from '@thaw/common/job/job-plan.ts';
+import { totalTestViews } from '@thaw/common/job/total-test-views.ts';
 import type { ThroughputUnit } from '@thaw/common/modalities/modality.ts';
 import type { TestViews } from '@thaw/common/modalities/test-views.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
@@ -23,7 +24,6 @@ import { gpuMemoryBytes } from '@thaw/plan/gpu-memory.ts';
 import { nextBlocks } from '@thaw/plan/next-blocks.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
 import { exchangeSize, networkBytesPerStep } from '@thaw/plan/stage-exchange.ts';
-import { totalTestViews } from '@thaw/plan/total-test-views.ts';
 import { cachedSamples, stageBytes, type TrainerNeeds, trainerNeeds, viewsUsed } from '@thaw/plan/trainer-needs.ts';
 import { type TrainingMethod, trainingMethods } from '@thaw/plan/training-methods.ts';
 import { maxJobSeconds } from './core/stages/remaining-time.ts';

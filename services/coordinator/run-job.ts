@@ -8,6 +8,7 @@ import { localDialAddress } from '@thaw/common/environment/address.ts';
 import type { MlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { type PackFolder, packFolder } from '@thaw/common/features/pack-folder.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
 import type { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
@@ -17,6 +18,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { searchInBackground } from '@thaw/datasets/near-duplicates/background-search.ts';
+import { sharedFeatureFolder } from '@thaw/plan/feature-space.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
@@ -30,6 +32,7 @@ import { createFeatureService } from './adapters/feature-service.ts';
 import { startGrpcServer, startViewServer } from './adapters/grpc-server.ts';
 import { openJobKey } from './adapters/job-key.ts';
 import { createJobsService } from './adapters/jobs-service.ts';
+import { type PackBucket, packBucket } from './adapters/pack-bucket.ts';
 import { createSampleService } from './adapters/sample-service.ts';
 import { createSessionService, type SessionService } from './adapters/session-service.ts';
 import { createStageCache } from './adapters/stage-cache/stage-cache.ts';
@@ -95,6 +98,8 @@ export interface RunOptions {
   readonly log: Logger;
   /** MLflow settings. Omit to disable MLflow logging. */
   readonly mlflow?: MlflowEnvironment | null;
+  /** Set if the job's features do not fit in its shared store. */
+  readonly cacheWarning?: string | undefined;
   /** Shows a warning to the user. */
   readonly warn?: (message: string) => void;
   /** Tracks this process's failing requests to a bucket. */
@@ -280,7 +285,7 @@ async function coordinate({
   firstEvent,
   before,
 }: Parts): Promise<JobState> {
-  const { out, natsUrls, log, cacheDirectory, stageBytes, stagesSince } = options;
+  const { out, natsUrls, log, cacheDirectory, stageBytes, stagesSince, cacheWarning } = options;
   const wall = (): number => systemClock.wall();
   const sessions = createSessionService({
     message: (from, message) => coordinator.message(from, message),
@@ -326,7 +331,7 @@ async function coordinate({
   void watchBroker(broker, patience, (message) => coordinator.post({ kind: 'broken', code: 'BrokerLost', message }));
   if (firstEvent.kind === 'tookOver' && taken.stopping?.next === 'end') cancelLater(taken.stopping.reason);
   const jobs = createJobsService({
-    status: () => ({ ...coordinator.status(), trainerNeeds: needs }),
+    status: () => ({ ...coordinator.status(), trainerNeeds: needs, ...(cacheWarning && { cacheWarning }) }),
     events: (from) => coordinator.eventLines(from),
     ended: () => coordinator.ended,
     cancel: stopOrCancel,
@@ -363,7 +368,7 @@ async function serve(coordinator: Coordinator, services: Services): Promise<JobS
       access: { certificates, token },
     }),
     samples: createSampleService(prepared, sampleMetrics(registry)),
-    features: createFeatureService(prepared.sharedBucket),
+    features: createFeatureService(featureStore(prepared, options)),
     jobs,
     healthy: () => coordinator.unhealthy === null,
   };
@@ -410,6 +415,12 @@ async function serve(coordinator: Coordinator, services: Services): Promise<JobS
     );
     for (const server of opened) await server.close();
   }
+}
+
+function featureStore(prepared: PreparedJob, { cacheDirectory, replaced }: RunOptions): PackFolder | PackBucket {
+  if (prepared.sharedBucket) return packBucket(prepared.sharedBucket);
+  const { root, budget } = sharedFeatureFolder(prepared, { cacheDirectory, isWorkspace: replaced !== undefined });
+  return packFolder(root, budget);
 }
 
 /** Runs the job and logs its progress to TensorBoard and MLflow. */

@@ -9,6 +9,8 @@ import { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { cacheWarning } from '@thaw/plan/feature-space.ts';
+import { stageSecondsByTrainers } from '@thaw/plan/gpu-step-time.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { JobState } from './core/state/state.ts';
@@ -44,6 +46,8 @@ export interface ServeOptions
   readonly finish?: boolean | undefined;
   /** True if the run may continue on an engine with different results. */
   readonly allowEngineChange?: boolean | undefined;
+  /** True if no trainer may be idle. */
+  readonly useAllTrainers?: boolean | undefined;
   /** Receives the shutdown functions immediately, because a job can be cancelled during preparation. */
   readonly onShutdownHandle: (shutdown: ShutdownHandle) => void;
 }
@@ -71,7 +75,8 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   });
   isPreparing = false;
   if (savedJob) requireSameJob(savedJob, prepared);
-  const plan = planWithOptions(prepared.plan, options);
+  const tooSmall = cacheWarning(prepared, { ...options, isWorkspace: options.dismissed !== undefined });
+  const plan = planWithOptions(prepared, { ...options, cacheWarning: tooSmall });
   const { uid, ...claimed } = await claim(options, prepared);
   if (!savedJob || hasNewDataAccess(savedJob, prepared)) await writeSavedJob(out, text, prepared);
   await saveDataset(out, prepared);
@@ -115,7 +120,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   try {
     const natsUrls = await Promise.race([options.openNats(), early.requested]);
     const final = await Promise.race([
-      runJob({ ...prepared, plan }, { ...options, ...runOptions, natsUrls }),
+      runJob({ ...prepared, plan }, { ...options, ...runOptions, natsUrls, cacheWarning: tooSmall }),
       early.requested,
     ]);
     state = final.phase;
@@ -153,12 +158,16 @@ async function wasSuspended(out: string): Promise<boolean> {
   return lastOf('jobSuspended') > lastOf('jobResumed');
 }
 
-function planWithOptions(
-  plan: PreparedJob['plan'],
-  { pause, finish, allowEngineChange }: ServeOptions,
-): PreparedJob['plan'] {
+function planWithOptions(prepared: PreparedJob, options: ServeOptions): PreparedJob['plan'] {
+  const { job, plan } = prepared;
+  const { pause, finish, allowEngineChange, useAllTrainers } = options;
   return {
     ...plan,
+    ...(options.cacheWarning && { warnings: [...(plan.warnings ?? []), options.cacheWarning] }),
+    ...(job.trainers.gpus > 0 && {
+      stageSeconds: stageSecondsByTrainers(prepared, options.launched ? 'machine' : 'nodes'),
+    }),
+    ...(useAllTrainers && { usesAllTrainers: true }),
     ...(pause && { pause }),
     ...(finish && { isToFinish: true }),
     ...(allowEngineChange && { allowsEngineChange: true }),

@@ -3,6 +3,7 @@
 
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
+import { totalTestViews } from '@thaw/common/job/total-test-views.ts';
 import { loaderCoresMax } from '@thaw/common/modalities/loader-layout.ts';
 import { isCachedEarlier, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
@@ -13,7 +14,6 @@ import { decodeSecondsOf } from './gpu-feeding.ts';
 import { type GpuLayout, type Hardware, topologyOf } from './gpu-step-time.ts';
 import { gpuInferenceSeconds, inputValues, readsFeatures } from './gpu-times.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { totalTestViews } from './total-test-views.ts';
 import { viewsUsed } from './trainer-needs.ts';
 
 /** The seconds that each part of the pass would take alone. */

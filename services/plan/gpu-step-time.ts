@@ -10,6 +10,7 @@ import {
   stepTime,
   type Topology,
 } from '@thaw/common/schedule/scale-estimate.ts';
+import { expectedSteps } from '@thaw/common/schedule/steps.ts';
 import type { TargetGpu } from './gpu-batches.ts';
 import { gpuBackwardSeconds, gpuInferenceSeconds, gpuStepCost } from './gpu-times.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
@@ -94,4 +95,19 @@ export function slowdownsOf(prepared: PreparedJob, measured: readonly MeasuredSt
 /** The share of the samples that belongs to the trainer with the most shards. */
 export function largestShare({ job: { data } }: PreparedJob, gpus: number): number {
   return Math.ceil(data.shards / gpus) / data.shards;
+}
+
+/** Links are assumed to be fast, because the coordinator notices a slow exchange, but not a fast one that it never tries. */
+const fastLinkBitsPerSecond = 25e9;
+const estimatedTrainersMax = 64;
+
+/** Each stage's likely training time on 1, 2, … trainers, from which the coordinator picks its first trainer group. */
+export function stageSecondsByTrainers(prepared: PreparedJob, placement: GpuLayout['placement']): number[][] {
+  const hardware = { ...defaultHardware, topology: { ...defaultTopology, linkBitsPerSecond: fastLinkBitsPerSecond } };
+  return prepared.stages.map(({ plan }, index) => {
+    const [timeOn, steps] = [gpuStepTimes(prepared, index, hardware), expectedSteps(plan, index === 0)];
+    return Array.from({ length: Math.min(prepared.plan.shards, estimatedTrainersMax) }, (_, i) =>
+      Number((steps * timeOn({ gpus: i + 1, placement }).stepSeconds).toPrecision(3)),
+    );
+  });
 }

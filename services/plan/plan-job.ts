@@ -5,7 +5,10 @@ import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import { evaluationPartCount } from '@thaw/common/data/evaluation-parts.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
+import { splitNames } from '@thaw/common/data/manifest.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { boundedText } from '@thaw/common/errors/thaw-error.ts';
+import { chunkCount } from '@thaw/common/features/chunk-count.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { jobSettingsDigest } from '@thaw/common/job/settings-digests.ts';
@@ -33,6 +36,9 @@ interface Planned {
   readonly warnings: readonly string[];
 }
 
+/** A job of this size does not wait for all its replicas, some of which may wait a long time for a node. */
+const earlyStartSamplesMin = { videos: 1000, others: 20_000 };
+
 export function planJob(planned: Planned): PreparedJob['plan'] {
   const { job, digest, model, stages, manifest, missing, previousTask, prompts, warnings } = planned;
   const { graph, source } = model;
@@ -41,6 +47,7 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
   const samples = sampleCounts(manifest);
   const windowing = modality.windows?.(job.model.preprocessing);
   const counts = { samples, ...(windowing && { windows: windowCounts(manifest, windowing) }) };
+  const rows = sumOf(splitNames.map((split) => (counts.windows ?? samples)[split]));
   const { outputs, scale } = modelOutput(graph);
   return {
     name: job.name,
@@ -56,6 +63,8 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
     trainersMin: job.trainers.min,
     trainersMax: job.trainers.max,
     ...(job.trainers.autoscaleMax !== undefined && { autoscaleMax: job.trainers.autoscaleMax }),
+    ...(rows >= earlyStartSamplesMin[modality.opensFiles ? 'videos' : 'others'] && { startsEarly: true }),
+    chunks: chunkCount(rows, blockSizeOf(graph)),
     stages: stages.map(({ plan }) => plan),
     ...counts,
     ...estimateTimes({ job, graph, weights: source.weights, stages, ...counts }),

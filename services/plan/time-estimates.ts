@@ -3,6 +3,7 @@
 
 import type { EstimatedTimes, JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import { totalTestViews } from '@thaw/common/job/total-test-views.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { isCachedEarlier, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
@@ -10,7 +11,6 @@ import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
 import { forwardMacs, stepMacs, typicalMacsPerThreadSecond } from '@thaw/models/mac-count.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { totalTestViews } from './total-test-views.ts';
 import { cachedSamples, viewsUsed } from './trainer-needs.ts';
 
 type JobModel = Pick<PreparedJob, 'job' | 'graph'>;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
+import { packBytes } from '@thaw/common/features/pack.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
@@ -128,7 +129,7 @@ test('a trainer keeps no more features and files than the job allows', async (co
     [little.featureBytes, little.memoryBytes - none.memoryBytes, little.scratchBytes - none.scratchBytes],
     [9, 9, 7],
   );
-  // Both stages keep the features of the training and the validation set, and neither those of the test set.
+  // Memory holds the features of the training and validation sets. The disk also has those of the test set, in packs.
   const { train, validation } = prepared.plan.samples;
   const levels = prepared.stages.map(({ partition }) => 4 * partition.boundaryFloats * (train + validation));
   const files = Object.values(prepared.manifest.sets).flatMap(({ byteLengths }) => [...byteLengths]);
@@ -139,7 +140,10 @@ test('a trainer keeps no more features and files than the job allows', async (co
   assert.equal(none.scratchBytes, 500e6 + 4 * 4 * parametersOf(prepared.graph.layers));
   assert.equal(
     all.scratchBytes - none.scratchBytes,
-    [...levels, ...files].reduce((sum, bytes) => sum + bytes),
+    [
+      ...prepared.stages.map(({ partition }) => 30 * packBytes({ rowBytes: 4 * partition.boundaryFloats }, 1)),
+      ...files,
+    ].reduce((sum, bytes) => sum + bytes),
   );
   const withFile = (bytes: number): number => {
     const sets = { ...prepared.manifest.sets, test: { ...prepared.manifest.sets.test, byteLengths: [bytes] } };

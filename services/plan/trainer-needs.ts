@@ -3,9 +3,12 @@
 
 import { setNames } from '@thaw/common/data/manifest.ts';
 import { assumedBytes } from '@thaw/common/data/sample-file.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
+import { diskCacheBytesDefault } from '@thaw/common/features/folder-budget.ts';
+import { packBytes } from '@thaw/common/features/pack.ts';
 import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
-import { diskCacheBytesDefault } from '@thaw/common/job/resolved-job.ts';
+import { totalTestViews } from '@thaw/common/job/total-test-views.ts';
 import type { WeightSpec } from '@thaw/common/layers/layer.ts';
 import { loaderCoresMax } from '@thaw/common/modalities/loader-layout.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
@@ -26,7 +29,6 @@ import { gpuHostBytes } from './gpu-host-memory.ts';
 import { inputValues } from './gpu-times.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { totalTestViews } from './total-test-views.ts';
 
 const floatBytes = 4;
 /** Memory of a trainer before its weights, as measured: Node, TensorFlow's library, and its working memory. */
@@ -46,9 +48,12 @@ const engineVectors = 4;
 /** Number of gradient-sized vectors that the all-reduce keeps, including the parts and sums of two steps. */
 const exchangeVectors = 5;
 /** Default limit of the in-memory feature cache of a trainer on a cluster. */
-const featureBytesMax = 2 * 2 ** 30;
+export const featureBytesMax = 2 * 2 ** 30;
 /** Disk space for what the engine unpacks, for logs, and for a video that is being decoded. */
 const temporaryBytes = 500e6;
+
+/** A larger disk request would not fit on common nodes. A pod reads further features from the shared store in every epoch. */
+const podCacheBytesMax = 32 * 2 ** 30;
 
 export interface TrainerNeeds {
   /** Number of CPU cores. */
@@ -57,6 +62,8 @@ export interface TrainerNeeds {
   /** Maximum size of the in-memory feature cache; included in memoryBytes. */
   readonly featureBytes: number;
   readonly scratchBytes: number;
+  /** Maximum size of the disk cache; included in scratchBytes. */
+  readonly cacheBytes: number;
 }
 
 /** Memory for the coordinator, the broker and the near-duplicate search. */
@@ -76,10 +83,7 @@ export function trainerNeeds(prepared: PreparedJob, cores = loaderCoresMax): Tra
   const { job, graph } = prepared;
   const stages = prepared.stages.map((stage) => stageBytes(prepared, stage));
   const weights = floatBytes * parametersOf(graph.layers);
-  const cachedBytes = Math.min(
-    job.trainers.cache?.diskBytes ?? diskCacheBytesDefault,
-    sampleBytes(prepared) + cacheBytes(prepared),
-  );
+  const cacheBytes = diskCacheBytes(prepared);
   const hasGpu = job.trainers.gpus > 0;
   return {
     processors: hasGpu ? gpuFeeding(prepared).requestedCores : job.trainers.threads,
@@ -87,8 +91,18 @@ export function trainerNeeds(prepared: PreparedJob, cores = loaderCoresMax): Tra
       Math.max(...stages.map(({ memoryBytes }) => memoryBytes)) + (hasGpu ? loaderBytes(prepared, cores) : 0),
     featureBytes: Math.max(...stages.map(({ featureBytes }) => featureBytes)),
     // Downloaded weights, and states waiting for upload to the coordinator.
-    scratchBytes: temporaryBytes + 4 * weights + cachedBytes,
+    scratchBytes: temporaryBytes + 4 * weights + cacheBytes,
+    cacheBytes,
   };
+}
+
+/** A pod caches a small job whole. Of a large one, it caches the features of its shards, one stage at a time. */
+function diskCacheBytes(prepared: PreparedJob): number {
+  const { data, trainers } = prepared.job;
+  const levels = featureLevelBytes(prepared);
+  const ownBytes = (Math.max(0, ...levels) * Math.ceil(data.shards / trainers.replicas)) / data.shards;
+  const limit = trainers.cache?.diskBytes ?? Math.max(diskCacheBytesDefault, Math.min(podCacheBytesMax, ownBytes));
+  return Math.ceil(Math.min(limit, sampleBytes(prepared) + sumOf(levels)));
 }
 
 /**
@@ -167,15 +181,18 @@ function sampleBytes({ manifest: { sets } }: PreparedJob): number {
   return bytes;
 }
 
-/** Size of all cache levels that the stages read: features as floats, and images as bytes. */
-function cacheBytes(prepared: PreparedJob): number {
+/** The stored size of each cache level that the stages read, with all splits: features, and decoded samples. */
+export function featureLevelBytes(prepared: PreparedJob): number[] {
   const { job, graph, stages } = prepared;
+  const { samples, windows } = prepared.plan;
+  const tested = totalTestViews(job, samples) || (windows ? windows.test / windows.ofSample : samples.test);
+  const levelBytes = (views: number, rowBytes: number): number =>
+    (tested + cachedSamples(prepared, views)) * packBytes({ rowBytes }, 1);
   const levels = new Map<string, number>();
-  for (const { partition, plan } of stages) {
-    if (!prefixComputes(partition)) continue;
-    const testViewCount = plan === stages.at(-1)?.plan ? totalTestViews(job, prepared.plan.samples) : 0;
-    const rows = testViewCount + cachedSamples(prepared, viewsUsed(prepared, plan));
-    levels.set(partition.boundary.join(), rows * sampleBytesAt(graph, partition));
+  for (const { partition, plan } of stages.filter((stage) => prefixComputes(stage.partition))) {
+    // The first stage caches its views for the later ones too.
+    const views = Math.max(...[stages[0]?.plan ?? plan, plan].map((one) => viewsUsed(prepared, one)));
+    levels.set(partition.boundary.join(), levelBytes(views, sampleBytesAt(graph, partition)));
   }
   const cuts = stageCuts(
     graph,
@@ -183,9 +200,9 @@ function cacheBytes(prepared: PreparedJob): number {
   );
   const input = graph.layers.find(({ path }) => path === graph.input);
   if (input && needsInputAgain(cuts, 0)) {
-    levels.set('', cachedSamples(prepared, distinctViews(job)) * floatsOf(input));
+    levels.set('', levelBytes(distinctViews(job), floatsOf(input)));
   }
-  return [...levels.values()].reduce((sum, bytes) => sum + bytes, 0);
+  return [...levels.values()];
 }
 
 interface CachedSamples extends Pick<PreparedJob, 'job'> {

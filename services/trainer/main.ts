@@ -32,7 +32,8 @@ async function main(): Promise<void> {
   process.stdout.write(`${JSON.stringify({ ready: true, ...link.metrics })}\n`);
   const isLeaving = leaveOnSignal(process, link, environment);
   removeEarlyHandler();
-  const training = openTrainer(link, { ...environment, incarnation, log }).then(followDirectives);
+  const hasCoordinatorCache = environment.launched && !environment.isGuest;
+  const training = openTrainer(link, { ...environment, hasCoordinatorCache, incarnation, log }).then(followDirectives);
   const { isReplaced } = environment;
   process.exit(
     await shutDownAfter(process, training, { link, log, isReplaced, isLeaving, yieldProcessor: lowerCpuPriority }),

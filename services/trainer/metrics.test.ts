@@ -108,7 +108,7 @@ test('sizes are those of the last observation, and counts add up', async () => {
   for (const n of [5, 3]) {
     observe({ kind: 'checkpoint', pauseSeconds: n, bytes: n });
     observe({ kind: 'engine', tensors: n, bytes: n });
-    const counts = { hits: { memory: n, disk: 0, pixels: 0 }, misses: n, decoded: n, corrupt: n };
+    const counts = { hits: { memory: n, disk: 0, shared: 0, pixels: 0 }, misses: n, decoded: n, corrupt: n };
     observe({ kind: 'features', computed: [], ...counts, bytes: { memory: n, written: n } });
   }
   const sizes = [

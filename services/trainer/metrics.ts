@@ -132,7 +132,7 @@ function featureMetrics(registers: Registry[]) {
     }),
     hits: new Counter({
       name: 'thaw_trainer_feature_cache_hits_total',
-      help: 'Feature cache hits by level: memory or disk for features, pixels for decoded samples.',
+      help: 'Feature cache hits by level: memory, disk or shared (another machine) for features, pixels for decoded samples.',
       labelNames: ['level'],
       registers,
     }),

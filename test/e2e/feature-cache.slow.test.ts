@@ -2,21 +2,19 @@
 // killed run, or corrupt. The cache stays within its budgets, and cached features are computed only once.
 
 import assert from 'node:assert/strict';
-import { mkdtemp, open, readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { packEnding } from '@thaw/common/data/feature-files.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
-import { bytesOfFile, indexPack } from '@thaw/trainer/cache/disk/pack-file.ts';
 import { pathWithBroker } from '../support/broker-on-path.ts';
 import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine, skipWithoutNatsServer } from '../support/needed-parts.ts';
-import { forgetWriters, ownCache } from '../support/own-cache.ts';
+import { forgetWriters, ownCache, packsBelow } from '../support/own-cache.ts';
 import { holdAfterStep } from '../support/pacing.ts';
 import { eventsOf, killAll, startThaw, thawOutput, until } from '../support/thaw-process.ts';
 
@@ -80,12 +78,9 @@ describe('bitwise identical weights for any feature cache state', { skip: await 
     assert.doesNotMatch(await run('on', plenty), /samples fit|damaged/);
   });
 
-  it('warm: verifies or ignores the features on disk, and logs the read and compute times', async () => {
+  it('warm: verifies the features of another machine', async () => {
     await forgetWriters(features());
-    assert.match(
-      await run('warm', plenty),
-      /features at .* are (read from disk|computed): reading takes [\d.]+ ms per sample/,
-    );
+    assert.match(await run('warm', plenty), /features at .* are read from the cache/);
     const { featureCache } = await reportIn(folder, 'warm', 'out');
     const { proved = 0, choices = [], fromMemory = 0, savedSeconds = 0 } = featureCache ?? {};
     assert.ok(proved > 0 && fromMemory > 0 && savedSeconds > 0, JSON.stringify(featureCache));
@@ -94,7 +89,7 @@ describe('bitwise identical weights for any feature cache state', { skip: await 
 
   it('truncated and corrupt: logs a warning and recomputes', async () => {
     const packs = (await readdir(features(), { recursive: true })).filter((file) => file.endsWith('.pack'));
-    assert.ok(packs.length >= 4, packs.join());
+    assert.ok(packs.length >= 2, packs.join());
     for (const [i, name] of packs.entries()) {
       const pack = path.join(features(), name);
       const bytes = await readFile(pack);
@@ -148,21 +143,20 @@ describe('a job that was killed while it filled its cache', { skip: skipWithoutN
     await writeTinyJob(folder, { changes: slowlyComputed, images: { perClass } });
     const cache = await ownCache(path.join(folder, 'cache'));
     const env = { THAW_CACHE: cache, THAW_STAGE_BYTES: '0' };
-    const image = await anImageReadLast(folder, cache);
-    // After the dataset is indexed, a FIFO without a writer replaces the image, so extraction blocks until the kill.
+    const image = await aValidationImage(folder, cache);
+    // After the dataset is indexed, a FIFO without a writer replaces the image, so one trainer blocks until the kill.
     const PATH = await pathWithBroker(folder, `mv '${image}' '${image}.away'\nmkfifo '${image}'`);
-    const args = ['run', 'job.yaml', '--out', 'killed', '--json'];
+    const args = ['run', 'job.yaml', '--out', 'killed', '--json', '--trainers', '2'];
     const killed = await startThaw(args, { cwd: folder, env: { ...env, PATH } });
     await until(killed, async () => (await completeEntries(cache)) > 0);
     await killAll(killed);
     await rename(`${image}.away`, image);
     const complete = await completeEntries(cache);
-    assert.ok(complete > 0 && complete < samples - samples / 10, `${complete} of ${samples} entries were complete`);
+    assert.ok(complete > 0 && complete < samples, `${complete} of ${samples} entries were complete`);
 
     const again = await finished(folder, 'again', env);
     const undisturbed = await finished(folder, 'undisturbed', { THAW_STAGE_BYTES: '0' });
-    assert.deepEqual([undisturbed.computed, undisturbed.fromDisk], [samples, 0]);
-    assert.deepEqual([again.computed, again.fromDisk], [samples - complete, complete]);
+    assert.deepEqual([undisturbed.computed, again.computed], [samples, samples - complete]);
     assert.equal(again.weightsDigest, undisturbed.weightsDigest);
   });
 });
@@ -181,7 +175,7 @@ describe('features that another job needs', { skip: skipWithoutNatsServer() }, (
     const first = await finished(folder, 'head', env);
     await train(lastBlock, {});
     const next = await finished(folder, 'blocks', env);
-    assert.deepEqual([first.computed, next.computed, next.fromDisk], [samples, 0, samples]);
+    assert.deepEqual([first.computed, next.computed, next.read], [samples, 0, samples]);
   });
 });
 
@@ -203,8 +197,8 @@ describe('a lost trainer', { skip: skipWithoutNatsServer() }, () => {
   });
 });
 
-/** Returns a validation image, because a stage extracts the features of its training set first. */
-async function anImageReadLast(folder: string, cacheDirectory: string): Promise<string> {
+/** The determinism check reads only training images. */
+async function aValidationImage(folder: string, cacheDirectory: string): Promise<string> {
   const jobText = await readFile(path.join(folder, 'job.yaml'), 'utf8');
   const prepared = await prepareJob({ jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory });
   const [image] = prepared.manifest.sets.validation.paths;
@@ -227,20 +221,7 @@ async function reported(cwd: string, out: string) {
 
 /** Counts the entries that another process would find in all pack files of a cache folder. */
 async function completeEntries(cache: string): Promise<number> {
-  const root = path.join(cache, 'features', 'v1');
-  const files = await readdir(root, { recursive: true }).catch(() => []);
-  let rows = 0;
-  for (const name of files.filter((file) => file.endsWith(packEnding))) {
-    const pack = await open(path.join(root, name));
-    const levelKey = path.dirname(name);
-    const { rowBytes } = JSON.parse(await readFile(path.join(root, levelKey, 'level.json'), 'utf8')) as {
-      rowBytes: number;
-    };
-    rows += indexPack(bytesOfFile(pack.fd), { from: 0, to: (await pack.stat()).size }, { levelKey, rowBytes }).locations
-      .size;
-    await pack.close();
-  }
-  return rows;
+  return (await packsBelow(path.join(cache, 'features'))).reduce((sum, { rows }) => sum + rows.size, 0);
 }
 
 async function bytesUnder(directory: string): Promise<number> {

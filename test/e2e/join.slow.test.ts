@@ -37,13 +37,11 @@ describe('a run that other trainers join', { skip: await skipWithoutEngine() }, 
     await trainTogether(run, 1);
     const first = await startThaw(join, { cwd: folder });
     await trainTogether(run, 2);
-    await until(first, () => first.stdout().includes('trainers.cache.shared'));
     first.kill('SIGINT');
     const left = await first.ended;
     assert.deepEqual([left.status, left.stderr], [0, '']);
-    const [joins, computes, leaves] = left.stdout.trimEnd().split('\n');
+    const [joins, leaves] = left.stdout.trimEnd().split('\n');
     assert.match(joins ?? '', /^\S+ is joining chaos at /);
-    assert.match(computes ?? '', /^\S+ computes its own features .* trainers\.cache\.shared /);
     assert.match(leaves ?? '', /^\S+ has left; chaos continues/);
     await trainTogether(run, 1);
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { featureFolder } from '@thaw/common/data/feature-files.ts';
+import { featureFolder } from '@thaw/common/features/pack-store.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { type Ended, eventsOf, killAll, runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';

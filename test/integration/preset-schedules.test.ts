@@ -22,8 +22,8 @@ import { aPlan, JobDriver } from '@thaw/coordinator/testing/builders.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
-import { featureStore } from '@thaw/trainer/cache/feature-store.ts';
-import { memoryRows } from '@thaw/trainer/cache/memory-rows.ts';
+import { FeatureStore } from '@thaw/trainer/cache/feature-store.ts';
+import { memoryRows } from '@thaw/trainer/cache/tiers/memory-rows.ts';
 import { singleMemberGeneration } from '@thaw/trainer/collective/single-member.ts';
 import type { CommsLink } from '@thaw/trainer/comms/comms-link.ts';
 import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
@@ -160,7 +160,7 @@ async function openedStages(context: JobContext) {
     context,
     model,
     engineClass: engine.engineClass,
-    store: featureStore(memoryRows(1e8)),
+    store: new FeatureStore({ memory: memoryRows(1e8) }),
     counts: noFeatureCounts(),
     reader,
     loadBlock: rows.loadBlock,

@@ -3,14 +3,20 @@
 
 import assert from 'node:assert/strict';
 import { type IncomingMessage, request, type ServerResponse } from 'node:http';
-import { afterEach, test } from 'node:test';
+import { afterEach, type TestContext, test } from 'node:test';
+import { type S3Environment, s3Environment } from '@thaw/common/environment/s3-environment.ts';
+import { indexRange, rowRange } from '@thaw/common/features/pack.ts';
+import { packFolder } from '@thaw/common/features/pack-folder.ts';
+import { aLevel, aPack, packStoreContract } from '@thaw/common/features/testing/pack-store-contract.ts';
 import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
 import { instantRetries } from '@thaw/common/testing/instant-retries.ts';
 import { connectFeatures } from '@thaw/common/wire/client/connect.ts';
+import { servedPacks } from '@thaw/common/wire/client/feature-client.ts';
 import { startServer } from '@thaw/common/wire/server/start-server.ts';
 import { callers } from '@thaw/coordinator/adapters/callers.ts';
 import { createFeatureService } from '@thaw/coordinator/adapters/feature-service.ts';
+import { packBucket } from '@thaw/coordinator/adapters/pack-bucket.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { thawProto } from '@thaw/proto/load.ts';
@@ -19,8 +25,69 @@ import { featureBucket } from '@thaw/trainer/comms/feature-bucket.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { loopbackProxy } from '../support/loopback-proxy.ts';
 import { startS3Server } from '../support/s3/s3-server.ts';
+import { startSimulatedBucket } from '../support/s3/simulated-bucket.ts';
 
 afterEach(() => configureNetwork(networkEnvironment({})));
+
+async function served(context: TestContext, store: Parameters<typeof createFeatureService>[0]) {
+  const server = await startServer('127.0.0.1:0', { ...openAccess, rules: callers }, (one) =>
+    one.addService(thawProto().Features.service, createFeatureService(store)),
+  );
+  const client = connectFeatures(`127.0.0.1:${server.port}`);
+  context.after(async () => {
+    client.close();
+    await server.close(0);
+  });
+  return servedPacks(client, () => ({ patienceSeconds: 5 }));
+}
+
+const onDisk = async (context: TestContext, bytes = 1e9) =>
+  served(
+    context,
+    packFolder(await temporaryFolder(context), () => bytes),
+  );
+
+async function inBucket(context: TestContext, environment: S3Environment) {
+  const root = bucketRoot('s3://team/features', 'the test', environment);
+  return featureBucket(await served(context, packBucket(root)), bucketClient(instantRetries().patience));
+}
+
+async function inSimulatedBucket(context: TestContext) {
+  const bucket = await startSimulatedBucket({ clips: 0, classes: 0, videos: [], clipBytes: 0, latencyMilliseconds: 0 });
+  context.after(() => bucket.close());
+  return { bucket, store: await inBucket(context, s3Environment(bucket.env)) };
+}
+
+const level = aLevel('a');
+
+packStoreContract("the coordinator's disk", onDisk);
+packStoreContract('a bucket', async (context) => (await inSimulatedBucket(context)).store);
+
+test('a full coordinator refuses a large pack with the reason, and then accepts a small one', async (context) => {
+  const [store, large] = [await onDisk(context, 5000), aLevel('b', 5e6)];
+  assert.match((await store.write(large, aPack(large, 1))) ?? '', /size limit/);
+  assert.equal(await store.write(level, aPack(level, 1)), null);
+});
+
+test('the coordinator refuses names that are not levels or packs', async (context) => {
+  const [store, pack] = [await onDisk(context), aPack(level, 1)];
+  for (const call of [
+    () => store.list({ ...level, key: '..' }),
+    () => store.reserve(['..'], 1),
+    () => store.read(level, [{ name: 'level.json', offset: 0, bytes: 1 }]),
+    () => store.write(level, { ...pack, name: `../${pack.name}` }),
+    () => store.locate({ level: level.key, name: pack.name, isWritten: true }),
+  ])
+    await assert.rejects(call, { code: 'BlobNotFound' });
+});
+
+test('the coordinator reads the index of a pack from the bucket only once', async (context) => {
+  const [{ bucket, store }, pack] = [await inSimulatedBucket(context), aPack(level, 1)];
+  await store.write(level, pack);
+  const first = await store.read(level, [indexRange(level, pack.name)]);
+  bucket.faults = { refused: 1 };
+  assert.deepEqual([await store.read(level, [indexRange(level, pack.name)]), bucket.counts.refused], [first, 0]);
+});
 
 test('trainers write and read shared features through a proxy', async (context) => {
   const s3 = await startS3Server(await temporaryFolder(context), { 'team/notes.txt': 'x' });
@@ -39,22 +106,12 @@ test('trainers write and read shared features through a proxy', async (context) 
   const proxy = await loopbackProxy(context, { answer: forward });
   configureNetwork(networkEnvironment({ HTTP_PROXY: proxy.url }));
 
-  const root = bucketRoot('s3://team/features', 'the test', { ...s3.reader, endpoint: 'http://localhost.invalid' });
-  const server = await startServer('127.0.0.1:0', { ...openAccess, rules: callers }, (one) =>
-    one.addService(thawProto().Features.service, createFeatureService(root)),
-  );
-  const client = connectFeatures(`127.0.0.1:${server.port}`);
-  context.after(async () => {
-    client.close();
-    await server.close(0);
-  });
-  const files = featureBucket(client, () => ({ patienceSeconds: 5 }), bucketClient(instantRetries().patience));
-  const [level, name] = ['a'.repeat(64), `${'b'.repeat(64)}.pack`];
-  const bytes = Uint8Array.from({ length: 100_000 }, (_, i) => i % 251);
-  await files.write(level, name, bytes.slice());
-  assert.deepEqual(await files.list(level), [{ name, bytes: bytes.length }]);
-  const [piece] = await files.read(level, name, [{ from: 1000, to: 2000 }]);
-  assert.deepEqual(Buffer.from(piece ?? []), Buffer.from(bytes.subarray(1000, 2000)));
+  const [store, pack] = [
+    await inBucket(context, { ...s3.reader, endpoint: 'http://localhost.invalid' }),
+    aPack(level, 1, 2),
+  ];
+  assert.deepEqual([await store.write(level, pack), await store.list(level)], [null, [pack.name]]);
+  assert.deepEqual(await store.read(level, [rowRange(level, pack.name, 1)]), [pack.bytes.slice(-1004)]);
   assert.ok(
     proxy.asked.some((one) => one.startsWith('PUT http://localhost.invalid/team/')),
     proxy.asked.join(),

@@ -6,7 +6,6 @@ import type { JobState } from '@thaw/coordinator/core/state/state.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import { InvariantViolation } from './journal.ts';
 import type { TrainerProcess } from './trainer-process.ts';
-import { passParts } from './workload.ts';
 import type { World } from './world.ts';
 
 export interface Applied {
@@ -19,6 +18,8 @@ export class Checks {
   /** The state digest after each step, from the fault-free run if there is one. */
   readonly states = new Map<number, string>();
   readonly #expected: ReadonlyMap<number, string> | null;
+  /** The member of the current pass that has started each chunk. */
+  readonly #extractors = new Map<number, string>();
   #coordinatorId = '';
   #restoreStep = 0;
 
@@ -40,9 +41,17 @@ export class Checks {
   /** All shared features must exist before training starts. */
   training({ name }: TrainerProcess): void {
     const { disk, scenario } = this.#world;
-    const isShared = scenario.plan.artifacts.sharedFolder !== undefined;
-    const { size } = disk.features;
-    expect(!isShared || size === passParts, `${name} trains with features for only ${size} of ${passParts} parts`);
+    const [{ size }, { chunks = 0 }] = [disk.features, scenario.plan];
+    expect(size === chunks, `${name} trains with features for only ${size} of ${chunks} chunks`);
+  }
+
+  /** A chunk is computed again only after the trainer that had it was removed, or the pass was restarted. */
+  extracting({ name, incarnation, directive }: TrainerProcess, chunk: number): void {
+    const { chunks, directive: current } = this.#world.disk.state ?? {};
+    if (current?.revision !== directive?.revision || !chunks?.assigned[incarnation]?.chunks.includes(chunk)) return;
+    const other = this.#extractors.get(chunk);
+    expect(other === undefined, `${name} computes chunk ${chunk}, which ${other} has started`);
+    this.#extractors.set(chunk, incarnation);
   }
 
   /** A directive must be persisted before it is sent. */
@@ -68,6 +77,7 @@ export class Checks {
   /** Runs after every stored coordinator decision. */
   decided(state: JobState): void {
     const { disk } = this.#world;
+    for (const [chunk, member] of this.#extractors) if (!state.chunks?.assigned[member]) this.#extractors.delete(chunk);
     const [newest] = state.restorePoints;
     const step = newest?.step ?? 0;
     if (state.coordinatorId !== this.#coordinatorId || disk.damaged.size > 0) this.#restoreStep = 0;

@@ -231,6 +231,9 @@ export class CoordinatorProcess {
         this.#snapshotAt = this.clock.monotonic();
         for (const to of effect.to) this.#directives.sendSyncPoint(this.state, to);
         return;
+      case 'assignChunks':
+        for (const to of effect.to) this.#directives.sendChunks(this.state, to);
+        return;
       case 'findStages':
         this.after(this.#world.draw('disk', this.#world.scenario.write), () =>
           this.post({ kind: 'stagesFound', results: [], badSamples: [] }),

@@ -4,7 +4,7 @@ import { type Digest, digestOf } from '@thaw/common/data/digest.ts';
 import type { JobState, RestorePoint } from '@thaw/coordinator/core/state/state.ts';
 
 export class Disk {
-  /** The dataset parts whose features are in the trainers' shared cache. */
+  /** The chunks that are in the shared feature store. */
   readonly features = new Set<number>();
   readonly blobs = new Map<string, Uint8Array>();
   /** The job state, as stored under its key in the broker. */

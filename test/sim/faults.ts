@@ -32,7 +32,7 @@ const cutWays = {
 } as const;
 
 type FaultOfCoordinator = (typeof faultsOfCoordinator)[number];
-type FaultOfTrainer = Exclude<FaultKind, FaultOfCoordinator | 'scale'>;
+type FaultOfTrainer = Exclude<FaultKind, FaultOfCoordinator | 'scale' | 'resizeGroup'>;
 
 export function startFaults(world: World): void {
   const { scenario, time } = world;
@@ -48,6 +48,7 @@ function nextFault(world: World): void {
     const kind = world.chance('faults').pick(scenario.faults);
     const victims = [...world.trainers.values()];
     if (kind === 'scale') scale(world);
+    else if (kind === 'resizeGroup') resizeGroup(world);
     else if (isOfCoordinator(kind)) injectCoordinatorFault(world, kind);
     else if (victims.length > 0) injectTrainerFault(world, kind, world.chance('faults').pick(victims));
     nextFault(world);
@@ -182,6 +183,17 @@ function scale(world: World): void {
   journal.fault('scale', 'user', `wants ${wanted} trainers`);
   coordinator.post({ kind: 'scale', replicas: wanted });
   launcher.scale(wanted);
+}
+
+function resizeGroup(world: World): void {
+  const { coordinator, scenario, journal } = world;
+  const trainers = world.draw('faults', [scenario.plan.trainersMin, scenario.plan.shards]);
+  if (!coordinator.isUp) return;
+  journal.fault('resizeGroup', 'coordinator', `measures ${trainers} trainers as fastest`);
+  coordinator.post({
+    kind: 'groupMeasured',
+    size: { stage: coordinator.state.cursor.stage, trainers, reason: 'measured' },
+  });
 }
 
 /** Stops the job gracefully, and resumes it after it has exited. */

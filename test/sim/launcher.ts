@@ -1,7 +1,7 @@
 // The simulated launcher. It keeps the requested number of trainers running under the lowest free names, and reports
 // their exits.
 
-import { usableTrainers } from '@thaw/coordinator/core/membership/first-pass.ts';
+import { usableTrainers } from '@thaw/coordinator/core/membership/group-size.ts';
 import { TrainerProcess } from './trainer-process.ts';
 import type { World } from './world.ts';
 

@@ -16,6 +16,7 @@ const purposes = {
   mesh: 10,
   rounds: 11,
   uploads: 12,
+  idling: 13,
 } as const;
 
 export type Purpose = keyof typeof purposes;

@@ -26,7 +26,7 @@ export const faultKinds = [
 ] as const;
 /** Faults of jobs whose trainers have nats-servers of their own. */
 const meshFaultKinds = ['killServer', 'cutRoute', 'loseNode'] as const;
-export type FaultKind = (typeof faultKinds | typeof meshFaultKinds)[number];
+export type FaultKind = (typeof faultKinds | typeof meshFaultKinds)[number] | 'resizeGroup';
 
 /** A range of milliseconds, both ends included. */
 export type Range = readonly [least: number, most: number];
@@ -118,7 +118,7 @@ export function scenarioOf(seed: number): Scenario {
     fileless: chance.pick([0, 0, 0.3]),
     preparing: [0, chance.pick([10, 300, 3000])],
   };
-  return withMesh(withSharing(chance.happens(0.2) ? withLongSteps(drawn) : drawn));
+  return withIdling(withMesh(withSharing(chance.happens(0.2) ? withLongSteps(drawn) : drawn)));
 }
 
 function localStepsOf(seed: number): number[] {
@@ -134,15 +134,24 @@ function withMesh(drawn: Scenario): Scenario {
   return { ...drawn, faults, nodes: drawn.machines || chance.pick([2, 3, 1000]) };
 }
 
-/** Adds feature sharing. There may be more trainers than shards until the first pass ends. */
+/** Adds the extraction pass, during which there may be more trainers than shards. */
 function withSharing(drawn: Scenario): Scenario {
   const chance = seededRandom(drawn.seed, 'sharing');
-  if (!chance.happens(0.25)) return drawn;
+  if (!chance.happens(0.4)) return drawn;
   const { plan } = drawn;
   const trainersMax = chance.between(plan.trainersMax, plan.shards + 3);
   const replicas = chance.between(plan.trainersMin, trainersMax);
-  const artifacts = { ...plan.artifacts, sharedFolder: '/features' };
-  return { ...drawn, plan: { ...plan, artifacts, trainersMax, replicas } };
+  const pass = { chunks: chance.between(1, 16), ...(chance.happens(0.5) && { startsEarly: true as const }) };
+  return { ...drawn, plan: { ...plan, ...pass, trainersMax, replicas } };
+}
+
+/** Makes stages fastest on random numbers of trainers: at first by the plan, and later by measurements. */
+function withIdling(drawn: Scenario): Scenario {
+  const chance = seededRandom(drawn.seed, 'idling');
+  if (!chance.happens(0.3)) return drawn;
+  const { plan } = drawn;
+  const stageSeconds = plan.stages.map(() => Array.from({ length: plan.shards }, () => chance.between(10, 100)));
+  return { ...drawn, plan: { ...plan, stageSeconds }, faults: [...drawn.faults, 'resizeGroup', 'resizeGroup'] };
 }
 
 /** Uses steps long enough to appear in heartbeats, and mostly membership changes that can wait for a step boundary. */
@@ -159,8 +168,7 @@ function shareOf(kind: FaultKind): number {
 
 /** Returns the reference scenario: the same job with one trainer and no faults. */
 export function faultFree(scenario: Scenario): Scenario {
-  const { sharedFolder: _, ...artifacts } = scenario.plan.artifacts;
-  const plan: JobPlan = { ...scenario.plan, artifacts, replicas: 1, trainersMin: 1 };
+  const plan: JobPlan = { ...scenario.plan, replicas: 1, trainersMin: 1 };
   const swift = {
     control: [1, 1],
     exchange: [1, 1],

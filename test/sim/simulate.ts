@@ -13,7 +13,6 @@ import { Machines } from './machines.ts';
 import { type SeededRandom, seededRandom } from './random.ts';
 import { faultFree, type Scenario, scenarioOf } from './scenario.ts';
 import { VirtualTime } from './virtual-time.ts';
-import { passParts } from './workload.ts';
 import type { World } from './world.ts';
 
 /** The time allowed after the last fault, in milliseconds, in addition to the job's own work. */
@@ -116,7 +115,7 @@ function workOf(scenario: Scenario): number {
   const asking = (250 * (1 + 100 * (lost + spoiled))) / (1 - lost - spoiled) ** 2;
   const step = plan.shards * compute[1] + apply[1] + 4 * exchange[1] + asking;
   const epoch = parts * compute[1] + 4 * transfer[1] + 10 * (control[1] + 2 * write[1]) + 4 * disk[1];
-  return 3 * (steps * (step + epoch) + passParts * preparing[1]);
+  return 3 * (steps * (step + epoch) + (scenario.plan.chunks ?? 0) * preparing[1]);
 }
 
 /** Everything that determines the job's output, excluding times and names. */

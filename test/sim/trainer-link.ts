@@ -22,6 +22,8 @@ export function simulatedLink(rank: TrainerProcess, inbox: Inbox): TrainerLink {
       return rank.directive;
     },
     syncPoint: () => inbox.syncPoint(),
+    chunks: inbox.chunks,
+    nextChunks: inbox.nextChunks,
     check(revision) {
       if (rank.newestRevision > revision) throw new Superseded();
     },

@@ -89,6 +89,7 @@ export class TrainerProcess implements Identity {
           if (!this.#isClosing) this.#inbox.receive({ kind: 'directive', directive });
         },
         syncPoint: (syncPoint) => this.#inbox.receive({ kind: 'syncPoint', syncPoint }),
+        chunks: (chunks) => this.#inbox.receive({ kind: 'chunks', chunks }),
         fatal: (error) => this.fail(error),
       },
     );

@@ -5,15 +5,13 @@ import { addTotals } from '@thaw/common/evaluation/totals.ts';
 import { someEvaluated } from '@thaw/coordinator/testing/builders.ts';
 import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
+import type { ChunkExtractor } from '@thaw/trainer/train/pass/extract-chunks.ts';
 import type { EpochBatches } from '@thaw/trainer/train/step/epoch-batches.ts';
 import { type Assignment, type Membership, ownedShards } from '@thaw/trainer/train/step/epoch-work.ts';
 import type { Workload } from '@thaw/trainer/train/trainer.ts';
 import { microBatchAt } from './model-state.ts';
 import { samplesOf, wholeModel } from './small-model.ts';
 import type { TrainerProcess } from './trainer-process.ts';
-
-/** The first pass has this many timed parts. */
-export const passParts = 12;
 
 export function simulatedWorkload(rank: TrainerProcess): Workload {
   const { world, link } = rank;
@@ -33,7 +31,7 @@ export function simulatedWorkload(rank: TrainerProcess): Workload {
       link.board.enter('features');
       return link.interruptible(rank.work(world.scenario.preparing));
     },
-    shareFeatures: (assignment) => passOver(rank, assignment),
+    openPass: async (_assignment, chunks) => simulatedExtractor(rank, chunks),
     evaluate: async (work, membership) => ({ evaluated: await evaluateParts(rank, work, membership) }),
     async rankBlocks(membership, open) {
       await open(wholeModel.layout);
@@ -43,21 +41,28 @@ export function simulatedWorkload(rank: TrainerProcess): Workload {
   };
 }
 
-/** A trainer's features reach the shared cache when it finishes or gets other work. A killed trainer leaves nothing. */
-async function passOver(rank: TrainerProcess, { generation, rank: member }: Membership): Promise<void> {
-  const { world, link } = rank;
+/** A chunk reaches the shared store some time after it was computed, unless its trainer is killed first. */
+function simulatedExtractor(trainer: TrainerProcess, chunks: number): ChunkExtractor {
+  const { world, link } = trainer;
+  const { features } = world.disk;
   const computed: number[] = [];
-  link.board.enter('features');
-  try {
-    for (let part = member; part < passParts; part += generation.members.length) {
-      if (world.disk.features.has(part)) continue;
-      await link.interruptible(rank.work(world.scenario.preparing));
+  return {
+    missingRows: Array.from({ length: chunks }, (_, chunk) => Number(!features.has(chunk))),
+    lookaheadRows: 1,
+    fits: true,
+    async extract(chunk) {
+      if (features.has(chunk)) return;
+      world.checks.extracting(trainer, chunk);
+      await link.interruptible(trainer.work(world.scenario.preparing));
       link.board.tick();
-      computed.push(part);
-    }
-  } finally {
-    for (const part of computed) world.disk.features.add(part);
-  }
+      computed.push(chunk);
+    },
+    async flush() {
+      const written = [...computed];
+      await trainer.work(world.scenario.transfer);
+      for (const chunk of written) features.add(chunk);
+    },
+  };
 }
 
 async function evaluateParts(

@@ -2,9 +2,18 @@
 // downloads, but no blobs, features or stages. Tests therefore neither reuse nor leave training results. The
 // near-duplicate search is shared, because it takes as long as a small job.
 
-import { existsSync } from 'node:fs';
-import { mkdir, readdir, rm, symlink } from 'node:fs/promises';
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import {
+  decodeIndex,
+  encodePack,
+  indexRange,
+  isPackName,
+  type PackIndex,
+  type PackLevel,
+  rowRange,
+} from '@thaw/common/features/pack.ts';
 import { splitCheckFolder } from '@thaw/datasets/near-duplicates/split-check-cache.ts';
 import { cacheDirectory } from '../../services/setup/locations.mjs';
 
@@ -21,8 +30,28 @@ export async function ownCache(folder: string): Promise<string> {
   return folder;
 }
 
-/** Makes the features in a cache look like those of another machine, however long they took on this one. */
+/** The packs below a folder, with their levels and indexes. */
+export async function packsBelow(folder: string) {
+  const names = await readdir(folder, { recursive: true }).catch(() => []);
+  const files = names.filter((name) => isPackName(path.basename(name))).map((name) => path.join(folder, name));
+  return files.map((file) => {
+    const [directory, name, bytes] = [path.dirname(file), path.basename(file), readFileSync(file)];
+    const level: PackLevel = {
+      ...JSON.parse(readFileSync(path.join(directory, 'level.json'), 'utf8')),
+      key: path.basename(directory),
+    };
+    const index = decodeIndex(level, name, bytes.subarray(0, indexRange(level, name).bytes)) as PackIndex;
+    const rowAt = (row: number) => bytes.subarray(rowRange(level, name, row).offset).subarray(0, level.rowBytes);
+    return { file, level, index, rows: new Map(index.samples.map((sample, row) => [sample, rowAt(row)])) };
+  });
+}
+
+/** Makes the features in a cache look like those of another job on another machine. */
 export async function forgetWriters(folder: string): Promise<void> {
-  const notes = (await readdir(folder, { recursive: true })).filter((name) => name.endsWith('.pack.writer'));
-  for (const name of notes) await rm(path.join(folder, name));
+  const origin = { check: '0'.repeat(32), machine: '0'.repeat(32) };
+  for (const { file, level, index, rows } of await packsBelow(folder)) {
+    const { name, bytes } = encodePack(level, { ...index, origin }, rows);
+    await rm(file);
+    await writeFile(path.join(path.dirname(file), name), bytes);
+  }
 }

@@ -68,6 +68,8 @@ export async function startThaw(args: readonly string[], options: ThawOptions): 
     env: {
       ...process.env,
       NO_COLOR: '1',
+      // Tiny models are fastest on one trainer, but tests and benchmarks want the group that they ask for.
+      THAW_USE_ALL_TRAINERS: '1',
       AWS_EC2_METADATA_DISABLED: 'true',
       ...env,
       THAW_CACHE: cache,
@@ -140,7 +142,11 @@ export async function killAll(thaw: ThawProcess): Promise<Ended> {
 
 /** Kills the processes that were started with THAW_TEST_RUN=`id`, and their descendants. Waits until all are gone. */
 export function killMarked(id: string): Promise<void> {
-  return killUntilGone(async () => marked(`${mark}=${id}`, process.pid));
+  return killUntilGone(async () => markedProcesses(id));
+}
+
+export function markedProcesses(id: string): Relative[] {
+  return marked(`${mark}=${id}`, process.pid);
 }
 
 async function killUntilGone(living: () => Promise<Relative[]>): Promise<void> {

@@ -14,7 +14,7 @@ import type { StructuralSchema } from './structural-schema.ts';
 
 const condition: FieldsOf<Condition> = {
   type: text(
-    'Complete, Failed, Running, Suspended, Resizing, Degraded or SlowExchange. Complete and Failed are terminal.',
+    'Complete, Failed, Running, Suspended, Resizing, Degraded, SlowExchange, TrainersIdle or CacheTooSmall. Complete and Failed are terminal.',
   ),
   status: text('True, False or Unknown.'),
   reason: text('Machine-readable reason for the condition.'),

@@ -6,7 +6,8 @@ import { readdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { digestCacheFolder } from '@thaw/common/data/digest-cache.ts';
 import { durationFolder } from '@thaw/common/data/duration-cache.ts';
-import { featureFolder } from '@thaw/common/data/feature-files.ts';
+import { featureFolder } from '@thaw/common/features/pack-store.ts';
+import { removeLevel, type StoredLevel, storedLevels } from '@thaw/common/features/stored-levels.ts';
 import { type EvictableEntry, entriesToEvict, type Limits } from '@thaw/coordinator/adapters/stage-cache/limits.ts';
 import {
   type CachedStage,
@@ -21,7 +22,6 @@ import { writtenFolder } from '@thaw/datasets/extracted-samples.ts';
 import { maskSummaryFolder } from '@thaw/datasets/formats/annotations/masks/legend/mask-summary.ts';
 import { tarFolder } from '@thaw/datasets/formats/tars/tar-index-cache.ts';
 import { splitCheckFolder } from '@thaw/datasets/near-duplicates/split-check-cache.ts';
-import { removeLevel, type StoredLevel, storedLevels } from '@thaw/trainer/cache/disk/pack-folder.ts';
 import { sampleCacheFolder } from '@thaw/trainer/data/sample-cache.ts';
 
 export interface CacheEntry extends EvictableEntry {

@@ -20,14 +20,16 @@ type JobFacts = StatusFacts & {
 export function jobFacts(job: FineTuneJob): JobFacts {
   const { spec, status } = job;
   const isOver = terminalCondition(job) !== null;
-  const slow = conditionOf(job, 'SlowExchange');
+  const warning = conditionOf(job, 'CacheTooSmall') ?? conditionOf(job, 'SlowExchange');
+  const idle = conditionOf(job, 'TrainersIdle');
   return {
     out: outputLocation(job),
     ...commonFacts(job),
     trainersReady: status?.trainers.ready ?? 0,
     trainersWanted: isOver || spec.suspend || status?.repeat?.isUnderWay === false ? 0 : spec.trainers.replicas,
     ...(!isOver && status?.progress && { progress: progressOf(status.progress) }),
-    ...(slow?.status === 'True' && { warning: slow.message }),
+    ...(warning?.status === 'True' && { warning: warning.message }),
+    ...(idle?.status === 'True' && { idleMessage: idle.message }),
     ...resultOf(job),
   };
 }

@@ -4,7 +4,7 @@ import os from 'node:os';
 import type { TestContext } from 'node:test';
 import { it } from 'node:test';
 import { status } from '@grpc/grpc-js';
-import { brokerFallbackText, unsharedFeaturesText } from '@thaw/common/results/event-text.ts';
+import { brokerFallbackText } from '@thaw/common/results/event-text.ts';
 import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import type { JobView } from '@thaw/coordinator/adapters/jobs-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
@@ -74,27 +74,18 @@ it('starts a guest with the address, the token and the data, and takes it out ag
   assert.equal(process.listenerCount('SIGINT'), listeners);
 });
 
-const ready = (trainer: string, computesApart: boolean) => ({ kind: 'trainerReady', trainer, computesApart });
-
-for (const [what, events, said] of [
-  ['once that it computes apart', [ready(name, true), ready(name, true)], [`${name} ${unsharedFeaturesText}`]],
-  ['nothing of others that compute apart', [ready('trainer-0', true), ready(name, false)], []],
-] as const) {
-  it(`ends its trainer with the run, and reports ${what}`, async (context) => {
-    const lines = events.map((event, i) => JSON.stringify({ sequence: i + 1, ...event }));
-    const started = scriptedPrograms(context, () => undefined);
-    const { world, join, address, pauses } = await aRun(context, {
-      status: () => ({ name: 'digits', state: started.length > 0 ? 'Succeeded' : 'Training', message: 'all done' }),
-      events: () => ({ lines, next: lines.length }),
-      ended: () => true,
-    });
-    await join(address);
-    const end = `${name} is no longer training digits: succeeded, all done`;
-    assert.deepEqual(world.stdoutText().split('\n').slice(1, -1), [...said, end]);
-    assert.deepEqual(pauses, [3000, 3000], 'it gets time to end by itself, and then to heed the signal');
-    assert.deepEqual([started.map(({ child }) => child.signal), world.status()], [['SIGTERM'], 0]);
+it('ends its trainer with the run', async (context) => {
+  const started = scriptedPrograms(context, () => undefined);
+  const { world, join, address, pauses } = await aRun(context, {
+    status: () => ({ name: 'digits', state: started.length > 0 ? 'Succeeded' : 'Training', message: 'all done' }),
+    ended: () => true,
   });
-}
+  await join(address);
+  const end = `${name} is no longer training digits: succeeded, all done`;
+  assert.deepEqual(world.stdoutText().split('\n').slice(1, -1), [end]);
+  assert.deepEqual(pauses, [3000, 3000], 'it gets time to end by itself, and then to heed the signal');
+  assert.deepEqual([started.map(({ child }) => child.signal), world.status()], [['SIGTERM'], 0]);
+});
 
 it('does not restart a released trainer', async (context) => {
   const { world, join, address } = await aRun(context);

@@ -11,8 +11,7 @@ import { hostOf, isLoopback } from '@thaw/common/environment/address.ts';
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { loaderEnvironment } from '@thaw/common/modalities/loader-layout.ts';
-import { brokerFallbackText, unsharedFeaturesText } from '@thaw/common/results/event-text.ts';
-import { newEvents } from '@thaw/common/results/job-event.ts';
+import { brokerFallbackText } from '@thaw/common/results/event-text.ts';
 import { isTerminalPhase } from '@thaw/common/results/phase.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
@@ -79,7 +78,7 @@ async function join(world: World, address: string, options: JoinOptions): Promis
     const name = `${os.hostname()}-${process.pid}`;
     writeText(world.stdout, `${name} is joining ${job} at ${address}; press Ctrl-C to leave\n`);
     const start = (): Child => startTrainer(world, { address, name, token, folder, options, hasGpu });
-    return await superviseTrainer(world, { jobs, job, name, start, stopping });
+    return await superviseTrainer(world, { jobs, job, start, stopping });
   } finally {
     stopping.release();
     jobs.close();
@@ -170,15 +169,13 @@ function startTrainer(world: World, { address, name, token, folder, options, has
 interface Supervision {
   readonly jobs: JobsClient;
   readonly job: string;
-  /** The trainer's name in the run. */
-  readonly name: string;
   readonly start: () => Child;
   readonly stopping: Stopping;
 }
 
 /** Supervises the trainer. Resolves with the exit status of the command. */
-async function superviseTrainer(world: World, { jobs, job, name, start, stopping }: Supervision): Promise<number> {
-  const watcher = watchRun(jobs, name, () => void writeText(world.stdout, `${name} ${unsharedFeaturesText}\n`));
+async function superviseTrainer(world: World, { jobs, job, start, stopping }: Supervision): Promise<number> {
+  const watcher = watchRun(jobs);
   const reportFallback = fallbackReporter(world);
   const started = (): Started => {
     const child = start();
@@ -245,23 +242,14 @@ interface RunWatcher {
   cancel(): void;
 }
 
-/** Watches the run. Calls `onUnsharedFeatures` once if the named trainer cannot use features computed by other trainers. */
-function watchRun(jobs: JobsClient, name: string, onUnsharedFeatures: () => void): RunWatcher {
+function watchRun(jobs: JobsClient): RunWatcher {
   let last = 'no status was received';
-  let isReported = false;
-  let lastSequence = 0;
   let unreachableSince: number | null = null;
   let isOver = false;
   const watching = watchJob(jobs, {
-    show({ status, events }) {
+    show({ status }) {
       unreachableSince = null;
       if (status) last = `${status.state.toLowerCase()}, ${status.message}`;
-      for (const { event } of newEvents(events, lastSequence)) {
-        lastSequence = event.sequence;
-        if (isReported || event.kind !== 'trainerReady' || event.trainer !== name || !event.computesApart) continue;
-        isReported = true;
-        onUnsharedFeatures();
-      }
     },
     isOver() {
       const now = systemClock.monotonic();

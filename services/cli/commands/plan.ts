@@ -16,6 +16,7 @@ import {
 } from '@thaw/common/text/number-text.ts';
 import { type PlanSummary, planSummary, type StageSummary } from '@thaw/coordinator/plan-summary.ts';
 import type { ClipCost } from '@thaw/plan/clip-costs.ts';
+import { plannedCacheWarnings } from '@thaw/plan/feature-space.ts';
 import { gpuReserveBytes } from '@thaw/plan/gpu-batches.ts';
 import { decodeSecondsOf } from '@thaw/plan/gpu-feeding.ts';
 import { gpuScaling } from '@thaw/plan/gpu-scaling.ts';
@@ -96,7 +97,11 @@ export function planCommand(world: World): Command {
       });
       const prepared = await withDecodeSeconds(world, read, options);
       const times = options.measure ? await measured(world, prepared) : null;
-      const { json, text } = planOf(prepared, { options, times, env: world.env });
+      const warnings = [...(prepared.plan.warnings ?? []), ...plannedCacheWarnings(prepared, world.cacheDirectory)];
+      const { json, text } = planOf(
+        { ...prepared, plan: { ...prepared.plan, warnings } },
+        { options, times, env: world.env },
+      );
       writeText(world.stdout, options.json ? `${JSON.stringify(json, null, 2)}\n` : text);
     });
   return addFieldOptions(command);

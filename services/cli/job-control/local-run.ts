@@ -3,7 +3,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { adviceText, slowExchangeText } from '@thaw/common/results/advice-text.ts';
+import { adviceText, idleText, slowExchangeText } from '@thaw/common/results/advice-text.ts';
 import { bucketWaitReason, describePhase } from '@thaw/common/results/describe-phase.ts';
 import { isTerminalPhase } from '@thaw/common/results/phase.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -82,9 +82,10 @@ export function localRun(world: World, run: FoundRun): RunHandle {
 
 /** `page` is the URL of the live page, or null to omit it. */
 function runningStatus({ out, shown }: FoundRun, status: JobStatus__Output, page: string | null): RunStatus {
-  const slow = status.slowExchange && { warning: slowExchangeText(status.slowExchange) };
-  const warning = status.reason === bucketWaitReason ? { warning: status.message } : slow;
-  const facts = { out, running: true, ...status, ...warning, ...(page !== null && { page }) };
+  const slow = status.cacheWarning ?? (status.slowExchange && slowExchangeText(status.slowExchange));
+  const warning = status.reason === bucketWaitReason ? status.message : slow;
+  const idle = status.idle && { idleMessage: idleText(status.idle) };
+  const facts = { out, running: true, ...status, ...(warning && { warning }), ...idle, ...(page !== null && { page }) };
   const words = { doing: describePhase(status), advice: adviceText(status), output: shown };
   return {
     facts,

@@ -24,6 +24,8 @@ export interface StatusFacts extends Partial<JobFields>, Partial<SweepFields>, O
   readonly progress?: ProgressFacts | null;
   /** A problem that slows the run, with its remedy. */
   readonly warning?: string;
+  /** How many trainers are idle, and why. */
+  readonly idleMessage?: string;
   readonly trials?: readonly Omit<TrialStatus, 'places'>[];
   readonly test?: Readonly<Record<string, number>>;
 }
@@ -57,6 +59,7 @@ export function statusLines(facts: StatusFacts, display: StatusDisplay): Line[] 
     ],
     ...(running && hasStarted ? progressLines(progress) : []),
     ...(running && trainersReady !== undefined ? [labeledLine('trainers', trainersText(facts))] : []),
+    ...(running && facts.idleMessage !== undefined ? [labeledLine('', facts.idleMessage)] : []),
     ...(running && advice !== null ? [labeledLine('', advice)] : []),
     ...(running && facts.warning !== undefined ? warningLines(facts.warning) : []),
     ...(facts.tried === undefined ? [] : sweepLines(facts, facts.tried)),

@@ -31,6 +31,8 @@ export const conditionTypes = [
   'Resizing',
   'Degraded',
   'SlowExchange',
+  'TrainersIdle',
+  'CacheTooSmall',
 ] as const;
 export type ConditionType = (typeof conditionTypes)[number];
 

@@ -38,7 +38,15 @@ export interface JobPlan extends BadSampleLimit {
   readonly trainersMax: number;
   /** The most trainers that the coordinator advises. Default: `trainersMax`. */
   readonly autoscaleMax?: number;
+  /** Set if the job starts with `trainersMin` trainers instead of waiting for all replicas. */
+  readonly startsEarly?: true;
+  /** Set if no trainer may be idle, even if a stage would be faster on fewer. */
+  readonly usesAllTrainers?: true;
+  /** The number of chunks of the extraction pass. A plan of an earlier release has none, and skips the pass. */
+  readonly chunks?: number;
   readonly stages: readonly StagePlan[];
+  /** Each stage's estimated training time on 1, 2, … trainers. Absent in CPU jobs and older plans. */
+  readonly stageSeconds?: readonly (readonly number[])[];
   /** For each stage, the GPU memory that caches must leave to training. Absent in CPU jobs and older plans. */
   readonly stageGpuBytes?: readonly number[];
   readonly samples: PerSplit<number>;
@@ -156,7 +164,7 @@ export interface PlanArtifacts {
   readonly served?: string;
   /** Folder that the manifest's relative paths start from. */
   readonly dataRoot: string;
-  /** Folder where trainers share features; absent in jobs that name none. */
+  /** The folder or bucket of `trainers.cache.shared`; absent if features are shared through the coordinator's cache. */
   readonly sharedFolder?: string;
 }
 

@@ -1,5 +1,6 @@
 // Formats the coordinator's advice on speed: the effect of changing the number of trainers, and a slow exchange.
 
+import type { IdleTrainers__Output } from '@thaw/proto/gen/thaw/v1/IdleTrainers.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
 import { plural } from '../text/number-text.ts';
@@ -38,4 +39,8 @@ function roughText(seconds: number): string {
   if (seconds < 60) return `${Math.round(seconds)} s`;
   const minutes = Math.round(seconds / 60);
   return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
+}
+
+export function idleText({ trainers, reason }: IdleTrainers__Output): string {
+  return `${trainers === 1 ? '1 trainer is' : `${trainers} trainers are`} idle: ${reason}`;
 }

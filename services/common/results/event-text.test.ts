@@ -193,12 +193,6 @@ test("a split's metrics are selected by their prefix", () => {
   assert.equal(metricsOfSplit({ validationMacroF1: 0.5 }, 'validation'), null);
 });
 
-test('a trainer without shared features gets a hint', () => {
-  const engineClass = { engine: 'wasm', version: '4.2', device: 'cpu' };
-  const ready = { kind: 'trainerReady', trainer: 't', engineClass, computesApart: true };
-  assert.match(eventText(anEvent(ready), seen()).text, /^t ready: .*trainers\.cache\.shared/);
-});
-
 test('baseline, trainer and final events have the right tone', () => {
   const [who, reason] = [{ trainer: 't', pid: 7 }, 'asked'];
   const cases = [

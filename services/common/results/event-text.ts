@@ -5,7 +5,7 @@ import { readingLines } from '../data/data-reading.ts';
 import { assertNever } from '../errors/thaw-error.ts';
 import type { ClassifierMetrics, Metrics, Retention, RolledBack } from '../evaluation/measurements.ts';
 import { bytesText, metricValueText, plural, secondsText, shareText, shortText } from '../text/number-text.ts';
-import { slowExchangeText } from './advice-text.ts';
+import { idleText, slowExchangeText } from './advice-text.ts';
 import type { JobEvent } from './job-event.ts';
 import { lossSummary, metricsSummary } from './metric-text.ts';
 import { epochInStage, type ObservedRun, stageOf } from './observed-run.ts';
@@ -41,6 +41,7 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
     case 'trainerLost':
     case 'trainerLeft':
     case 'coordinatorReplaced':
+    case 'trainersIdle':
     case 'trainersScaled':
     case 'trainingPaused':
     case 'jobSuspended':
@@ -112,10 +113,6 @@ function previousTaskText({ accuracy, count }: ClassifierMetrics): string {
   return `accuracy ${shareText(accuracy)}, ${plural(count, 'sample')}`;
 }
 
-/** Explains why a trainer that joins without a shared feature cache starts late, and how to avoid that. */
-export const unsharedFeaturesText =
-  'computes its own features before it trains; set trainers.cache.shared to share them between trainers';
-
 /** Events about changes to the group of trainers. */
 type MembershipEvent = Extract<
   JobEvent,
@@ -123,6 +120,7 @@ type MembershipEvent = Extract<
     readonly kind:
       | `trainer${'Joined' | 'Ready' | 'Lost' | 'Left' | 'Leaving' | 'Refused'}`
       | 'trainersScaled'
+      | 'trainersIdle'
       | 'trainingPaused'
       | 'jobSuspended'
       | 'jobUnsuspended'
@@ -140,8 +138,10 @@ function membershipText(event: MembershipEvent): EventText {
       // The version names every library, most often the engine's own first.
       const [library = ''] = version.split(',');
       const text = `${event.trainer} ready: ${library.startsWith(engine) ? library : `${engine} ${library}`} on ${device}`;
-      return event.computesApart ? prose(`${text}. It ${unsharedFeaturesText}`, 'plain') : oneLine(text);
+      return oneLine(text);
     }
+    case 'trainersIdle':
+      return prose(idleText({ ...event, trainers: event.trainers.length }), 'plain');
     case 'trainerLost':
       return prose(`${event.trainer} (pid ${event.pid}) lost: ${event.reason}`, 'warning');
     case 'trainerLeft':

@@ -96,7 +96,7 @@ export type LogEntry =
       readonly trainer: string;
       readonly engineClass: EngineClass__Output;
       readonly probeDigest: string;
-      /** The trainer must compute its own features: it joined during training, and the feature cache is not shared. */
+      /** Only in logs up to 0.3.0: the trainer joined during training, and had to compute its own features. */
       readonly computesApart?: true;
     }
   /** The run continues from this step on an engine with different results, because the user allowed it. */
@@ -107,6 +107,8 @@ export type LogEntry =
   | { readonly kind: 'trainerLeft'; readonly trainer: string; readonly pid: number; readonly reason: string }
   /** The requested number of trainers has changed. */
   | { readonly kind: 'trainersScaled'; readonly from: number; readonly to: number }
+  /** These trainers wait, because the stage is faster without them. */
+  | { readonly kind: 'trainersIdle'; readonly trainers: readonly string[]; readonly reason: string }
   /** Too few trainers remain. Training resumes automatically when there are enough. */
   | { readonly kind: 'trainingPaused'; readonly reason: string; readonly step: number }
   /** The trainers are released. Training continues from this step when the job is resumed. */

@@ -9,7 +9,6 @@ export const programSources = {
   trainer: '@thaw/trainer/main.ts',
   comms: '@thaw/trainer/comms/worker.ts',
   loading: '@thaw/trainer/data/loading-thread.ts',
-  packs: '@thaw/trainer/cache/disk/pack-thread.ts',
   inference: '@thaw/trainer/inference/main.ts',
   operator: '@thaw/operator/main.ts',
 } as const;

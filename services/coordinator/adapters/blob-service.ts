@@ -6,7 +6,7 @@ import { addressOf, hostOf, isLoopback } from '@thaw/common/environment/address.
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { pieceDigests } from '@thaw/common/wire/blob-pieces.ts';
 import type { ClientAccess } from '@thaw/common/wire/client/connect.ts';
-import { errorStatus } from '@thaw/common/wire/server/error-status.ts';
+import { errorStatus, unaryHandler } from '@thaw/common/wire/server/error-status.ts';
 import { type FetchCall, sendChunks } from '@thaw/common/wire/server/send-chunks.ts';
 import type { BlobPeer__Output } from '@thaw/proto/gen/thaw/v1/BlobPeer.ts';
 import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
@@ -120,17 +120,6 @@ function resolvePeer(
 /** Extracts the host from `host:port` or `[host]:port`, with an optional `ipv4:` or `ipv6:` prefix. */
 function hostIn(address: string): string {
   return hostOf(address.replace(/^ipv[46]:/, '')).replace(/^::ffff:/, '');
-}
-
-function unaryHandler<Call, Reply>(
-  handle: (call: Call) => Promise<Reply>,
-): (call: Call, reply: sendUnaryData<Reply>) => void {
-  return (call, reply) => {
-    handle(call).then(
-      (value) => reply(null, value),
-      (thrown: unknown) => reply(errorStatus(thrown)),
-    );
-  };
 }
 
 async function fetch(call: FetchCall, store: BlobStore, traffic: BlobTraffic): Promise<void> {

@@ -7,6 +7,7 @@ import { onBestStored } from './checkpoints/best-stored.ts';
 import { onCheckpointStored, onCheckpointTaken, requestCheckpoint } from './checkpoints/checkpoints.ts';
 import { isAllStored, onStop } from './checkpoints/stopping.ts';
 import { onTookOver } from './checkpoints/take-over.ts';
+import { onExtracted } from './extraction/pass.ts';
 import { cancel, failWith } from './membership/failing.ts';
 import { onExited, onFailure, onGoodbye, onHello, onLeaving, onLost, onReady, onScale } from './membership/members.ts';
 import { onSlowExchange } from './membership/slow-exchange.ts';
@@ -45,6 +46,10 @@ function dispatch(state: JobState, event: CoreEvent, now: number): Decision {
       return onReady(state, now, event.from, event.ready);
     case 'report':
       return onReport(state, now, event.from, event.report);
+    case 'extracted':
+      return onExtracted(state, now, event.from, event.extracted);
+    case 'groupMeasured':
+      return noEffects({ ...state, groupSize: event.size });
     case 'badSamples':
       return countBadSamples(state, now, event.samples);
     case 'stagesFound':

@@ -9,8 +9,6 @@ import { logged, lose } from '../testing/driver-actions.ts';
 import { directiveMessage } from './membership/directive.ts';
 import type { Work } from './state/state.ts';
 
-const sharing = { artifacts: { ...aPlan().artifacts, sharedFolder: '/features' } };
-
 /** A job whose two trainers have just received work of this kind. */
 function at(kind: Work['kind'], plan: Partial<JobPlan> = {}): JobDriver {
   const play = new JobDriver(aPlan(plan)).gather(2);
@@ -29,7 +27,7 @@ function answer(play: JobDriver, ...changes: readonly Partial<Report__Output>[])
 const nothing = { result: 'finished', trained: null, evaluated: null, stored: null, prepared: null } as const;
 
 for (const [kind, changes, problem] of [
-  ['pass', nothing, 'finished.*prepared'],
+  ['pass', nothing, 'finished.*chunks'],
   ['train', nothing, 'finished.*trained'],
   ['train', { trained: aTrained(3) }, 'step 3 .* 4'],
   ['evaluate', nothing, 'finished.*evaluated'],
@@ -39,7 +37,10 @@ for (const [kind, changes, problem] of [
   ['store', { stored: { digest: '', bytes: 0 } }, 'no state.*'],
 ] as const) {
   it(`a job fails on an invalid ${kind} report: ${problem}`, () => {
-    const { failure } = answer(at(kind, sharing), changes as Partial<Report__Output>).state;
+    const { failure } = answer(
+      at(kind, kind === 'pass' ? { chunks: 1 } : {}),
+      changes as Partial<Report__Output>,
+    ).state;
     assertMatches([failure?.code, failure?.message], ['ProtocolViolation', new RegExp(`^trainer-0 .*${problem}$`)]);
   });
 }

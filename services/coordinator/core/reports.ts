@@ -29,7 +29,6 @@ import {
   afterLastStage,
   continueAfterEpoch,
   continueAfterRanking,
-  directTraining,
   enterNextStage,
   evaluateEpoch,
   evaluatePreviousTask,
@@ -107,7 +106,7 @@ function reportProblem(state: JobState, work: Work, member: number, report: Repo
       );
     }
     case 'pass':
-      return report.prepared ? null : `reported ${report.result}; expected prepared`;
+      return `reported ${report.result}; expected its chunks`;
     case 'halt':
       return report.halted ? null : `reported ${report.result}; expected halted`;
     case 'store':
@@ -132,8 +131,6 @@ function onAllReported(state: JobState, now: number, work: Work, results: readon
         work.train.lastStep,
         results.flatMap(({ trained }) => trained ?? []),
       );
-    case 'pass':
-      return directTraining({ ...state, isPassOver: true }, work.train);
     case 'halt':
       return onHalted(state, now, work, results);
     case 'storeHalted':
@@ -151,6 +148,7 @@ function onAllReported(state: JobState, now: number, work: Work, results: readon
       return onStored(state, now, work, results[work.member] as Result);
     case 'rankBlocks':
       return onRanked(state, now, results);
+    case 'pass':
     case 'finish':
       return { state, effects: [] };
     default:
@@ -206,7 +204,7 @@ function epochRecord(state: JobState, now: number, trained: readonly Trained__Ou
   const [{ sums, stateDigest }] = trained as [Trained__Output];
   const { count, stepsSkipped, learningRate, totals } = sums ?? noSums;
   const total = (name: string): number => (totals[name] ?? 0) / fixedPointScale;
-  const { cursor, directive, plan } = state;
+  const { cursor, directive, plan, passTime } = state;
   const { isCorrect } = evaluatedModel(plan, 'validation').objective.learning;
   const train = directive?.work.kind === 'train' ? directive.work.train : null;
   const steps = train ? train.lastStep - train.epochFirstStep + 1 : 0;
@@ -224,7 +222,7 @@ function epochRecord(state: JobState, now: number, trained: readonly Trained__Ou
     trainSeconds: (now - cursor.epochStartedAt) / 1000,
     seconds: {
       data: largest('data'),
-      features: largest('features'),
+      features: largest('features') + (passTime?.epoch === cursor.epoch ? passTime.seconds : 0),
       compute: largest('compute'),
       exchange: largest('exchange'),
       apply: largest('apply'),

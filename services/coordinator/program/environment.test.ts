@@ -22,7 +22,13 @@ test('by default a coordinator listens on loopback alone, and keeps 10 GiB of st
   assert.deepEqual(read({}), {
     ...{ jobFile: '/jobs/a.yaml', out: '/out', sources: null, certificates: null, cacheDirectory: '/xdg/thaw' },
     ...{ launched: false, natsUrls: { coordinator: 'nats://a', trainer: 'nats://a' }, overrides: {} },
-    ...{ logFile: undefined, logLevel: undefined, stageBytes: 10 * 2 ** 30, trainerSlots: undefined },
+    ...{
+      logFile: undefined,
+      logLevel: undefined,
+      stageBytes: 10 * 2 ** 30,
+      useAllTrainers: false,
+      trainerSlots: undefined,
+    },
     ...{ listen: '127.0.0.1:0', metricsListen: '127.0.0.1:0', viewListen: null, pageListen: '127.0.0.1:0' },
     ...{ isPlaintextAllowed: false, isReplaced: false, uid: null, token: null },
     ...{ s3: s3Environment(least), hub: hubEnvironment({ XDG_CACHE_HOME: '/xdg' }), mlflow: null },
@@ -34,7 +40,7 @@ test('every variable is read, and paths start at the current folder', () => {
     ...{ jobFile: path.resolve('a.yaml'), out: path.resolve('out'), sources: path.resolve('sources') },
     ...{ certificates: path.resolve('certs'), cacheDirectory: '/cache' },
     ...{ launched: false, natsUrls: { coordinator: 'nats://a', trainer: 'nats://b' }, overrides: { trainers: 3 } },
-    ...{ logFile: 'log.jsonl', logLevel: 'warn', stageBytes: 0, trainerSlots: 10 },
+    ...{ logFile: 'log.jsonl', logLevel: 'warn', stageBytes: 0, useAllTrainers: false, trainerSlots: 10 },
     ...{ listen: withIpv4Fallback('[::]:1'), metricsListen: 'b:2', viewListen: 'c:3', pageListen: 'd:4' },
     ...{ isPlaintextAllowed: true, isReplaced: true, uid: 'uid', token: 'token' },
     ...{ s3: s3Environment(all), hub: hubEnvironment(all), mlflow: mlflowEnvironment(all) },

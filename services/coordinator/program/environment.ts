@@ -65,6 +65,7 @@ export interface Environment {
   readonly sources: string | null;
   /** Number of available trainer slots, or undefined if unknown. */
   readonly trainerSlots: number | undefined;
+  readonly useAllTrainers: boolean;
 }
 
 /** Throws SettingInvalid and AccessDenied. `env`: the process environment, read by main.ts only. */
@@ -98,6 +99,7 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
     token: env.THAW_TOKEN?.trim() || null,
     sources: env.THAW_SOURCES ? path.resolve(env.THAW_SOURCES) : null,
     trainerSlots: parseTrainerSlots(env.THAW_TRAINER_PLACES),
+    useAllTrainers: env.THAW_USE_ALL_TRAINERS === '1',
   };
 }
 

@@ -71,7 +71,7 @@ it('the state is written every second, with the newest step of any heartbeat', a
 });
 
 it('a slow exchange is logged once, and stays in the status', async (context) => {
-  const plan = aPlan({ stages: [aStage({ stepsPerEpoch: 10_000, steps: 10_000 })] });
+  const plan = aPlan({ usesAllTrainers: true, stages: [aStage({ stepsPerEpoch: 10_000, steps: 10_000 })] });
   const { coordinator, saved, pass, says } = await takenOver(context, plan);
   const train = async (exchangeSeconds: number): Promise<void> => {
     for (let second = 0; second < 12; second++) {

@@ -333,6 +333,9 @@ export class Coordinator {
       case 'syncPoint':
         for (const to of effect.to) this.#directives.sendSyncPoint(this.#state, to);
         return;
+      case 'assignChunks':
+        for (const to of effect.to) this.#directives.sendChunks(this.#state, to);
+        return;
       case 'storeCheckpoint':
         void this.#storeCheckpoint(effect.checkpoint);
         return;
@@ -459,7 +462,8 @@ export class Coordinator {
   }
 
   #advise(): void {
-    this.#advisor.observe(this.#state, this.#beats(), this.#ports.clock.wall());
+    const size = this.#advisor.observe(this.#state, this.#beats(), this.#ports.clock.wall());
+    if (size) this.post({ kind: 'groupMeasured', size });
     const found = this.#advisor.slowExchange;
     if (found && !this.#state.hasSlowExchangeLogged) this.post({ kind: 'slowExchange', found });
   }

@@ -3,13 +3,14 @@
 // again.
 
 import { syncPointMessage } from '../core/checkpoints/checkpoints.ts';
-import { directedMembers, directiveFor, revisionsToSend } from '../core/membership/directive.ts';
+import { chunksFor, directedMembers, directiveFor, revisionsToSend } from '../core/membership/directive.ts';
 import type { JobState } from '../core/state/state.ts';
 import type { Sessions } from './ports.ts';
 
 export interface Directives {
   send(state: JobState, to: string): void;
   sendSyncPoint(state: JobState, to: string): void;
+  sendChunks(state: JobState, to: string): void;
   /** Sends a final directive to a former member. */
   release(to: string, finish: Released): void;
   acknowledged(from: string, revision: number): void;
@@ -38,8 +39,13 @@ export function createDirectives(sessions: Sessions): Directives {
     const syncPoint = syncPointMessage(state);
     if (syncPoint && directedMembers(state).includes(to)) sessions.send(to, { syncPoint });
   };
+  const sendChunks = (state: JobState, to: string): void => {
+    const chunks = chunksFor(state, to);
+    if (chunks) sessions.send(to, { chunks });
+  };
   return {
     send,
+    sendChunks,
     sendSyncPoint,
     release(to, { term, revision, reason }) {
       sessions.send(to, { directive: { term, revision, finish: { outcome: 'Released', reason } } });
@@ -51,6 +57,7 @@ export function createDirectives(sessions: Sessions): Directives {
       for (const [incarnation, currentRevision] of revisionsToSend(state)) {
         if ((revisions.get(incarnation) ?? 0) >= currentRevision) {
           sendSyncPoint(state, incarnation);
+          sendChunks(state, incarnation);
           continue;
         }
         resent += 1;

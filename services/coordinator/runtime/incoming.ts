@@ -10,6 +10,7 @@ export type SampleFilter = (samples: BadSamples__Output['samples']) => BadSample
 export function coreEvent(from: string, message: TrainerMessage__Output, firstSeen: SampleFilter): CoreEvent | null {
   if (message.hello) return { kind: 'hello', hello: message.hello };
   if (message.ready) return { kind: 'ready', from, ready: message.ready };
+  if (message.extracted) return { kind: 'extracted', from, extracted: message.extracted };
   if (message.report) return { kind: 'report', from, report: message.report };
   if (message.checkpointTaken) return { kind: 'checkpointTaken', from, taken: message.checkpointTaken };
   if (message.bestStored) return { kind: 'bestStored', stored: message.bestStored };

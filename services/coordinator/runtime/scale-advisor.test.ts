@@ -2,10 +2,9 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
+import { formGeneration } from '../core/membership/generation.ts';
 import { aPlan, aStage, JobDriver } from '../testing/builders.ts';
 import { scaleAdvisor } from './scale-advisor.ts';
-
-const sharing = { artifacts: { ...aPlan().artifacts, sharedFolder: '/features' } };
 
 /** A job of 1000 steps on 8 shards, whose two trainers took 4 s to start. */
 function aJob(plan: Partial<JobPlan> = {}): JobDriver {
@@ -31,7 +30,7 @@ it('the advice is capped by shards or slots, and includes the time saved', () =>
 
 it('without trainers.max, the advice stays within the autoscaling limit or the current number', () => {
   assert.equal(adviceOn(aJob({ trainersMax: 4096, autoscaleMax: 4 }), beats())?.trainers, 4);
-  assert.equal(adviceOn(aJob({ ...sharing, autoscaleMax: 1 }).reportAll(), beats()), null);
+  assert.equal(adviceOn(aJob({ autoscaleMax: 1 }), beats()), null);
 });
 
 it('nothing is advised before all who are wanted have timed a step of their generation', () => {
@@ -44,12 +43,12 @@ it('nothing is advised before all who are wanted have timed a step of their gene
 
 it('fewer are advised only if trainers share their features', () => {
   const slow = beats({ ownSeconds: 0.004, exchangeSeconds: 10 });
-  assert.equal(adviceOn(aJob(), slow), null);
-  assert.equal(adviceOn(aJob(sharing).reportAll(), slow)?.trainers, 1);
+  assert.equal(adviceOn({ state: { ...aJob().state, hasUnsharedFeatures: true } }, slow), null);
+  assert.equal(adviceOn(aJob(), slow)?.trainers, 1);
 });
 
 it('a pass is advised on after three seconds, and that advice ends with it', () => {
-  const play = aJob(sharing);
+  const play = aJob({ chunks: 10 });
   const passing = (phaseSeconds: number) =>
     beats({ phase: 'features', done: 30, total: 1030, waitedSeconds: 0, phaseSeconds });
   const advisor = scaleAdvisor();
@@ -58,7 +57,7 @@ it('a pass is advised on after three seconds, and that advice ends with it', () 
   advisor.observe(play.state, passing(3), 0);
   // Each has 100 s left, of which eight would need a quarter once they have started.
   assert.deepEqual(advisor.advice, { trainers: 8, savedSeconds: 0.75 * (100 - 4), limit: 'frozen layers' });
-  advisor.observe(play.reportAll().state, [], 0);
+  advisor.observe(aJob().state, [], 0);
   assert.equal(advisor.advice, null);
 });
 
@@ -88,7 +87,7 @@ it('a pass is in progress as long as one trainer is in it', () => {
   const observe = unlike({ phase: 'features', total: 1030, done: 30 }).map((beat) => {
     return { ...beat, done: beat.done ?? 0, phaseSeconds: 3, waitedSeconds: 0 };
   });
-  assert.deepEqual(adviceOn(aJob(sharing), observe), {
+  assert.deepEqual(adviceOn(aJob(), observe), {
     trainers: 8,
     savedSeconds: 0.75 * (50 - 4),
     limit: 'frozen layers',
@@ -97,9 +96,10 @@ it('a pass is in progress as long as one trainer is in it', () => {
 
 it('a number of trainers that was faster before is advised again', () => {
   const advisor = scaleAdvisor(4);
-  advisor.observe(aJob(sharing).reportAll().state, beats(), 0);
-  const four = new JobDriver({ ...aJob(sharing).state.plan, replicas: 4 }).gather(4).reportAll();
-  advisor.observe(four.state, [...beats({ ownSeconds: 8 }), ...beats({ ownSeconds: 8 })], 0);
+  advisor.observe(aJob().state, beats(), 0);
+  const four = new JobDriver({ ...aJob().state.plan, replicas: 4 }).gather(4);
+  const slower = beats({ generation: 2, ownSeconds: 8 });
+  advisor.observe(formGeneration(four.state, four.state.members, 1), [...slower, ...slower], 0);
   assert.deepEqual(advisor.advice, { trainers: 2, savedSeconds: 900 * (8 - 4), limit: 'computing' });
 });
 
@@ -142,4 +142,29 @@ it("the advice on local steps starts from the stage's own", () => {
     return advisor.slowExchange?.localSteps;
   };
   assert.deepEqual([advised(1), advised(2)], [32, 64]);
+});
+
+it('a slow group shrinks after its trial, and autoscaling is then advised to release the idle trainer', () => {
+  const [play, advisor] = [aJob(), scaleAdvisor()];
+  const slow = beats({ ownSeconds: 0.4, exchangeSeconds: 10 });
+  const [first, early, size] = [0, 11_000, 12_000].map((now) => advisor.observe(play.state, slow, now));
+  assert.deepEqual([first, early, size?.trainers], [null, null, 1]);
+  play.dispatch({ kind: 'groupMeasured', size: size ?? assert.fail() });
+  const [{ state }, alone] = [play.reportAll(), beats({ generation: 2, ownSeconds: 0.8 }).slice(1)];
+  const observed = [13_000, 25_000].map((now) => [advisor.observe(state, alone, now), advisor.advice?.trainers]);
+  assert.deepEqual(observed, [
+    [null, undefined],
+    [null, 1],
+  ]);
+});
+
+it('idle trainers are called back when the group has many features to compute', () => {
+  const { state } = aJob({ stageSeconds: [[10, 100]] }).reportAll();
+  const sizes = [100, 10_000].map((total) =>
+    scaleAdvisor().observe(state, beats({ phase: 'features', done: 50, total, phaseSeconds: 5 }).slice(1), 0),
+  );
+  assert.deepEqual(
+    sizes.map((size) => size?.trainers),
+    [undefined, 8],
+  );
 });

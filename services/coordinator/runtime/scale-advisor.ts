@@ -1,14 +1,16 @@
-// Recommends a number of trainers and detects a slow exchange, from heartbeats four times per second. The advice is never
-// stored. The launcher or operator may follow it; nothing else depends on it.
+// Watches the heartbeats four times per second. It recommends a number of replicas, which the launcher or operator may
+// follow, detects a slow exchange, and measures how many of the ready trainers train a stage fastest.
 
+import { sumOf } from '@thaw/common/data/sum.ts';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
 import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
 import { exchangesPerStep } from '@thaw/common/schedule/scale-estimate.ts';
 import { expectedSteps } from '@thaw/common/schedule/steps.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
-import { wantedNow } from '../core/membership/choose-members.ts';
-import { usableTrainers } from '../core/membership/first-pass.ts';
+import { isGeneration, wantedMembers, wantedNow } from '../core/membership/choose-members.ts';
+import { fasterGroup } from '../core/membership/fastest-group.ts';
+import { mayIdle, usableTrainers } from '../core/membership/group-size.ts';
 import {
   adviseOnPass,
   adviseOnSteps,
@@ -18,11 +20,15 @@ import {
 } from '../core/membership/scale-advice.ts';
 import { exchangeShare, findSlowExchange, type RunningStage } from '../core/membership/slow-exchange.ts';
 import { likelySteps } from '../core/stages/likely-end.ts';
+import type { GroupSize } from '../core/state/state.ts';
 import { isDone, type JobState, type TrainWork } from '../core/state/state.ts';
 
 export interface ScaleAdvisor {
-  /** Records the newest heartbeats. `beats`: one for each trainer that trains. `now`: wall time in milliseconds. */
-  observe(state: JobState, beats: readonly Heartbeat__Output[], now: number): void;
+  /**
+   * Records the newest heartbeats, one for each trainer that trains. `now` is wall time in milliseconds. Returns a faster
+   * size for the trainer group, if there is one.
+   */
+  observe(state: JobState, beats: readonly Heartbeat__Output[], now: number): GroupSize | null;
   /** The current advice; null while the number is right, or nothing is known. */
   readonly advice: ScaleAdvice | null;
   /** Null unless the exchange has been slow for a while. It does not change until it ends. */
@@ -38,6 +44,11 @@ const slowSecondsMin = 10;
 /** A slow exchange ends below this share of a step, so that a share near the threshold does not flap. */
 const recoveredShare = 0.4;
 
+/** A group trains this long before its size is judged. By then, a slow exchange and its remedies have been logged. */
+const trialSeconds = slowSecondsMin + 2;
+/** Idle trainers help with features that would take longer than this. */
+const fillSecondsMax = 60;
+
 /** `slots` is the number of trainer slots on this machine. Absent if trainers run elsewhere. */
 export function scaleAdvisor(slots?: number): ScaleAdvisor {
   let advice: ScaleAdvice | null = null;
@@ -46,22 +57,39 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
   let tried = new Map<number, number>();
   let slow: SlowPeriod | null = null;
 
-  const adviseNow = (observed: Observed): ScaleAdvice | null => {
-    const { state, beats, now } = observed;
-    const limits = scalingLimits(state, slots);
-    const isExtractingFeatures = beats.some(({ phase, total }) => phase === 'features' && total > 0);
-    if (isExtractingFeatures)
-      return beats.every(({ phaseSeconds }) => phaseSeconds >= settledSeconds) ? adviseOnPass(beats, limits) : advice;
-    const number = state.generation?.number;
-    if (beats.some(({ generation, ownSeconds }) => generation !== number || ownSeconds === 0)) return advice;
-    const [computeSeconds, exchange] = stepTimeParts(beats);
-    tried.set(beats.length, computeSeconds + exchange);
+  /** The generation whose steps are being timed, since when, and the step times seen so far. */
+  let trial = { generation: 0, since: 0, seconds: [] as number[] };
+
+  const observeFeatures = ({ state, train, beats }: Observed): GroupSize | null => {
+    if (beats.some(({ phaseSeconds }) => phaseSeconds < settledSeconds)) return null;
+    advice = adviseOnPass(beats, scalingLimits(state, slots));
+    const isLong = beats.some(
+      ({ done, total, phaseSeconds }) => done > 0 && (phaseSeconds / done) * (total - done) > fillSecondsMax,
+    );
+    return state.idle && isLong
+      ? { stage: train.stage, trainers: state.plan.shards, reason: 'features are missing' }
+      : null;
+  };
+
+  const observeSteps = (observed: Observed): GroupSize | null => {
+    const { state, train, beats, now } = observed;
+    const [limits, number] = [scalingLimits(state, slots), state.generation?.number ?? 0];
+    if (beats.some(({ generation, ownSeconds }) => generation !== number || ownSeconds === 0)) return null;
+    if (trial.generation !== number) trial = { generation: number, since: now, seconds: [] };
+    trial.seconds = [...trial.seconds.slice(-4 * trialSeconds), sumOf(stepTimeParts(beats))];
+    // The median ignores steps that a checkpoint has delayed.
+    tried.set(beats.length, trial.seconds.toSorted((a, b) => a - b)[trial.seconds.length >> 1] as number);
     const stage = runningStage(observed, tried);
     slow = nextSlowPeriod(slow, { beats, now }, findSlowExchange(beats, limits, stage));
-    const advised = adviseOnSteps(beats, limits, stage);
-    // Scaling down forces feature recomputation unless the feature cache is shared.
-    const isFewer = advised !== null && advised.trainers < beats.length;
-    return isFewer && state.plan.artifacts.sharedFolder === undefined ? null : advised;
+    const isJudged = mayIdle(state) && now - trial.since >= 1000 * trialSeconds;
+    const max = beats.length + (state.idle?.members.length ?? 0);
+    const faster = isJudged ? fasterGroup(beats, { ...limits, max }, { ...stage, left: stage.expectedLeft }) : null;
+    if (state.idle)
+      advice = isJudged && !faster ? { trainers: beats.length, savedSeconds: 0, limit: 'exchange' } : null;
+    else advice = adviseOnSteps(beats, limits, stage);
+    // Fewer trainers would have to recompute the features that are not shared.
+    if (advice && advice.trainers < beats.length && state.hasUnsharedFeatures) advice = null;
+    return faster && { stage: train.stage, ...faster };
   };
 
   return {
@@ -69,18 +97,23 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
       const work = state.directive?.work;
       if (!work || state.suspended !== null) {
         [advice, slow] = [null, null];
-        return;
+        return null;
       }
       if (isDone(state)) slow = null;
-      if (work.kind !== 'train' && work.kind !== 'pass') return;
+      if (work.kind !== 'train' && work.kind !== 'pass') return null;
       const currentSubject = `${work.kind} ${work.train.stage}`;
       if (currentSubject !== subject) {
         [subject, advice, tried, slow] = [currentSubject, null, new Map(), null];
+        trial = { generation: 0, since: 0, seconds: [] };
       }
-      const members = state.generation?.members.length ?? 0;
-      // While trainers join or leave, the throughput does not reflect the desired number of trainers.
-      const isSettled = members === beats.length && members >= wantedNow(state);
-      if (isSettled) advice = adviseNow({ state, train: work.train, beats, now });
+      // While trainers join or leave, the throughput does not reflect their number.
+      if (state.generation?.members.length !== beats.length || !isGeneration(state, wantedMembers(state))) return null;
+      const before = advice;
+      const isExtracting = beats.some(({ phase, total }) => phase === 'features' && total > 0);
+      const size = (isExtracting ? observeFeatures : observeSteps)({ state, train: work.train, beats, now });
+      // Replicas that are still starting are not counted, so the advice waits for them.
+      if (!state.idle && beats.length < wantedNow(state)) advice = before;
+      return size;
     },
     get advice() {
       return advice;

@@ -283,8 +283,18 @@ export class JobDriver {
   /** Lets every member report on the current directive as it should. */
   reportAll(script?: Script): this {
     assert.ok(++this.#turns < turnsMax, `the job is stuck: ${this.state.reason}`);
+    if (this.kind() === 'pass') return this.#finishPass();
     for (const [from, report] of this.reports(script)) this.dispatch({ kind: 'report', from, report });
     return this.uploadsInstantly ? this.storeBest() : this;
+  }
+
+  #finishPass(): this {
+    const { directive, generation, plan } = this.state;
+    const finished = Array.from({ length: plan.chunks ?? 0 }, (_, chunk) => chunk);
+    const extracted = { revision: directive?.revision ?? 0, finished, capacity: 1, fits: true, features: null };
+    for (const { incarnation: from } of generation?.members ?? [])
+      this.dispatch({ kind: 'extracted', from, extracted });
+    return this;
   }
 
   /** Reports the upload of the best epoch, if one is due. */

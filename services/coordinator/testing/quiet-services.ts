@@ -1,5 +1,6 @@
 // Stub coordinator services for testing one service in isolation. The job has no events and accepts every request.
 
+import { packFolder } from '@thaw/common/features/pack-folder.ts';
 import { createFeatureService } from '../adapters/feature-service.ts';
 import type { GrpcServices } from '../adapters/grpc-server.ts';
 import { createJobsService, type JobView } from '../adapters/jobs-service.ts';
@@ -11,7 +12,7 @@ export function quietServices(view: Partial<JobView> = {}): GrpcServices {
     session: { Open: (stream) => stream.end() },
     blobs: noBlobs,
     samples: { Fetch: (call) => call.end() },
-    features: createFeatureService(undefined),
+    features: createFeatureService(packFolder('/dev/null', () => 0)),
     jobs: createJobsService({
       status: () => ({ name: 'digits' }),
       events: () => ({ lines: [], next: 0 }),

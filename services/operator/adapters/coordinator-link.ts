@@ -98,6 +98,8 @@ function coordinatorStatusOf(status: JobStatus__Output): CoordinatorStatus {
     trainersMax: trainersMax || Number.POSITIVE_INFINITY,
     advice,
     slowExchange,
+    ...(status.cacheWarning && { cacheWarning: status.cacheWarning }),
+    ...(status.idle && { idle: status.idle }),
     weightsDigest,
     trainerNeeds,
     standing,

@@ -9,7 +9,7 @@ import {
 } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
-import { slowExchangeText } from '@thaw/common/results/advice-text.ts';
+import { idleText, slowExchangeText } from '@thaw/common/results/advice-text.ts';
 import { bucketWaitReason } from '@thaw/common/results/describe-phase.ts';
 import { activeTrainers, type Facts, isKnownToRun, isRecent, type Problem, podsOf, recentlyLostPod } from './facts.ts';
 import type { Outcome } from './outcome.ts';
@@ -30,7 +30,7 @@ export function conditionsOf(facts: Facts, outcome: Outcome | null): readonly Co
     Suspended: suspended(facts, outcome),
     Resizing: resizing(facts, outcome),
     Degraded: degraded(facts, outcome),
-    ...slowExchange(facts, outcome),
+    ...(!outcome && !isStopped(facts) && performanceConditions(facts)),
     ...(outcome && { [outcome.type]: { status: 'True', reason: outcome.reason, message: outcome.message } }),
   };
   return withTransitionTimes(facts.job, stated, facts.now);
@@ -167,9 +167,14 @@ function degraded(facts: Facts, outcome: Outcome | null): ConditionState {
 }
 
 /** The condition exists only while it is true, like Complete and Failed. */
-function slowExchange(facts: Facts, outcome: Outcome | null): { readonly SlowExchange?: ConditionState } {
-  const slow = outcome || isStopped(facts) ? null : facts.coordinator.reported?.slowExchange;
-  return slow ? { SlowExchange: { status: 'True', reason: 'ExchangeDominates', message: slowExchangeText(slow) } } : {};
+function performanceConditions({ coordinator }: Facts): Partial<Record<ConditionType, ConditionState>> {
+  const { slowExchange: slow, idle, cacheWarning } = coordinator.reported ?? {};
+  const present = (reason: string, message: string): ConditionState => ({ status: 'True', reason, message });
+  return {
+    ...(slow && { SlowExchange: present('ExchangeDominates', slowExchangeText(slow)) }),
+    ...(idle && { TrainersIdle: present('FewerAreFaster', idleText(idle)) }),
+    ...(cacheWarning && { CacheTooSmall: present('FeaturesDoNotFit', cacheWarning) }),
+  };
 }
 
 /** Reports why a pod was recently replaced. */

@@ -2,6 +2,7 @@
 
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { PodRole } from '@thaw/common/cluster/names.ts';
+import type { IdleTrainers__Output } from '@thaw/proto/gen/thaw/v1/IdleTrainers.ts';
 import type { RunServing__Output } from '@thaw/proto/gen/thaw/v1/RunServing.ts';
 import type { ScaleAdvice__Output } from '@thaw/proto/gen/thaw/v1/ScaleAdvice.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
@@ -92,6 +93,8 @@ export interface CoordinatorStatus {
   /** The recommended number of trainers, or null if the current number is best. */
   readonly advice: ScaleAdvice__Output | null;
   /** Null unless the exchange takes most of a step. */
+  readonly cacheWarning?: string | undefined;
+  readonly idle?: IdleTrainers__Output | null | undefined;
   readonly slowExchange: SlowExchange__Output | null;
   readonly progress: CoordinatorProgress | null;
   readonly weightsDigest: string;

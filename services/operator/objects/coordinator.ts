@@ -74,7 +74,10 @@ export function coordinatorObjects(job: FineTuneJob, { image, podUsers }: Settin
           source: secretFiles(credentialsName(job), certificateKeys('coordinator')),
         },
       ],
-      resources: { requests: { cpu: '100m', memory: '256Mi' } },
+      // The features of a GPU job pass through its coordinator at the speed of all trainers.
+      resources: {
+        requests: job.spec.trainers.gpus > 0 ? { cpu: '1', memory: '1Gi' } : { cpu: '100m', memory: '256Mi' },
+      },
       ready: { httpGet: { path: '/ready', port: ports.metrics }, periodSeconds: 2 },
       graceSeconds: 10,
       labels: workspaceLabel(claimOf(job)),

@@ -5,9 +5,6 @@ import { annotations, labels } from '@thaw/common/cluster/names.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 import { ownerOf, queueLabelsOf } from './owned.ts';
 
-/** A trainer's local cache is deleted with its pod, so runs can reuse features only through a shared cache. */
-const sharedFeatures = 'file:features';
-
 export function repeatedRun(job: FineTuneJob, name: string): KubernetesObject & Pick<FineTuneJob, 'spec'> {
   const { apiVersion, kind, metadata, spec } = job;
   return {
@@ -20,6 +17,6 @@ export function repeatedRun(job: FineTuneJob, name: string): KubernetesObject & 
       annotations: { [annotations.generation]: String(metadata.generation) },
       ownerReferences: [ownerOf(job)],
     },
-    spec: { ...spec, trainers: { ...spec.trainers, cache: { shared: sharedFeatures, ...spec.trainers.cache } } },
+    spec,
   };
 }

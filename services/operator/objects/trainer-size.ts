@@ -45,7 +45,7 @@ export function trainerSize({ spec }: FineTuneJob, needs: TrainerNeeds__Output |
     resources: { requests: Object.fromEntries(defaultRequests), ...(needsLimit && { limits: { [gpuName]: gpus } }) },
     environment: {
       ...inBytes('THAW_FEATURE_BYTES', featureBytes(bytesInQuantity(limits.memory ?? requests.memory), needs)),
-      ...inBytes('THAW_DISK_BYTES', disk && disk * diskShare),
+      ...inBytes('THAW_DISK_BYTES', disk === undefined ? needs?.cacheBytes : disk * diskShare),
     },
   };
 }

@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { prefetchBytesMax } from '@thaw/common/modalities/loader-layout.ts';
 import { blockFeed } from './block-feed.ts';
 import { featureSource } from './feature-source.ts';
-import { aMachine, early, indicesIn, positionOf, refs } from './testing/two-boundaries.ts';
+import { aMachine, early, positionOf, refs } from './testing/two-boundaries.ts';
 
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index);
 const onGpu = { blocksAhead: 3, positionOf };
@@ -49,7 +49,7 @@ test("the next step's rows are read from disk once, and a wrong forecast is harm
   const { source } = atEarly;
   await atEarly.fill(...range(8));
   const { mock } = context.mock.method(disk, 'read');
-  const reads = () => mock.calls.map((call) => indicesIn(call.arguments[1]));
+  const reads = () => mock.calls.map((call) => call.arguments[1].map(Number).join());
   await source.prepare(refs(0, 1), refs(2, 3));
   assert.deepEqual(reads(), ['0,1', '2,3']);
   await source.prepare(refs(3, 4));

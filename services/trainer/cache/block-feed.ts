@@ -25,12 +25,15 @@ export interface BlockFeed {
   take(queue: readonly PlannedBlock[], index: number): Promise<LoadedBlock>;
   /** Prefetches the blocks from `plan[index]` on, and discards all other prefetched blocks. */
   prefetch(queue: readonly PlannedBlock[], index: number): void;
+  /** The blocks that are being prefetched, in order. */
+  loading(): readonly PlannedBlock[];
 }
 
-type FeedOptions = Pick<FeatureSourceOptions, 'loadBlock' | 'store' | 'blockSize' | 'blocksAhead' | 'board'>;
+type FeedOptions = Pick<FeatureSourceOptions, 'loadBlock' | 'store' | 'blockSize' | 'blocksAhead' | 'board' | 'wait'>;
 
 export function blockFeed(options: FeedOptions): BlockFeed {
-  const { blocksAhead, blockSize, board } = options;
+  const { blocksAhead, blockSize, board, wait } = options;
+  let planned: readonly PlannedBlock[] = [];
   let prefetched = new Map<string, Promise<LoadedBlock>>();
   const keyOf = ({ route, refs }: PlannedBlock): string => `${route.from?.key}:${refs.map(refKey).join()}`;
   const load = async (queue: readonly PlannedBlock[], index: number): Promise<LoadedBlock> => {
@@ -42,19 +45,21 @@ export function blockFeed(options: FeedOptions): BlockFeed {
     const next = queue.slice(index, index + (blocksAhead ?? 1));
     // `blocksAhead` allows for the size of samples, but cached rows can be larger.
     const rowBytes = Math.max(1, ...next.map(({ route }) => route.from?.rowBytes ?? 0));
-    const keys = next.slice(0, prefetchCapacity(blockSize * rowBytes)).map(keyOf);
+    planned = next.slice(0, prefetchCapacity(blockSize * rowBytes));
+    const keys = planned.map(keyOf);
     prefetched = new Map(keys.map((key, i) => [key, prefetched.get(key) ?? load(queue, index + i)]));
     // take() surfaces the error; a discarded block must not reject unhandled.
     for (const block of prefetched.values()) block.catch(() => {});
   };
   return {
     prefetch,
+    loading: () => planned,
     async take(queue, index) {
       const started = performance.now();
       const loading = prefetched.get(keyOf(queue[index] as PlannedBlock)) ?? load(queue, index);
       if (blocksAhead) prefetch(queue, index + 1);
-      else if (queue[index]?.route.from) return loading;
-      const loaded = await loading;
+      else if (queue[index]?.route.from) return wait(loading);
+      const loaded = await wait(loading);
       board.waited((performance.now() - started) / 1000);
       if (!blocksAhead) prefetch(queue, index + 1);
       // Computing blocks this thread, so yield to the event loop first to let the prefetch start.

@@ -14,7 +14,7 @@ export interface BlockLayout<Sample = SampleRef> {
 }
 
 /** Maximum number of blocks being filled at once. A higher limit leaves fewer gaps, but reorders samples more. */
-const openBlocksMax = 32;
+export const openBlocksMax = 32;
 
 /** Whether an engine needs fixed positions. On a CPU the probe checks that the position does not matter. */
 export function hasFixedPositions({ device }: Pick<EngineClass, 'device'>): boolean {

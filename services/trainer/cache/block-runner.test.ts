@@ -4,8 +4,8 @@ import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
 import { blockRunner } from './block-runner.ts';
 import { noFeatureCounts } from './feature-counts.ts';
 import type { Route } from './feature-options.ts';
-import { featureStore } from './feature-store.ts';
-import { memoryRows } from './memory-rows.ts';
+import { FeatureStore } from './feature-store.ts';
+import { memoryRows } from './tiers/memory-rows.ts';
 
 /** Runs blocks of one sample, whose feature is its byte. The block with byte 0 fails to start. */
 function journalOf(bytes: readonly number[], blocksAhead: number | undefined): string[] {
@@ -22,7 +22,11 @@ function journalOf(bytes: readonly number[], blocksAhead: number | undefined): s
       };
     },
   };
-  const [store, counts, board] = [featureStore(memoryRows(0)), noFeatureCounts(), progressBoard(newBoardBuffer())];
+  const [store, counts, board] = [
+    new FeatureStore({ memory: memoryRows(0) }),
+    noFeatureCounts(),
+    progressBoard(newBoardBuffer()),
+  ];
   const runner = blockRunner({ level: null, store, counts, board, blockSize: 1, blocksAhead }, (entries) => {
     for (const [, row] of entries) journal.push(`keep ${row === 'bad' ? row : new Float32Array(row.slice().buffer)}`);
   });

@@ -1,7 +1,10 @@
 // Features of texts in length buckets. Each bucket has its own feature source, with shorter rows and programs. The
 // trainable layers receive rows of the full length.
 
+import { groupBy } from '@thaw/common/data/group-by.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import type { ProgressBoard } from '../comms/progress-board.ts';
+import type { FeatureSourceOptions } from './feature-options.ts';
 import type { FeatureSource } from './feature-source.ts';
 import type { FeatureStore } from './feature-store.ts';
 import type { Demand, SampleRef } from './level.ts';
@@ -24,8 +27,8 @@ export interface BucketFeatureOptions {
   readonly parts: readonly RowPart[];
   readonly store: FeatureStore;
   readonly board: ProgressBoard;
-  /** Opens a bucket's source on first use. It must use this store and this board, which all buckets share. */
-  open(length: number, shared: Pick<BucketFeatureOptions, 'store' | 'board'>): BucketSource;
+  /** Opens a bucket's source on first use. It must use these options, which all buckets share. */
+  open(length: number, shared: Pick<FeatureSourceOptions, 'reserve' | 'board'>): BucketSource;
 }
 
 export function featuresOfBuckets(options: BucketFeatureOptions): FeatureSource {
@@ -36,29 +39,22 @@ export function featuresOfBuckets(options: BucketFeatureOptions): FeatureSource 
   const progress = sharedProgress(options.board);
   const opened = new Map<number, BucketSource>();
   const bucketAt = (length: number): BucketSource => {
-    const bucket = opened.get(length) ?? options.open(length, { store: budget.storeOf(length), board: progress.board });
+    const bucket =
+      opened.get(length) ?? options.open(length, { reserve: budget.reserveOf(length), board: progress.board });
     opened.set(length, bucket);
     return bucket;
   };
-  /** Calls `work` for each bucket that has samples in either list. */
-  const inBuckets = async (lists: readonly (readonly SampleRef[])[], work: Work): Promise<void> => {
-    const groups = new Map<number, [SampleRef[], SampleRef[]]>();
-    for (const [i, refs] of lists.entries()) {
-      for (const ref of refs) {
-        const group = groups.get(lengthOf(ref)) ?? [[], []];
-        group[i]?.push(ref);
-        groups.set(lengthOf(ref), group);
-      }
-    }
-    for (const [length, group] of groups) await work(bucketAt(length).source, ...group);
-  };
-  const fill = (lists: readonly (readonly SampleRef[])[], work: Work): Promise<void> => {
-    budget.begin();
-    progress.begin(lists[0]?.length ?? 0);
-    return inBuckets(lists, async (source, refs, later) => {
-      progress.advance(refs.length);
-      if (refs.length > 0) await work(source, refs, later);
-    });
+  /** Divides both lists among the buckets that have samples in either. */
+  const inBuckets = (refs: readonly SampleRef[], upcoming: readonly SampleRef[] = []) => {
+    const [own, next] = [
+      groupBy(refs, (ref) => String(lengthOf(ref))),
+      groupBy(upcoming, (ref) => String(lengthOf(ref))),
+    ];
+    return Array.from(new Set([...own.keys(), ...next.keys()]), (length) => ({
+      source: bucketAt(Number(length)).source,
+      refs: own.get(length) ?? [],
+      upcoming: next.get(length) ?? [],
+    }));
   };
   const copyRow = (ref: SampleRef, row: Float32Array): boolean => {
     const { source, sizes } = bucketAt(lengthOf(ref));
@@ -77,9 +73,28 @@ export function featuresOfBuckets(options: BucketFeatureOptions): FeatureSource 
     return isPresent;
   };
   return {
-    fill: (refs, later = []) => fill([refs, later], (source, ...lists) => source.fill(...lists)),
-    share: (refs) => fill([refs], (source, own) => source.share(own)),
-    prepare: (refs, upcoming = []) => inBuckets([refs, upcoming], (source, ...lists) => source.prepare(...lists)),
+    async fill(all, purpose) {
+      budget.begin();
+      progress.begin(all.length);
+      for (const { source, refs } of inBuckets(all)) {
+        progress.advance(refs.length);
+        await source.fill(refs, purpose);
+      }
+    },
+    async beginSharing(all) {
+      budget.begin();
+      let fits = true;
+      // Each reservation includes the earlier ones.
+      for (const { source, refs } of inBuckets(all)) fits = await source.beginSharing(refs);
+      return fits;
+    },
+    countUnshared: (all) => sumOf(inBuckets(all).map(({ source, refs }) => source.countUnshared(refs))),
+    async share(...lists) {
+      for (const { source, refs, upcoming } of inBuckets(...lists)) await source.share(refs, upcoming);
+    },
+    async prepare(...lists) {
+      for (const { source, refs, upcoming } of inBuckets(...lists)) await source.prepare(refs, upcoming);
+    },
     rows(refs, rows, into) {
       const features = into?.fill(0, refs.length * floats) ?? new Float32Array(rows * floats);
       return { features, present: refs.map((ref, i) => copyRow(ref, features.subarray(i * floats, (i + 1) * floats))) };
@@ -88,23 +103,24 @@ export function featuresOfBuckets(options: BucketFeatureOptions): FeatureSource 
   };
 }
 
-type Work = (source: FeatureSource, refs: SampleRef[], others: SampleRef[]) => Promise<void>;
-
 /**
  * Makes the buckets of one fill reserve the store together. Otherwise the rows that one bucket caches for a later stage
  * would evict those that another bucket needs now.
  */
 function sharedBudget(store: FeatureStore) {
-  const demanded = new Map<number, readonly Demand[]>();
-  const storeOf = (length: number): FeatureStore => {
-    const reserveLevels: FeatureStore['reserveLevels'] = (demands, isForOthers) => {
-      const all = [...demanded.set(length, demands).values()];
-      const byPriority = demands.flatMap((_, index) => all.flatMap((ofBucket) => ofBucket[index] ?? []));
-      store.reserveLevels(byPriority, isForOthers);
+  const demanded = new Map<number, Record<'current' | 'later', readonly Demand[]>>();
+  const reserveOf =
+    (length: number): FeatureStore['reserve'] =>
+    (current, later, purpose) => {
+      const all = [...demanded.set(length, { current, later }).values()];
+      const byPriority = later.flatMap((_, index) => all.flatMap((bucket) => bucket.later[index] ?? []));
+      return store.reserve(
+        all.flatMap((bucket) => bucket.current),
+        byPriority,
+        purpose,
+      );
     };
-    return Object.assign(Object.create(store), { reserveLevels });
-  };
-  return { storeOf, begin: (): void => demanded.clear() };
+  return { reserveOf, begin: (): void => demanded.clear() };
 }
 
 /** Shows the buckets of one fill as one phase. Its total includes the samples of the buckets that have not started. */
@@ -112,6 +128,7 @@ function sharedProgress(board: ProgressBoard) {
   let [waiting, hasEntered] = [0, false];
   const enter: ProgressBoard['enter'] = (phase, total = 0) => {
     if (!hasEntered) board.enter(phase);
+    if (phase !== 'features') return;
     hasEntered = true;
     board.set({ total: board.get('done') + total + waiting });
   };

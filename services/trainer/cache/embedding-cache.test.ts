@@ -9,9 +9,11 @@ const [one, other, third] = ['1', '2', '3'].map(plainSampleKey) as [string, stri
 
 it('trusts embeddings from another process once a recomputed one is bitwise identical', async (context) => {
   const folder = await temporaryFolder(context);
-  await embeddingCache(folder, level).keep(new Map([[one, Float32Array.of(1, 2)]]).set(other, Float32Array.of(3, 4)));
+  await (await embeddingCache(folder, level)).keep(
+    new Map([[one, Float32Array.of(1, 2)]]).set(other, Float32Array.of(3, 4)),
+  );
 
-  const alike = embeddingCache(folder, level);
+  const alike = await embeddingCache(folder, level);
   // Matching its own embeddings does not count as verification.
   for (let time = 0; time < 2; time++) await alike.keep(new Map([[third, Float32Array.of(5, 6)]]));
   assert.deepEqual([alike.has(other), alike.has(third), alike.has(null)], [false, true, false]);
@@ -19,7 +21,7 @@ it('trusts embeddings from another process once a recomputed one is bitwise iden
   assert.deepEqual([alike.has(other), await alike.read(other)], [true, Float32Array.of(3, 4)]);
   assert.equal(await alike.read(plainSampleKey('4')), undefined);
 
-  const unlike = embeddingCache(folder, level);
+  const unlike = await embeddingCache(folder, level);
   await unlike.keep(new Map([[one, Float32Array.of(1, 2.0001)]]));
   await unlike.keep(new Map([[third, Float32Array.of(5, 6)]]));
   assert.equal(unlike.has(other), false);

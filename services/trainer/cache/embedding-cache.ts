@@ -3,12 +3,14 @@
 // bitwise identical.
 
 import path from 'node:path';
-import { featureFolder } from '@thaw/common/data/feature-files.ts';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import { diskRows } from './disk/disk-rows.ts';
+import { machineBudget } from '@thaw/common/features/folder-budget.ts';
+import { packFolder } from '@thaw/common/features/pack-folder.ts';
+import { featureFolder } from '@thaw/common/features/pack-store.ts';
 import { noFeatureCounts } from './feature-counts.ts';
-import type { Level, SampleRef } from './level.ts';
-import { diskDefault } from './open-store.ts';
+import type { Level } from './level.ts';
+import { uniqueOrigin } from './open-store.ts';
+import { PackTier } from './tiers/pack-tier.ts';
 
 export interface EmbeddingCache {
   /** Whether the cache has a usable embedding for the sample. A null key marks a sample that is never cached. */
@@ -19,42 +21,38 @@ export interface EmbeddingCache {
   keep(vectors: ReadonlyMap<string, Float32Array>): Promise<void>;
 }
 
-export function embeddingCache(cacheDirectory: string, level: Level): EmbeddingCache {
-  const root = path.join(cacheDirectory, featureFolder);
-  const log = { info: () => undefined, warn: () => undefined };
-  const keys = new WeakMap<SampleRef, string | null>();
-  const refOf = (key: string | null): SampleRef => {
-    const ref: SampleRef = { set: 'test', index: 0, view: 0 };
-    keys.set(ref, key);
-    return ref;
-  };
-  const disk = diskRows({
-    root,
-    budgetBytes: diskDefault(root, log),
-    keyOf: (ref) => keys.get(ref) ?? null,
+export async function embeddingCache(cacheDirectory: string, level: Level): Promise<EmbeddingCache> {
+  const store = packFolder(path.join(cacheDirectory, featureFolder), machineBudget());
+  const tier = new PackTier({
+    store,
+    origin: uniqueOrigin(),
     counts: noFeatureCounts(),
-    log,
-    now: () => new Date(),
+    log: { warn: () => undefined },
   });
-  disk.retain([level]);
+  await tier.scan(level);
+  const index = tier.indexOf(level);
+  const keep: EmbeddingCache['keep'] = async (vectors) => {
+    const [samples, rows] = [[...vectors.keys()], [...vectors.values()].map(viewBytes)];
+    for (const check of index.unverified) {
+      const stored = await tier.read(level, samples, check);
+      const areSame = rows.flatMap((row, i) => (stored[i] ? [Buffer.compare(stored[i], row) === 0] : []));
+      if (areSame.length > 0) index.settle(check, !areSame.includes(false));
+    }
+    await tier.reserve([{ level, samples }]);
+    for (const [sample, vector] of vectors) tier.add(level, sample, viewBytes(vector));
+    await tier.flush();
+  };
+  // A reservation replaces the one before it, so calls take turns.
+  let kept = Promise.resolve();
   return {
-    has: (key) => disk.has(level, refOf(key)),
+    has: (key) => key !== null && tier.has(level, key),
     async read(key) {
-      const [row] = await disk.read(level, [refOf(key)]);
+      const [row] = await tier.read(level, [key ?? '']);
       return row && new Float32Array(Uint8Array.from(row).buffer);
     },
-    async keep(vectors) {
-      const entries = Array.from(vectors, ([key, vector]) => [refOf(key), viewBytes(vector)] as const);
-      const unverified = entries.filter(([ref]) => disk.hasUnverified(level, ref));
-      const stored = await disk.read(
-        level,
-        unverified.map(([ref]) => ref),
-      );
-      const areSame = unverified.flatMap(([, row], i) => (stored[i] ? [Buffer.compare(stored[i], row) === 0] : []));
-      if (areSame.includes(false)) disk.disable(level);
-      else if (areSame.length > 0) disk.markVerified(level);
-      disk.reserveLevels([{ level, refs: entries.map(([ref]) => ref) }]);
-      disk.append(level, entries);
+    keep(vectors) {
+      kept = kept.then(() => keep(vectors));
+      return kept;
     },
   };
 }

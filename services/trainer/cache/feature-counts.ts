@@ -3,7 +3,7 @@
 import type { Level } from './level.ts';
 import { type CostsByLevel, costsOf, type Savings, savingsOf } from './level-costs.ts';
 
-/** The decision to read or recompute a level that another process cached on disk, with per-sample timings. */
+/** The result of verifying the rows that another process has cached, with per-sample timings. */
 export interface FeatureChoice {
   readonly level: string;
   /** Whether the rows are read from disk; else they are computed again. */
@@ -20,6 +20,7 @@ export interface FeatureCounts {
   /** Cache hits during training and evaluation, per tier. */
   memoryHits: number;
   diskHits: number;
+  sharedHits: number;
   /** Rows computed for one use, because they did not fit. */
   misses: number;
   /** Samples that were decoded, and cache hits on decoded samples. */
@@ -39,6 +40,7 @@ export interface FeatureCounts {
 const none = {
   memoryHits: 0,
   diskHits: 0,
+  sharedHits: 0,
   misses: 0,
   decoded: 0,
   inputHits: 0,

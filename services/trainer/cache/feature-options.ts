@@ -43,8 +43,12 @@ export interface FeatureSourceOptions extends BlockLayout {
   readonly board: ProgressBoard;
   /** Cancellation point, called between blocks; throws if the current work was superseded. */
   readonly checkCanceled: () => Promise<void>;
+  /** Awaits a download or a store, which can take minutes. Throws as soon as the current work is superseded. */
+  readonly wait: <T>(work: Promise<T>) => Promise<T>;
+  /** Replaces the store's reserve(), for sources that share their budgets. */
+  readonly reserve?: FeatureStore['reserve'];
   /** Called once, when a fill leaves samples out because the store is full. */
   readonly onFull?: (fit: StoreFit) => void;
-  /** Called with the read-or-recompute decision after rows on disk were verified. */
+  /** Called with the result of verifying another writer's rows. */
   readonly onChoice?: (choice: FeatureChoice) => void;
 }

@@ -54,23 +54,6 @@ test('features that fit in the store are computed once', async () => {
   assert.deepEqual(present, [true, false, true]);
 });
 
-test('the last block of a fill takes samples that are asked for later, and no other block does', async () => {
-  const { source, refs, loaded } = aSource(1000);
-  await source.fill(refs(0, 1, 2, 4, 5, 6), refs(20, 21, 22));
-  await source.fill(refs(7, 8, 9, 10), refs(20, 21, 22));
-  await source.fill(refs(7, 8), refs(20, 21, 22));
-  assert.deepEqual(loaded, ['0,1,2,4', '5,6,20,21', '7,8,9,10']);
-  await source.prepare(refs(20, 22));
-  assert.deepEqual(loaded.slice(3), ['22']);
-  assert.deepEqual([...source.rows(refs(20, 22), 2).features], [30, 32]);
-});
-
-test('samples that are asked for later take only the room that is left', async () => {
-  const { source, refs, loaded } = aSource(12);
-  await source.fill(refs(0, 1), refs(20, 21, 22));
-  assert.deepEqual(loaded, ['0,1,20']);
-});
-
 test('features that do not fit are recomputed with the same values', async () => {
   const { source, refs } = aSource(8);
   await source.fill(refs(0, 1, 2, 4, 5, 6));

@@ -1,161 +1,163 @@
-// The tiered feature store: memory first, then the local disk, then a cache shared between machines. Writes go to every
-// tier that has room: memory for speed, disk for later processes, the shared cache for other machines. The tier that
-// serves a read is visible only in the counters.
+// The tiers of a trainer's feature cache: its memory, its own disk, and the store that all trainers of the job share.
+// A row is written to every tier that has admitted it, and is read from the nearest one that has it.
 
+import type { PackFolder } from '@thaw/common/features/pack-folder.ts';
 import type { Demand, Entry, Level, Row, SampleRef } from './level.ts';
-import type { MemoryRows } from './memory-rows.ts';
+import type { SampleKeyOf } from './sample-key.ts';
+import type { MemoryRows } from './tiers/memory-rows.ts';
+import type { PackTier, SampleDemand } from './tiers/pack-tier.ts';
+import { compareLocations } from './tiers/read-rows.ts';
 
-/** Cached rows in one folder. Operations that fail on the folder are skipped without throwing. */
-export interface DiskRows {
-  /** Whether the folder has a usable row: one written by this program on this machine, or a verified one. */
-  has(level: Level, ref: SampleRef): boolean;
-  /** Whether the folder has a row from another process that is unusable until the level has been verified. */
-  hasUnverified(level: Level, ref: SampleRef): boolean;
-  /** Scans for rows that other processes have written since the level was opened or last scanned. */
-  rescan(level: Level): Promise<void>;
-  /** Reads rows, verified or not, in the order of `refs`. A missing or corrupt row is undefined. */
-  read(level: Level, refs: readonly SampleRef[]): Promise<readonly (Uint8Array | undefined)[]>;
-  append(level: Level, entries: readonly Entry[]): void;
-  /** Allocates the folder's budget to levels, highest priority first. */
-  reserveLevels(demands: readonly Demand[]): void;
-  roomFor(level: Level): number;
-  retain(levels: readonly Level[]): void;
-  /** Records the time to compute one appended row from its sample; absent in tiers that do not need it. */
-  timed?(level: Level, rowSeconds: number): void;
-  /** Marks the level as verified, and records the time to compute one row from its sample. */
-  markVerified(level: Level, rowSeconds?: number): void;
-  /** Disables reading and writing of the level. */
-  disable(level: Level): void;
-  isDisabled(level: Level): boolean;
-  /** Bytes that this process has written to the folder. */
-  readonly bytesWritten: number;
+export interface StoreTiers {
+  readonly memory: MemoryRows;
+  /** This machine's cache folder; absent if that folder is the shared store. */
+  readonly local?: PackTier<PackFolder> | undefined;
+  readonly shared?: PackTier | undefined;
+  /** Whether the shared store is on this machine's disk. */
+  readonly isSharedLocal?: boolean;
+  readonly keyOf?: SampleKeyOf;
+  /** Limits the memory of a level that fits on this machine's disk, which the operating system caches anyway. */
+  readonly duplicateBytesMax?: number | undefined;
 }
 
-/** Cached rows in storage that other machines also read and write. */
-export interface SharedRows extends DiskRows {
-  /** Resolves when other machines can read all rows appended so far. */
-  publish(): Promise<void>;
-  /** Applies backpressure: waits while pending uploads use too much memory. */
-  throttle(): Promise<void>;
-  /** Returns the samples of `refs` that the shared cache contains, in the fastest read order. */
-  inOrder(level: Level, refs: readonly SampleRef[]): SampleRef[];
-}
+/**
+ * Why rows are reserved. `sharing` is for other trainers, so only the shared store takes them. `training` lists all
+ * rows that this trainer reads from now on, so others may be evicted. `reading` lists some more.
+ */
+export type Purpose = 'sharing' | 'training' | 'reading';
 
-/** Which rows the processes with one cache folder are computing. */
-export interface RowClaims {
-  /** Claims rows for `seconds`, replacing this process's previous claim on the level. */
-  claim(level: Level, refs: readonly SampleRef[], seconds: number): void;
-  /** Reads the current claims of other processes, and returns a function that tests whether a row is claimed. */
-  ofOthers(level: Level): (ref: SampleRef) => boolean;
-}
+export class FeatureStore {
+  readonly memory: MemoryRows;
+  /** The persistent tiers, nearest first. */
+  readonly tiers: readonly PackTier[];
+  readonly #parts: StoreTiers;
+  #retained: readonly Level[] = [];
 
-export interface FeatureStore {
-  /** The tier that contains the row. Corruption on disk is detected only on reading. */
-  tierOf(level: Level, ref: SampleRef): 'memory' | 'disk' | null;
-  /**
-   * Reads rows in the order of `refs`; a missing or corrupt row is undefined. Rows from disk are promoted to memory if
-   * they fit.
-   */
-  read(level: Level, refs: readonly SampleRef[]): Promise<readonly (Row | undefined)[]>;
-  /** The row, if it is in memory. */
-  inMemory(level: Level, ref: SampleRef): Row | undefined;
-  write(level: Level, entries: readonly Entry[]): void;
-  /**
-   * Allocates the budgets to levels before a fill, highest priority first. With `isForOthers`, only the shared cache
-   * accepts rows.
-   */
-  reserveLevels(demands: readonly Demand[], isForOthers?: boolean): void;
-  /** How many rows the level's shares still have room for. */
-  roomFor(level: Level): number;
-  /** Declares which levels are still needed; all others are evicted from memory. */
-  retain(levels: readonly Level[]): void;
-  /**
-   * Returns the rows to replicate: those found only in the shared cache (as many as fit locally, in the fastest read
-   * order), then the local rows that the shared cache lacks.
-   */
-  toReplicate(level: Level, refs: readonly SampleRef[]): SampleRef[];
-  /** Copies cached rows to every tier that lacks them and has room. */
-  replicate(level: Level, refs: readonly SampleRef[]): Promise<void>;
-  /** All folders, the nearest first. */
-  readonly folders: readonly DiskRows[];
-  readonly disk: DiskRows | null;
-  readonly shared: SharedRows | null;
-  /** Claims on rows that will be written to the local disk. */
-  readonly claims: RowClaims | null;
-  readonly memoryBytes: number;
-}
+  constructor(parts: StoreTiers) {
+    this.memory = parts.memory;
+    this.tiers = [parts.local, parts.shared].filter((tier) => tier !== undefined);
+    this.#parts = parts;
+  }
 
-export function featureStore(
-  memory: MemoryRows,
-  disk: DiskRows | null = null,
-  shared: SharedRows | null = null,
-  claims: RowClaims | null = null,
-): FeatureStore {
-  const folders = [disk, shared].filter((folder) => folder !== null);
-  const read: FeatureStore['read'] = async (level, refs) => {
-    const rows = refs.map((ref) => memory.get(level, ref));
-    for (const folder of folders) {
-      const hitIndices = [...rows.keys()].filter(
-        (i) => rows[i] === undefined && folder.has(level, refs[i] as SampleRef),
+  /** The sample's key in the persistent tiers. It is empty for a sample that they cannot store. */
+  keyOf(ref: SampleRef): string {
+    return this.#parts.keyOf?.(ref) ?? '';
+  }
+
+  /** The nearest tier with the row; `shared` is on another machine. Corruption is detected only on reading. */
+  tierOf(level: Level, ref: SampleRef): 'memory' | 'disk' | 'shared' | null {
+    const { local, shared, isSharedLocal } = this.#parts;
+    if (this.memory.get(level, ref) !== undefined) return 'memory';
+    const sample = this.keyOf(ref);
+    if (local?.has(level, sample)) return 'disk';
+    if (!shared?.has(level, sample)) return null;
+    return isSharedLocal ? 'disk' : 'shared';
+  }
+
+  /** Reads rows in the order of `refs`, and copies them to the other tiers. A missing or corrupt row is undefined. */
+  async read(level: Level, refs: readonly SampleRef[]): Promise<(Row | undefined)[]> {
+    const found = refs.map((ref) => ({ ref, row: this.memory.get(level, ref) }));
+    for (const tier of this.tiers) {
+      const hits = found.filter(({ ref, row }) => row === undefined && tier.has(level, this.keyOf(ref)));
+      if (hits.length === 0) continue;
+      const rows = await tier.read(
+        level,
+        hits.map(({ ref }) => this.keyOf(ref)),
       );
-      if (hitIndices.length === 0) continue;
-      const wanted = hitIndices.map((i) => refs[i] as SampleRef);
-      const found = await folder.read(level, wanted);
-      for (const [n, i] of hitIndices.entries()) rows[i] = found[n];
-      memory.put(level, entriesOf(wanted, found));
+      for (const [i, hit] of hits.entries()) {
+        hit.row = rows[i];
+        if (hit.row) this.write(level, [[hit.ref, hit.row]]);
+      }
     }
-    return rows;
-  };
-  const write = (level: Level, entries: readonly Entry[]): void => {
-    memory.put(level, entries);
-    for (const folder of folders) folder.append(level, entries);
-  };
-  return {
-    folders,
-    disk,
-    shared,
-    claims,
-    tierOf(level, ref) {
-      if (memory.get(level, ref) !== undefined) return 'memory';
-      return folders.some((folder) => folder.has(level, ref)) ? 'disk' : null;
-    },
-    read,
-    inMemory: (level, ref) => memory.get(level, ref),
-    write,
-    reserveLevels(demands, isForOthers = false) {
-      const local = isForOthers ? [] : demands;
-      memory.reserveLevels(local);
-      disk?.reserveLevels(local);
-      shared?.reserveLevels(demands);
-    },
-    roomFor: (level) => Math.max(memory.roomFor(level), ...folders.map((folder) => folder.roomFor(level))),
-    retain(levels) {
-      memory.retain(levels);
-      for (const folder of folders) folder.retain(levels);
-    },
-    toReplicate(level, refs) {
-      if (!shared || shared.isDisabled(level)) return [];
-      const isLocal = (ref: SampleRef): boolean =>
-        memory.get(level, ref) !== undefined || disk?.has(level, ref) === true;
-      const isShared = (ref: SampleRef): boolean => shared.has(level, ref) || shared.hasUnverified(level, ref);
-      const room = Math.max(memory.roomFor(level), disk?.roomFor(level) ?? 0);
-      const remote = refs.filter((ref) => !isLocal(ref) && shared.has(level, ref));
-      const localOnly = shared.roomFor(level) > 0 ? refs.filter((ref) => isLocal(ref) && !isShared(ref)) : [];
-      return [...shared.inOrder(level, remote).slice(0, room), ...localOnly];
-    },
-    async replicate(level, refs) {
-      write(level, entriesOf(refs, await read(level, refs)));
-    },
-    get memoryBytes() {
-      return memory.bytes;
-    },
-  };
-}
+    return found.map(({ row }) => row);
+  }
 
-/** The entries of rows that were found. */
-function entriesOf(refs: readonly SampleRef[], rows: readonly (Row | undefined)[]): Entry[] {
-  return refs.flatMap((ref, i) => {
-    const row = rows[i];
-    return row === undefined ? [] : [[ref, row] as const];
-  });
+  write(level: Level, entries: readonly Entry[]): void {
+    this.memory.put(level, entries);
+    for (const tier of this.tiers) {
+      for (const [ref, row] of entries) if (row !== 'bad') tier.add(level, this.keyOf(ref), row);
+    }
+  }
+
+  /**
+   * Allocates the tiers' room. `current` are the rows that this stage reads, and `later` those for later stages, highest
+   * priority first. Returns whether the shared store has room for all of them.
+   */
+  async reserve(current: readonly Demand[], later: readonly Demand[], purpose: Purpose): Promise<boolean> {
+    const { shared, isSharedLocal, duplicateBytesMax = Number.POSITIVE_INFINITY } = this.#parts;
+    const demands = [...current, ...later];
+    const keyed = demands.map(({ level, refs }) => ({
+      level,
+      samples: refs.map((ref) => this.keyOf(ref)).filter(Boolean),
+    }));
+    const fitsShared = (await shared?.reserve(keyed, this.#retained)) ?? false;
+    if (purpose === 'sharing') return fitsShared;
+    const fitsDisk = isSharedLocal ? fitsShared : await this.#reserveLocal(keyed, current.length, purpose);
+    const rowsMax = ({ rowBytes }: Level): number | undefined => (fitsDisk ? duplicateBytesMax / rowBytes : undefined);
+    this.memory.reserveLevels(demands.map(({ level, refs }) => ({ level, refs: refs.slice(0, rowsMax(level)) })));
+    return fitsShared;
+  }
+
+  /** The `refs` that no tier has, and that some tier has room for. */
+  storable(level: Level, refs: readonly SampleRef[]): SampleRef[] {
+    const memoryRows = this.memory.roomFor(level);
+    return refs
+      .filter((ref) => this.tierOf(level, ref) === null)
+      .filter((ref, i) => i < memoryRows || this.tiers.some((tier) => tier.admits(level, this.keyOf(ref))));
+  }
+
+  /** The `refs` that the shared store lacks and has room for, except samples that are known to be unreadable. */
+  sharable(level: Level, refs: readonly SampleRef[]): SampleRef[] {
+    const { shared } = this.#parts;
+    return refs.filter((ref) => shared?.admits(level, this.keyOf(ref)) && this.memory.get(level, ref) !== 'bad');
+  }
+
+  /** The `refs` that a nearer tier has room for, in the order in which they are read fastest. */
+  promotable(level: Level, refs: readonly SampleRef[]): SampleRef[] {
+    const memoryRows = this.memory.roomFor(level);
+    const located = refs.flatMap((ref) => {
+      if (this.memory.get(level, ref) !== undefined) return [];
+      const location = this.tiers.map((tier) => tier.indexOf(level).find(this.keyOf(ref))).find(Boolean);
+      return location ? [{ ref, location }] : [];
+    });
+    return located
+      .filter(({ ref }, i) => i < memoryRows || this.#parts.local?.admits(level, this.keyOf(ref)))
+      .sort((a, b) => compareLocations(a.location, b.location))
+      .map(({ ref }) => ref);
+  }
+
+  /** Declares which levels are still needed; all others are evicted from memory. */
+  retain(levels: readonly Level[]): void {
+    this.#retained = levels;
+    for (const tier of [this.memory, ...this.tiers]) tier.retain(levels);
+  }
+
+  /** Resolves when other processes can read all rows written so far. */
+  async flush(): Promise<void> {
+    await Promise.all(this.tiers.map((tier) => tier.flush()));
+  }
+
+  /** Applies backpressure to a caller that writes rows. */
+  async throttle(): Promise<void> {
+    for (const tier of this.tiers) await tier.throttle();
+  }
+
+  /** The disk prefers rows that the shared store has no room for. Of the others, it takes only the current stage's. */
+  async #reserveLocal(demands: readonly SampleDemand[], currentLevels: number, purpose: Purpose): Promise<boolean> {
+    const { local, shared } = this.#parts;
+    if (!local) return false;
+    const ordered = demands.map(({ level, samples }, i) => {
+      const isShared = (sample: string) => shared?.has(level, sample) || shared?.admits(level, sample);
+      const copies = i < currentLevels ? samples.filter(isShared) : [];
+      return { level, samples: [...samples.filter((sample) => !isShared(sample)), ...copies] };
+    });
+    const fits = await local.reserve(ordered, this.#retained);
+    if (fits || purpose !== 'training') return fits;
+    // Evict the shards that other trainers have taken over, and the levels of earlier stages.
+    for (const demand of ordered) {
+      for (const name of local.stalePacks(demand)) local.store.remove(demand.level, name);
+      await local.scan(demand.level);
+    }
+    return local.reserve(ordered);
+  }
 }

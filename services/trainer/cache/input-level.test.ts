@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { packFolder } from '@thaw/common/features/pack-folder.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
-import { diskRows } from './disk/disk-rows.ts';
 import { noFeatureCounts } from './feature-counts.ts';
 import { featureSource } from './feature-source.ts';
-import { featureStore } from './feature-store.ts';
+import { FeatureStore } from './feature-store.ts';
 import { cachedInput, type LoadBlock } from './input-level.ts';
 import type { Level, SampleRef } from './level.ts';
-import { memoryRows } from './memory-rows.ts';
+import { uniqueOrigin } from './open-store.ts';
+import { memoryRows } from './tiers/memory-rows.ts';
+import { PackTier } from './tiers/pack-tier.ts';
 
 const blockSize = 4;
 const level: Level = { key: 'a'.repeat(64), name: 'pixels', rowBytes: 1 };
@@ -21,9 +23,8 @@ function aTrainer(root: string) {
   const counts = noFeatureCounts();
   const log = { warn: (_: object, text: string) => assert.fail(text) } as unknown as Logger;
   const keyOf = ({ index }: SampleRef): string => String(index).padStart(32, '0');
-  const disk = diskRows({ root, budgetBytes: 1e6, keyOf, counts, log, now: () => new Date() });
-  disk.retain([level]);
-  const store = featureStore(memoryRows(0), disk);
+  const local = new PackTier({ store: packFolder(root, () => 1e6), origin: uniqueOrigin(), counts, log });
+  const store = new FeatureStore({ memory: memoryRows(0), local, keyOf });
   const decode = async (wanted: readonly SampleRef[]) => {
     await delay(20);
     const input = new Uint8Array(blockSize);
@@ -35,6 +36,7 @@ function aTrainer(root: string) {
     routes: [{ from: null, passes: [], start: (input) => () => [Float32Array.from(input)] }],
     loadBlock: cachedInput({ level, store, counts, blockSize, loadBlock: decode }).loadBlock,
     board: progressBoard(newBoardBuffer()),
+    wait: (work) => work,
     checkCanceled: async () => {},
   });
   const epoch = async (...indices: number[]) => {
@@ -69,8 +71,8 @@ test('images decoded by another process are reused after one block is verified',
 });
 
 test('cached samples are not announced as following, so they are not prefetched', async () => {
-  const store = featureStore(memoryRows(10));
-  store.reserveLevels([{ level, refs: refs(0, 1) }]);
+  const store = new FeatureStore({ memory: memoryRows(10) });
+  store.memory.reserveLevels([{ level, refs: refs(0, 1) }]);
   const named: (readonly SampleRef[] | undefined)[] = [];
   const loadBlock: LoadBlock = async (_, following) => {
     named.push(following);

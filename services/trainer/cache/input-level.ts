@@ -52,6 +52,7 @@ export function cachedInput({ level, store, counts, blockSize, loadBlock }: Inpu
       (ref, i): Entry => [ref, block.present[i] ? block.input.subarray(i * rowBytes, (i + 1) * rowBytes) : 'bad'],
     );
     store.write(level, entries);
+    await store.throttle();
     return { block, entries };
   };
   /** `whole` is the decoded block, if none of its rows was cached. */

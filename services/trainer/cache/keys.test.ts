@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { canonicalJson, digestOf } from '@thaw/common/data/digest.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
+import { sampleKeyBytes } from '@thaw/common/features/pack.ts';
 import { numericsVersion } from '@thaw/common/job/settings-digests.ts';
 import { blockPrefetcher } from '../train/step/mixed-input.ts';
 import { addComputed, noFeatureCounts, samplesComputed, takeCounts } from './feature-counts.ts';
@@ -10,7 +11,7 @@ import type { InputBlock } from './input-level.ts';
 import { refKey, type SampleRef } from './level.ts';
 import { diskBudget } from './open-store.ts';
 import { inputKey, prefixKey, weightDigests } from './prefix-key.ts';
-import { plainSampleKey, sampleKeyBytes, sampleKeys } from './sample-key.ts';
+import { plainSampleKey, sampleKeys } from './sample-key.ts';
 
 const set = (contents: readonly (string | undefined)[], extra: object = {}) => {
   return { ids: contents.map((_, i) => `${i}.png`), paths: [], labels: [], byteLengths: [], contents, ...extra };
@@ -79,16 +80,16 @@ test('a cache hit requires that everything affecting the features is the same', 
   assert.notEqual(inputKey('r', { cpuFeatures: 'avx2' } as never), inputKey('r', { cpuFeatures: 'avx512' } as never));
 });
 
-test('keys of levels are digests that include the version of the numerics', () => {
+test('keys of levels are digests that include the version of the numerics, but not those of Node.js and libraries', () => {
   const keyOf = (facts: object): string => digestOf(canonicalJson({ numericsVersion, ...facts })).slice(-64);
   assert.equal(inputKey('r', { cpuFeatures: 'avx2' }), keyOf({ reader: 'r', cpuFeatures: 'avx2' }));
-  const facts = { preprocessing: { width: 3 }, engineClass: { engine: 'wasm' }, blockSize: 32, rules: '1' };
+  const facts = { preprocessing: { width: 3 }, blockSize: 32, rules: '1' };
   const found = prefixKey(
-    { ...facts, graph: { layers: [] } } as never,
+    { ...facts, engineClass: { engine: 'wasm', version: 'node 20' }, graph: { layers: [] } } as never,
     { prefix: [], boundary: ['a'] } as never,
     String,
   );
-  assert.equal(found, keyOf({ ...facts, layers: [], boundary: ['a'] }));
+  assert.equal(found, keyOf({ ...facts, hardware: { engine: 'wasm' }, layers: [], boundary: ['a'] }));
 });
 
 test('a sample without a content ID in the manifest has no key', () => {

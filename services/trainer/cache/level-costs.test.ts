@@ -1,9 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { choiceText, identity, verifyLevel } from './disk/verify-rows.ts';
-import { noFeatureCounts, takeCounts, takeSavings } from './feature-counts.ts';
-import type { DiskRows, FeatureStore } from './feature-store.ts';
-import type { Level } from './level.ts';
+import { noFeatureCounts, takeSavings } from './feature-counts.ts';
 import { type CostsByLevel, costsOf, type LevelCosts, savingsOf } from './level-costs.ts';
 
 const unmeasured = { seconds: 0, rows: 0 };
@@ -50,56 +47,4 @@ test('savings are reported once, and never decrease', () => {
   assert.deepEqual(after({ fromInput: second, served: 10, readSeconds: 1 }), [10, 9]);
   assert.deepEqual(after({ filled: 4 }), [0, 0]);
   assert.deepEqual(after({ served: 20, readSeconds: 2 }), [6, 5]);
-});
-
-test('verifying a level on disk measures its compute time and reports the decision', async () => {
-  const counts = noFeatureCounts();
-  const passed: Level = { ...level, key: 'passed', name: 'passed' };
-  const row = new Uint8Array(Float32Array.of(7).buffer);
-  const folder = {
-    hasUnverified: () => true,
-    read: async (_: Level, refs: readonly unknown[]) => refs.map(() => row),
-    markVerified: () => {},
-    disable: () => {},
-  };
-  const said: string[] = [];
-  const verify = (found: number) =>
-    verifyLevel(
-      level,
-      [0, 1, 2].map((index) => ({ set: 'train', index, view: 0 }) as const),
-      {
-        store: {} as FeatureStore,
-        folder: folder as unknown as DiskRows,
-        counts,
-        boundary: level,
-        blockSize: 2,
-        loadBlock: async () => ({ input: new Uint8Array(2), present: [true, true] }),
-        fromInput: () => [Float32Array.of(7, found), Float32Array.of(7, 7)],
-        passes: [passed],
-        fromLevel: identity,
-        report: (choice) => said.push(choiceText(choice)),
-      },
-    );
-  await verify(7);
-  await verify(8);
-  const { fromInput } = costsOf(counts.costs, level);
-  assert.equal(fromInput.rows, 4);
-  assert.ok(fromInput.seconds > 0);
-  assert.deepEqual(
-    counts.choices.map((choice) => [choice.level, choice.otherBits]),
-    [
-      ['a', false],
-      ['passed', false],
-      ['a', true],
-      ['passed', false],
-    ],
-  );
-  assert.equal(counts.choices[2]?.reads, false);
-  assert.match(
-    said[0] ?? '',
-    /^features at a are (read from disk|computed): reading takes [\d.]+ ms per sample, computing/,
-  );
-  assert.match(said[2] ?? '', /^features at a .*not bitwise identical/);
-  assert.equal(takeCounts(counts).verified, 4);
-  assert.deepEqual([counts.verified, counts.choices], [0, []]);
 });

@@ -4,6 +4,7 @@
 // that computes and caches missing rows.
 
 import type { SetName, TimeRange } from '@thaw/common/data/manifest.ts';
+import type { PackLevel } from '@thaw/common/features/pack.ts';
 import type { Framing } from '@thaw/common/modalities/test-views.ts';
 
 export interface SampleRef {
@@ -36,12 +37,7 @@ export function framedRef(ref: SampleRef, framing: Framing | undefined): SampleR
   return framing ? { ...ref, framing } : ref;
 }
 
-export interface Level {
-  /** Hex sha256 of everything besides the sample that determines a row: weights, topology, preprocessing, engine. */
-  readonly key: string;
-  /** Display name: the boundary's layers, or inputLevelName. */
-  readonly name: string;
-  readonly rowBytes: number;
+export interface Level extends PackLevel {
   /** Set if features are stored as float16. Such a level is never used to compute other levels. */
   readonly isHalf?: true;
 }

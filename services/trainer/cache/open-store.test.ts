@@ -1,117 +1,87 @@
 import assert from 'node:assert/strict';
-import { statfsSync } from 'node:fs';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { packFolder } from '@thaw/common/features/pack-folder.ts';
+import { featureFolder } from '@thaw/common/features/pack-store.ts';
+import { storedLevels } from '@thaw/common/features/stored-levels.ts';
+import { aLevel } from '@thaw/common/features/testing/pack-store-contract.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { noFeatureCounts } from './feature-counts.ts';
-import type { Level, SampleRef } from './level.ts';
-import { diskDefault, openFeatureStore, type StoreOptions } from './open-store.ts';
+import { openFeatureStore, originOf } from './open-store.ts';
+import { refs } from './testing/two-boundaries.ts';
 
-const level: Level = { key: 'a'.repeat(64), name: 'level a', rowBytes: 8 };
-const ref: SampleRef = { set: 'train', index: 0, view: 0 };
-const train = { ids: ['a'], paths: ['a'], labels: [0], byteLengths: [1], contents: ['0'.repeat(32)] };
-
-interface Opening extends Partial<Omit<StoreOptions, 'context'>> {
+interface Opening {
   readonly cache?: object;
-  readonly sharedFolder?: string;
-  readonly seed?: number;
+  readonly gpus?: number;
+  readonly diskBytes?: number;
+  readonly isServed?: boolean;
+  readonly hasFolder?: boolean;
 }
 
-/** Opens a store in a new cache folder, for a job with augmentation. */
-async function opened(test: TestContext, { cache, sharedFolder, seed = 1, ...options }: Opening) {
-  const warnings: string[] = [];
-  const log = { info() {}, warn: (_: object, text: string) => warnings.push(text) } as unknown as StoreOptions['log'];
-  const job = { trainers: { cache }, data: { augment: [{ kind: 'flip' }] }, train: { seed } };
-  const context = { job, manifest: { sets: { train } }, sharedFolder } as unknown as StoreOptions['context'];
-  const usual = { memoryBytes: 1e6, diskBytes: 1e6, cacheDirectory: path.join(await temporaryFolder(test), 'cache') };
-  const store = openFeatureStore({ ...usual, ...options, context, log, counts: noFeatureCounts() });
-  store.retain([level]);
-  test.after(() => store.retain([]));
-  return { store, warnings };
+async function opened(context: TestContext, { cache, gpus = 0, diskBytes, isServed, hasFolder }: Opening) {
+  const folders = {
+    own: await temporaryFolder(context),
+    served: await temporaryFolder(context),
+    folder: await temporaryFolder(context),
+  };
+  const job = { data: { augment: [] }, train: { seed: 1 }, trainers: { cache, gpus } };
+  const manifest = { sets: { train: { contents: ['a', 'b', 'c'] } } };
+  const store = openFeatureStore({
+    context: { job, manifest, sharedFolder: hasFolder ? folders.folder : '/not/mounted' } as never,
+    memoryBytes: 1e9,
+    cacheDirectory: folders.own,
+    diskBytes,
+    counts: noFeatureCounts(),
+    log: { warn: () => assert.fail() },
+    served: isServed ? packFolder(path.join(folders.served, featureFolder), () => 1e9) : undefined,
+  });
+  return { store, folders };
 }
 
-/** Writes one row to a new store, and returns the tiers that accepted it. */
-async function placesOf(test: TestContext, opening: Opening) {
-  const { store, warnings } = await opened(test, opening);
-  store.reserveLevels([{ level, refs: [ref] }]);
-  store.write(level, [[ref, new Uint8Array(level.rowBytes)]]);
-  store.disk?.timed?.(level, 1);
-  await store.shared?.publish();
-  const has = { memory: store.inMemory(level, ref), disk: store.disk?.has(level, ref), shared: store.shared?.has(level, ref) }; // biome-ignore format: one object
-  return { places: Object.entries(has).flatMap(([place, isThere]) => (isThere ? [place] : [])), warnings };
-}
-
-const budgets: readonly [what: string, opening: Opening, places: string[]][] = [
-  ['room on the machine', {}, ['memory', 'disk']],
-  ['a job that grants no memory', { cache: { memoryBytes: 0 } }, ['disk']],
-  ['a job that grants no disk', { cache: { diskBytes: 0 } }, ['memory']],
-  ['a disk that samples take', { otherBytes: 1e6 }, ['memory']],
-];
-
-for (const [what, opening, tiers] of budgets) {
-  test(`with ${what} rows are stored in: ${tiers.join(', ')}`, async (context) => {
-    assert.deepEqual(await placesOf(context, opening), { places: tiers, warnings: [] });
+for (const [what, opening, expected] of [
+  ["a local trainer's cache folder is the shared store", {}, ['own']],
+  ['a pod writes to its disk and to the coordinator', { isServed: true }, ['own', 'served']],
+  [
+    'a shared folder on the same disk is opened directly, and not copied',
+    { isServed: true, hasFolder: true },
+    ['folder'],
+  ],
+  ['a pod without a disk budget still shares its features', { isServed: true, diskBytes: 0 }, ['served']],
+  ["the job's disk budget overrides the machine's", { cache: { diskBytes: 0 }, diskBytes: 1e9 }, []],
+] as const) {
+  test(what, async (context) => {
+    const [{ store, folders }, level] = [await opened(context, opening), aLevel('a')];
+    await store.reserve([{ level, refs: refs(0) }], [], 'training');
+    store.write(
+      level,
+      refs(0).map((ref) => [ref, new Uint8Array(level.rowBytes)]),
+    );
+    await store.flush();
+    const written = Object.entries(folders).filter(
+      ([, folder]) => storedLevels(path.join(folder, featureFolder)).length > 0,
+    );
+    assert.deepEqual(
+      written.map(([name]) => name),
+      expected,
+    );
   });
 }
 
-test('rows that are shared on the disk of the cache are not written to it twice', async (context) => {
-  const [sharedFolder, cacheDirectory] = [await temporaryFolder(context), await temporaryFolder(context)];
-  const unasked = (): never => assert.fail('a folder is no bucket');
-  const bucket = { list: unasked, read: unasked, write: unasked };
-  const found = await placesOf(context, { sharedFolder, cacheDirectory, bucket });
-  assert.deepEqual(found, { places: ['memory', 'shared'], warnings: [] });
-});
+for (const [what, opening, rows] of [
+  ['a CPU trainer uses its whole memory budget', { diskBytes: 1e9 }, 3],
+  ['a GPU trainer keeps few features in memory if they fit on its disk', { gpus: 1, diskBytes: 1e9 }, 1],
+  ['a GPU trainer uses its memory if its disk is too small', { gpus: 1, diskBytes: 1 }, 3],
+  ["the job's memory budget overrides the default", { gpus: 1, diskBytes: 1e9, cache: { memoryBytes: 4e8 } }, 2],
+] as const) {
+  test(what, async (context) => {
+    const [{ store }, level] = [await opened(context, opening), aLevel('a', 2e8)];
+    await store.reserve([{ level, refs: refs(0, 1, 2) }], [], 'training');
+    assert.equal(store.memory.roomFor(level), rows);
+  });
+}
 
-test('rows shared in a bucket are cached on disk too', async (context) => {
-  const written: string[] = [];
-  const bucket = { list: async () => [], read: async () => [], write: async (key: string) => void written.push(key) };
-  const { places: tiers } = await placesOf(context, { sharedFolder: 's3://bucket/features', bucket });
-  assert.deepEqual([tiers, written], [['memory', 'disk', 'shared'], [level.key]]);
-});
-
-test('a missing shared folder is logged, and the job continues', async (context) => {
-  const sharedFolder = path.join(await temporaryFolder(context), 'gone');
-  const { places: tiers, warnings } = await placesOf(context, { sharedFolder });
-  assert.deepEqual([tiers, warnings.length], [['memory', 'disk'], 1]);
-  assert.ok(warnings[0]?.includes(`not shared: ${sharedFolder} `));
-});
-
-test('a process without bucket access shares nothing', async (context) => {
-  const { places: tiers, warnings } = await placesOf(context, { sharedFolder: 's3://bucket/features' });
-  assert.deepEqual([tiers, warnings.length], [['memory', 'disk'], 1]);
-});
-
-test('augmented samples on disk are found by a job with the same seed, and trusted by the same writer', async (context) => {
-  const cacheDirectory = await temporaryFolder(context);
-  await placesOf(context, { cacheDirectory, seed: 7, writer: 'this' });
-  for (const [seed, writer, expected] of [
-    [7, 'this', { has: true, hasUnverified: false }],
-    [7, 'other', { has: false, hasUnverified: true }],
-    [8, 'this', { has: false, hasUnverified: false }],
-  ] as const) {
-    const { disk } = (await opened(context, { cacheDirectory, seed, writer })).store;
-    assert.deepEqual({ has: disk?.has(level, ref), hasUnverified: disk?.hasUnverified(level, ref) }, expected);
-  }
-});
-
-test('trainers with one cache folder see the claims of each other, unless they use no disk', async (context) => {
-  const cacheDirectory = await temporaryFolder(context);
-  const open = async (diskBytes: number) => (await opened(context, { cacheDirectory, diskBytes })).store;
-  (await open(1e6)).claims?.claim(level, [ref], 600);
-  assert.equal((await open(1e6)).claims?.ofOthers(level)(ref), true);
-  const { folders, claims } = await open(0);
-  assert.deepEqual([folders, claims], [[], null]);
-});
-
-test('the cache takes a quarter of what is free, 10 GiB at most, and nothing where it has no folder', async (context) => {
-  const folder = await temporaryFolder(context);
-  const warnings: string[] = [];
-  const log = { warn: (_: object, text: string) => warnings.push(text) } as unknown as StoreOptions['log'];
-  const { bavail, bsize } = statfsSync(folder);
-  const share = diskDefault(path.join(folder, 'new'), log) / Math.min(10 * 2 ** 30, (bavail * bsize) / 4);
-  // Others write to this disk meanwhile.
-  assert.ok(share > 0.7 && share < 1.4, `${share}`);
-  await writeFiles(folder, { file: '' });
-  assert.equal(diskDefault(path.join(folder, 'file', 'below'), log), 0);
-  assert.match(warnings.join(), /disabled: ENOTDIR/);
+test('GPUs share an origin only if their determinism checks agree', () => {
+  const [first, same, other] = ['a', 'a', 'b'].map((digest) => originOf(['probe', digest], null));
+  assert.deepEqual(first, same);
+  assert.ok(first?.check !== other?.check && first?.machine !== other?.machine);
 });

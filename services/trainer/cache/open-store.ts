@@ -1,23 +1,25 @@
-// Opens a trainer's feature cache and chooses its locations and budgets. Job settings take precedence. Defaults depend
-// on the machine, which affects only the job's speed.
+// Opens a process's feature cache, and chooses its tiers and their budgets. Job settings take precedence.
 
-import { existsSync, mkdirSync, statfsSync, statSync } from 'node:fs';
+import { createHash, randomBytes } from 'node:crypto';
+import { statSync } from 'node:fs';
 import path from 'node:path';
-import { featureFolder } from '@thaw/common/data/feature-files.ts';
-import { diskCacheBytesDefault } from '@thaw/common/job/resolved-job.ts';
-import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
+import type { DigestCache } from '@thaw/common/data/digest-cache.ts';
+import {
+  type FolderBudget,
+  freeBytesAt,
+  machineBudget,
+  sharedFolderBudget,
+} from '@thaw/common/features/folder-budget.ts';
+import type { PackOrigin } from '@thaw/common/features/pack.ts';
+import { packFolder } from '@thaw/common/features/pack-folder.ts';
+import { featureFolder, type PackStore } from '@thaw/common/features/pack-store.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
-import { diskRows } from './disk/disk-rows.ts';
-import { packReaders } from './disk/pack-readers.ts';
-import { rowClaims } from './disk/row-claims.ts';
 import type { FeatureCounts } from './feature-counts.ts';
-import { type FeatureStore, featureStore, type SharedRows } from './feature-store.ts';
-import { memoryRows } from './memory-rows.ts';
+import { FeatureStore, type StoreTiers } from './feature-store.ts';
 import { sampleKeys } from './sample-key.ts';
-import { type BucketFiles, sharedBucket } from './shared/shared-bucket.ts';
-import { sharedFolder } from './shared/shared-folder.ts';
-import { type SharedRowsOptions, sharedRows } from './shared/shared-rows.ts';
+import { memoryRows } from './tiers/memory-rows.ts';
+import { PackTier } from './tiers/pack-tier.ts';
 
 export interface StoreOptions {
   readonly context: Pick<JobContext, 'job' | 'manifest' | 'sharedFolder'>;
@@ -26,80 +28,70 @@ export interface StoreOptions {
   readonly cacheDirectory: string;
   /** Disk budget in bytes, unless the job sets one. The default depends on the free space. */
   readonly diskBytes?: number | undefined;
-  /** Bytes of the job's disk budget that are used by data other than features. */
+  /** Bytes of the disk budget that are used by data other than features. */
   readonly otherBytes?: number;
-  /** A digest of program, machine and decoder. If absent, rows from earlier processes are always verified. */
-  readonly writer?: string | undefined;
+  /** If absent, the rows of all other processes are verified. */
+  readonly origin?: PackOrigin;
   readonly counts: FeatureCounts;
-  readonly log: Pick<Logger, 'warn' | 'info'>;
-  /** Access to the bucket where trainers share features; absent in a process without a coordinator. */
-  readonly bucket?: BucketFiles;
+  readonly log: Pick<Logger, 'warn'>;
+  /** The job's store, as the coordinator serves it. Absent if that store is this process's cache folder. */
+  readonly served?: PackStore | undefined;
 }
 
-const freeShareDefault = 0.25;
+/** A GPU keeps features in its own memory, and reads the others ahead, so it gains little from a copy on the host. */
+const gpuDuplicateBytesMax = 256 * 2 ** 20;
 
 export function openFeatureStore(options: StoreOptions): FeatureStore {
-  const { context, cacheDirectory, otherBytes = 0, writer, counts, log } = options;
-  const { job, manifest } = context;
-  const { memoryBytes = options.memoryBytes } = job.trainers.cache ?? {};
-  const root = path.join(cacheDirectory, featureFolder);
-  const keyOf = sampleKeys({ manifest, data: job.data, seed: job.train.seed });
-  const tierOptions = { keyOf, counts, log, now: () => new Date() };
-  const shared = openShared(options, tierOptions);
-  const budgetBytes = Math.max(0, diskBudget(options) - otherBytes);
-  const sharedDevice = shared && deviceOf(context.sharedFolder);
-  const isOneDisk = sharedDevice !== null && sharedDevice === deviceOf(cacheDirectory);
-  const readRows = job.trainers.gpus > 0 ? packReaders(usableCpuCores()) : undefined;
-  // If the shared cache is on the same disk, a second copy is useless, so the local cache is read-only.
-  const disk =
-    budgetBytes > 0
-      ? diskRows({ ...tierOptions, root, writer, readRows, budgetBytes: isOneDisk ? 0 : budgetBytes })
-      : null;
-  return featureStore(memoryRows(memoryBytes), disk, shared, disk && rowClaims({ ...tierOptions, root }));
+  const { job, manifest } = options.context;
+  const { memoryBytes } = job.trainers.cache ?? {};
+  return new FeatureStore({
+    ...persistentTiers(options),
+    memory: memoryRows(memoryBytes ?? options.memoryBytes),
+    keyOf: sampleKeys({ manifest, data: job.data, seed: job.train.seed }),
+    duplicateBytesMax: job.trainers.gpus > 0 && memoryBytes === undefined ? gpuDuplicateBytesMax : undefined,
+  });
 }
 
-/** Opens the shared feature cache. Returns null if the job has none, or this machine cannot access the folder. */
-function openShared(
-  { context: { sharedFolder: folder }, bucket }: StoreOptions,
-  tierOptions: Omit<SharedRowsOptions, 'files'>,
-): SharedRows | null {
-  if (folder === undefined) return null;
-  if (bucket && folder.startsWith('s3:')) return sharedRows({ ...tierOptions, files: sharedBucket(folder, bucket) });
-  if (existsSync(folder)) {
-    return sharedRows({ ...tierOptions, files: sharedFolder(path.join(folder, featureFolder), tierOptions.now) });
-  }
-  tierOptions.log.warn(
-    { folder },
-    `features are not shared: ${folder} does not exist on this machine; the job continues`,
-  );
-  return null;
+/** A trainer's origin, from the digests of its determinism check. `checks` is null on a GPU, which has no lasting identity. */
+export function originOf(digests: readonly string[], checks: Pick<DigestCache, 'keyOf'> | null): PackOrigin {
+  const check = createHash('sha256').update(digests.join()).digest('hex').slice(0, 32);
+  return { check, machine: checks?.keyOf({ of: 'features' }).slice(0, 32) ?? check };
 }
 
-function deviceOf(folder = ''): number | null {
+/** An origin that equals no other. */
+export function uniqueOrigin(): PackOrigin {
+  return { check: randomBytes(16).toString('hex'), machine: randomBytes(16).toString('hex') };
+}
+
+function persistentTiers(options: StoreOptions): Pick<StoreTiers, 'local' | 'shared' | 'isSharedLocal'> {
+  const { context, cacheDirectory, otherBytes = 0, origin = uniqueOrigin(), counts, log, served } = options;
+  const tierOf = <Store extends PackStore>(store: Store) => new PackTier({ store, origin, counts, log });
+  const tierIn = (folder: string, budget: FolderBudget) => tierOf(packFolder(path.join(folder, featureFolder), budget));
+  const diskBytes = context.job.trainers.cache?.diskBytes ?? options.diskBytes;
+  const ownBudget = machineBudget(diskBytes && Math.max(0, diskBytes - otherBytes));
+  const own = diskBytes === 0 ? undefined : tierIn(cacheDirectory, ownBudget);
+  const { sharedFolder = '' } = context;
+  const sharedDevice = deviceOf(sharedFolder);
+  if (sharedDevice === null)
+    return served ? { local: own, shared: tierOf(served) } : { shared: own, isSharedLocal: true };
+  // A second copy on the same disk is useless, so the local tier is then only read.
+  return {
+    local: own,
+    shared: tierIn(sharedFolder, sharedFolderBudget),
+    isSharedLocal: sharedDevice === deviceOf(cacheDirectory),
+  };
+}
+
+function deviceOf(folder: string): number | null {
   return statSync(folder, { throwIfNoEntry: false })?.dev ?? null;
 }
 
-/** The host's disk budget in bytes, shared by this job and others. */
+/** The disk budget in bytes before it grows for a job's features. Downloaded samples get a share of it. */
 export function diskBudget({
   context,
   cacheDirectory,
   diskBytes,
-  log,
-}: Pick<StoreOptions, 'context' | 'cacheDirectory' | 'diskBytes' | 'log'>): number {
-  return (
-    context.job.trainers.cache?.diskBytes ?? diskBytes ?? diskDefault(path.join(cacheDirectory, featureFolder), log)
-  );
-}
-
-/** The default disk budget in bytes for the feature folder `root`. */
-export function diskDefault(root: string, log: Pick<Logger, 'warn'>): number {
-  try {
-    mkdirSync(root, { recursive: true });
-    const { bavail, bsize } = statfsSync(root);
-    return Math.min(diskCacheBytesDefault, Math.floor(bavail * bsize * freeShareDefault));
-  } catch (thrown) {
-    const reason = thrown instanceof Error ? thrown.message : String(thrown);
-    log.warn({ root }, `the on-disk feature cache is disabled: ${reason}; the job continues`);
-    return 0;
-  }
+}: Pick<StoreOptions, 'context' | 'cacheDirectory' | 'diskBytes'>): number {
+  const budget = machineBudget(context.job.trainers.cache?.diskBytes ?? diskBytes);
+  return budget({ usedBytes: 0, neededBytes: 0, freeBytes: freeBytesAt(cacheDirectory) });
 }

@@ -31,7 +31,9 @@ export function prefixKey(
       const values = weights.map(({ name, shape }) => [name, shape, digestOf(name)]);
       return { path, kind, config, inputs, outputShape, values };
     });
-  return hexDigest({ numericsVersion, layers, boundary, preprocessing, engineClass, blockSize, rules });
+  // Most updates of a library change no bits, so versions are left to the verification of other writers' rows.
+  const { version: _, ...hardware } = engineClass;
+  return hexDigest({ numericsVersion, layers, boundary, preprocessing, hardware, blockSize, rules });
 }
 
 /** The key of decoded samples, before they enter a model. `reader` is the sample reader's key. */

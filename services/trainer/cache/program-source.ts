@@ -6,11 +6,11 @@ import type { StageProgram } from '../engine/engine.ts';
 import type { BlockLayout } from './block-positions.ts';
 import { type FeatureCounts, noFeatureCounts } from './feature-counts.ts';
 import { type FeatureSource, featureSource } from './feature-source.ts';
-import { featureStore } from './feature-store.ts';
+import { FeatureStore } from './feature-store.ts';
 import type { LoadBlock } from './input-level.ts';
 import type { Level } from './level.ts';
-import { memoryRows } from './memory-rows.ts';
 import type { StoreFit } from './store-fit.ts';
+import { memoryRows } from './tiers/memory-rows.ts';
 
 export interface ProgramSourceOptions extends BlockLayout {
   readonly program: Pick<StageProgram, 'partition' | 'startFeatures'>;
@@ -33,7 +33,8 @@ export function programSource({ program, memoryBytes, counts, ...options }: Prog
     boundaryFloats,
     routes: [{ from: null, passes: [], start: program.startFeatures }],
     inputLevel: null,
-    store: featureStore(memoryRows(memoryBytes)),
+    store: new FeatureStore({ memory: memoryRows(memoryBytes) }),
+    wait: (work) => work,
     counts: counts ?? noFeatureCounts(),
   });
 }

@@ -3,10 +3,9 @@
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '@thaw/common/data/digest.ts';
 import { columnsOf, type DataManifest, identityOf, timeRangeOf } from '@thaw/common/data/manifest.ts';
+import { sampleKeyBytes } from '@thaw/common/features/pack.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { refKey, type SampleRef } from './level.ts';
-
-export const sampleKeyBytes = 16;
 
 /** Returns a sample's key (32 hex digits), or null if the manifest does not identify the sample's content. */
 export type SampleKeyOf = (ref: SampleRef) => string | null;
@@ -21,6 +20,9 @@ export interface SampleKeyInputs {
 export function sampleKeys({ manifest, data: { augment }, seed }: SampleKeyInputs, identify = identityOf): SampleKeyOf {
   const keyCache = new Map<string, string>();
   return (ref) => {
+    const name = refKey(ref);
+    const found = keyCache.get(name);
+    if (found !== undefined) return found;
     const columns = columnsOf(manifest, ref.set);
     const content = identify(columns, ref.index);
     if (content === undefined) return null;
@@ -28,9 +30,6 @@ export function sampleKeys({ manifest, data: { augment }, seed }: SampleKeyInput
     const timeRange = ref.window?.timeRange ?? timeRangeOf(columns, ref.index);
     // `framing` is the temporal offset and crop position of a test-time view. The property name is part of the key.
     const { framing } = ref;
-    const name = isAugmented || timeRange || framing ? refKey(ref) : content;
-    const found = keyCache.get(name);
-    if (found !== undefined) return found;
     const augmentation = isAugmented ? { augment, seed, view: ref.view, id: columns.ids.at(ref.index) } : null;
     const key = keyOf([content, augmentation, ...(timeRange ? [timeRange] : []), ...(framing ? [{ framing }] : [])]);
     keyCache.set(name, key);
@@ -44,8 +43,5 @@ export function plainSampleKey(content: string): string {
 }
 
 function keyOf(facts: readonly unknown[]): string {
-  return createHash('sha256')
-    .update(canonicalJson(facts))
-    .digest('hex')
-    .slice(0, 2 * sampleKeyBytes);
+  return createHash('sha256').update(canonicalJson(facts)).digest().toString('hex', 0, sampleKeyBytes);
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type SampleColumns, timeRangeMilliseconds } from '@thaw/common/data/manifest.ts';
+import { noFiller } from './cache-filler.ts';
 import type { FeatureSource } from './feature-source.ts';
 import { refKey, type SampleRef } from './level.ts';
 import { windowsIn } from './sample-windows.ts';
@@ -29,8 +30,8 @@ test('parts of a video share their windows, which have the times of the file', (
 test('each window is computed once, and a sample has those that it lacks as zeros', async () => {
   const asked: string[] = [];
   const ofWindows: FeatureSource = {
+    ...noFiller,
     fill: async (refs) => void asked.push(...refs.map(refKey)),
-    share: async () => {},
     prepare: async () => {},
     rows: (refs) => ({
       features: Float32Array.from(refs.flatMap(({ window, index }) => [100 * index + (window?.number ?? 0), 1])),
@@ -54,11 +55,14 @@ test('the windows of samples are shared and prepared, with those of the samples 
   const note = async (...lists: (readonly SampleRef[] | undefined)[]): Promise<void> => {
     asked.push(lists.map((refs) => refs?.map(({ window }) => window?.number).join('')).join(' then '));
   };
-  const source = featuresOfWindows({ fill: note, share: note, prepare: note } as FeatureSource, windows);
-  await source.fill([sample(2)], [sample(1)]);
-  await source.share([sample(0), sample(1)]);
+  const source = featuresOfWindows(
+    { fill: (refs) => note(refs), share: note, prepare: note } as FeatureSource,
+    windows,
+  );
+  await source.fill([sample(2)]);
+  await source.share([sample(0), sample(1)], [sample(2)]);
   await source.prepare([sample(1)], [sample(2)]);
-  assert.deepEqual(asked, ['01 then 2345', '012345', '2345 then 01']);
+  assert.deepEqual(asked, ['01', '012345 then 01', '2345 then 01']);
 });
 
 const numbersOf = (refs: readonly SampleRef[]): string => refs.map(({ window }) => window?.number).join('');

@@ -8,7 +8,6 @@ const sizes = { cached: 3, wanted: 6, cachedBytes: 1.5e6, wantedBytes: 3e6 };
 for (const [what, disk] of [
   ['features', 'none'],
   ['features', 'used'],
-  ['features', 'left'],
   ['pixels', 'none'],
 ] as const) {
   test(`reports where ${what} fit, with disk state "${disk}"`, () => {

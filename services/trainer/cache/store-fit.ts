@@ -11,16 +11,15 @@ export interface StoreFit {
   readonly wanted: number;
   readonly cachedBytes: number;
   readonly wantedBytes: number;
-  /** Whether rows are also cached on disk. `left` means that the level is disabled in every folder. */
-  readonly disk: 'none' | 'used' | 'left';
+  /** Whether rows are also cached on disk. */
+  readonly disk: 'none' | 'used';
 }
 
 export function fitOf(store: FeatureStore, level: Level, refs: readonly SampleRef[]): Omit<StoreFit, 'what'> {
   const { rowBytes } = level;
   const cached = refs.filter((ref) => store.tierOf(level, ref) !== null).length;
   const wanted = refs.length;
-  const folderStatus = store.folders.every((folder) => folder.isDisabled(level)) ? 'left' : 'used';
-  const disk = store.folders.length === 0 ? 'none' : folderStatus;
+  const disk = store.tiers.length === 0 ? 'none' : 'used';
   return { cached, wanted, cachedBytes: cached * rowBytes, wantedBytes: wanted * rowBytes, disk };
 }
 
@@ -29,9 +28,8 @@ export function fitText({ what, cached, wanted, cachedBytes, wantedBytes, disk }
   const megabytes = (bytes: number): string => (bytes / 1e6).toFixed(1);
   const where = disk === 'used' ? 'in memory and on disk' : 'in memory';
   const again = what === 'features' ? 'computed again' : 'decoded again';
-  const instead = disk === 'left' ? ', and not read from disk' : '';
   return (
     `the ${what} of ${cached} of ${wanted} samples fit ${where} (${megabytes(cachedBytes)} MB of ` +
-    `${megabytes(wantedBytes)} MB); the others are ${again} in every epoch${instead}`
+    `${megabytes(wantedBytes)} MB); the others are ${again} in every epoch`
   );
 }

@@ -10,7 +10,7 @@ test('a row is computed from the deepest cached boundary, and intermediate bound
   await atEarly.fill(0, 1, 2);
   assert.deepEqual(await atLate.epoch(5, 0, 1, 4, 2, 3), [30.5, 20.5, null, 28.5, 24.5, 26.5]);
   assert.deepEqual(await atEarly.epoch(3, 4, 5), [26, 28, 30]);
-  assert.deepEqual(loaded, ['0,1,2', '5,4,3']);
+  assert.deepEqual(loaded, ['0,1,2', '3,4,5']);
   assert.deepEqual(Object.fromEntries(counts.computed), { pixels: 5, early: 2 });
 });
 
@@ -77,39 +77,39 @@ const superseded = async (): Promise<void> => assert.fail('superseded');
 for (const stage of ['atEarly', 'atPixels'] as const) {
   test(`a fill ${stage} announces the following samples with each block`, async (context) => {
     const trainer = (await aMachine(context)).aTrainer();
-    await trainer[stage].fill(...ten);
-    assert.deepEqual(trainer.announced, ['4,5,6,7,8,9', '8,9', '']);
+    await trainer[stage].fill(...ten, 10, 11);
+    assert.deepEqual(trainer.announced, ['4,5,6,7,8,9,10,11', '8,9,10,11', '']);
   });
 
-  test(`a fill ${stage} that is superseded ends after its block, and has published that`, async (context) => {
+  test(`a fill ${stage} that is superseded ends after its block, and keeps its rows`, async (context) => {
     const sharedRoot = await temporaryFolder(context);
     const trainer = (await aMachine(context)).aTrainer({ sharedRoot, checkCanceled: superseded });
     await assert.rejects(trainer[stage].fill(...ten), /superseded/);
     assert.deepEqual([trainer.board.get('done'), trainer.board.get('total')], [4, 10]);
-    assert.ok(Number(trainer.store.shared?.bytesWritten) > 0);
+    await trainer.store.flush();
+    assert.ok(Number(trainer.store.tiers[1]?.bytesWritten) > 0);
+  });
+
+  test(`a fill ${stage} stops loading while the shared store applies backpressure`, async (context) => {
+    const trainer = (await aMachine(context)).aTrainer({ sharedRoot: await temporaryFolder(context) });
+    const { mock } = context.mock.method(
+      trainer.store.tiers[1] ?? assert.fail(),
+      'throttle',
+      () => new Promise(() => {}),
+    );
+    void trainer[stage].fill(...ten);
+    for (let turns = 0; turns < 20; turns += Math.sign(mock.callCount())) await turn();
+    assert.deepEqual(trainer.loaded.slice(2), []);
   });
 }
 
-test("a fill respects the shared cache's backpressure after each block", async (context) => {
-  const { atEarly, store, board } = (await aMachine(context)).aTrainer({ sharedRoot: await temporaryFolder(context) });
-  const doneAt: number[] = [];
-  context.mock.method(store.shared ?? assert.fail(), 'throttle', async () => {
-    await turn();
-    await turn();
-    doneAt.push(board.get('done'));
-  });
-  await atEarly.fill(...ten);
-  assert.deepEqual(doneAt, [4, 8, 10]);
-});
-
-test('shared rows are copied to memory by a fill, which shows that as its progress', async (context) => {
+test('shared rows are copied to memory by a fill', async (context) => {
   const { aTrainer } = await aMachine(context);
   const apart = { diskBytes: 0, sharedRoot: await temporaryFolder(context) };
   await aTrainer(apart).atEarly.fill(...ten);
-  const { atEarly, board, store, loaded } = aTrainer(apart);
-  await atEarly.fill(...ten);
-  assert.deepEqual([loaded, store.memoryBytes], [['0,1,2,3'], 10 * early.rowBytes]);
-  assert.deepEqual([board.get('done'), board.get('total'), board.get('ticks')], [10, 10, 1]);
+  const { atEarly, store, loaded } = aTrainer(apart);
+  await atEarly.source.fill(refs(...ten), 'training');
+  assert.deepEqual([loaded, store.memory.bytes], [['0,1,2,3'], 10 * early.rowBytes]);
 });
 
 for (const [where, circumstances, expected] of [
@@ -131,16 +131,16 @@ for (const [where, circumstances, expected] of [
 
 test('a row computed during a step is cached if it fits, and then does not count as a miss', async (context) => {
   const { atEarly, store, loaded, counts } = (await aMachine(context)).aTrainer();
-  store.reserveLevels([{ level: early, refs: refs(0, 1) }]);
+  await store.reserve([{ level: early, refs: refs(0, 1) }], [], 'reading');
   for (let step = 0; step < 2; step++) await atEarly.source.prepare(refs(0, 1));
   assert.deepEqual([loaded, counts.memoryHits, counts.misses], [['0,1'], 2, 0]);
 });
 
-test("reading and computing are timed separately, and a row's cost includes its starting boundary's", async (context) => {
+test('reading and computing are timed separately, and a later process learns the compute time from the packs', async (context) => {
   const { aTrainer, clock } = await aMachine(context);
   const { atEarly, atLate, disk, counts } = aTrainer({ memoryBytes: 0, writer: 'this' });
-  const { read } = disk;
-  disk.read = (level, wanted) => {
+  const { read } = disk.store;
+  disk.store.read = (level, wanted) => {
     clock.milliseconds += 1000;
     return read(level, wanted);
   };
@@ -153,16 +153,6 @@ test("reading and computing are timed separately, and a row's cost includes its 
     [late.key]: { fromInput: never, fromCached: { seconds: 1, rows: 2 }, readSeconds: 0, served: 0, filled: 2 },
   });
   const next = aTrainer({ writer: 'this' });
-  assert.deepEqual(next.counts.costs.get(late.key)?.fromInput, { seconds: 8 / 4 + 1 / 2, rows: 1 });
-});
-
-test('a full store reports whether its disk tier is used or disabled', async (context) => {
-  const { aTrainer } = await aMachine(context);
-  const said: string[] = [];
-  for (const isLeft of [false, true]) {
-    const { atEarly, disk } = aTrainer({ memoryBytes: 4, diskBytes: 1, onFull: (fit) => said.push(fit.disk) });
-    if (isLeft) disk.disable(early);
-    await atEarly.fill(0, 1);
-  }
-  assert.deepEqual(said, ['used', 'left']);
+  await next.atEarly.fill(0);
+  assert.deepEqual(next.counts.costs.get(early.key)?.fromInput, { seconds: 8 / 4, rows: 1 });
 });

@@ -14,8 +14,10 @@ export function featuresOfWindows(source: FeatureSource, { of: windowsOf, count 
   };
   const isPresent = (sample: SampleRef): boolean => windowsOf(sample).some(source.isPresent);
   return {
-    fill: (samples, later = []) => source.fill(allOf(samples), allOf(later)),
-    share: (samples) => source.share(allOf(samples)),
+    fill: (samples, purpose) => source.fill(allOf(samples), purpose),
+    beginSharing: (samples) => source.beginSharing(allOf(samples)),
+    countUnshared: (samples) => source.countUnshared(allOf(samples)),
+    share: (samples, upcoming) => source.share(allOf(samples), allOf(upcoming)),
     prepare: (samples, upcoming = []) => source.prepare(allOf(samples), allOf(upcoming)),
     rows(samples, rows, into) {
       const windows = samples.map((sample) => windowsOf(sample));

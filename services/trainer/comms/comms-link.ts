@@ -4,13 +4,13 @@
 import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { PackStore } from '@thaw/common/features/pack-store.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import { startThread } from '@thaw/common/system/start-thread.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
-import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
 import { downloadRequester, type RequestDownloads } from '../data/lease-channel.ts';
 import { createInbox, type Inbox, Superseded } from './inbox.ts';
 import {
@@ -23,7 +23,9 @@ import {
 } from './messages.ts';
 import { newBoardBuffer, type ProgressBoard, progressBoard } from './progress-board.ts';
 
-export interface CommsLink extends Omit<CommsRequests, 'listFeatures' | 'readFeatures' | 'writeFeatures'> {
+export interface CommsLink
+  extends Omit<CommsRequests, `${keyof PackStore}Features`>,
+    Pick<Inbox, 'chunks' | 'nextChunks'> {
   readonly board: ProgressBoard;
   readonly metrics: MetricsEndpoint;
   /** Resolves when the coordinator has accepted this trainer. */
@@ -41,9 +43,7 @@ export interface CommsLink extends Omit<CommsRequests, 'listFeatures' | 'readFea
   check(revision: number): void;
   /** Reports an error from background work. It becomes the fatal error, unless one is already set. */
   fail(error: ThawError): void;
-  /**
-   * Settles as `work` does, unless a newer directive or a fatal error comes first. Only one call may be open at a time.
-   */
+  /** Settles as `work` does, unless a newer directive or a fatal error comes first. */
   interruptible<T>(work: Promise<T>): Promise<T>;
   send(message: TrainerMessage): void;
   readonly requestDownloads: RequestDownloads;
@@ -51,8 +51,8 @@ export interface CommsLink extends Omit<CommsRequests, 'listFeatures' | 'readFea
   retryBucketFor(seconds: number): void;
   /** Records finished work in the Prometheus metrics. */
   observe(observation: Observation): void;
-  /** Access to the bucket where trainers share features. */
-  readonly features: BucketFiles;
+  /** The job's shared feature store, through the coordinator. */
+  readonly features: PackStore;
   /** Starts `count` collectives in the comms thread, and returns their message ports. */
   startCollectives(count: number, welcome: Welcome__Output): readonly MessagePort[];
   close(): Promise<void>;
@@ -122,6 +122,8 @@ function linkOver(worker: Worker, inbox: Inbox, shared: Shared): CommsLink {
     welcome: () => inbox.welcome(),
     nextDirective: () => inbox.nextDirective(),
     syncPoint: () => inbox.syncPoint(),
+    chunks: inbox.chunks,
+    nextChunks: inbox.nextChunks,
     check(revision) {
       inbox.check();
       if (Atomics.load(shared.fence, 0) > revision) throw new Superseded();
@@ -143,7 +145,12 @@ function linkOver(worker: Worker, inbox: Inbox, shared: Shared): CommsLink {
     ),
     store: request('store'),
     keep: request('keep'),
-    features: { list: request('listFeatures'), read: request('readFeatures'), write: request('writeFeatures') },
+    features: {
+      list: request('listFeatures'),
+      read: request('readFeatures'),
+      write: (level, { name, bytes }) => request('writeFeatures')(level, name, bytes),
+      reserve: request('reserveFeatures'),
+    },
     startCollectives(count, welcome) {
       const channels = Array.from({ length: count }, () => new MessageChannel());
       const ports = channels.map(({ port2 }) => port2);

@@ -1,10 +1,10 @@
-// Reads and writes feature files in the job's bucket through URLs presigned by the coordinator, since trainers have no
-// credentials.
+// A feature store in a bucket. Rows are transferred through URLs that the coordinator presigns, since trainers have no
+// credentials. Listings and indexes come from the coordinator itself.
 
-import type { RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
-import { listFeatures, locateFeatures } from '@thaw/common/wire/client/feature-client.ts';
-import type { FeaturesClient } from '@thaw/proto/gen/thaw/v1/Features.ts';
-import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
+import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { PackLevel, PackRange } from '@thaw/common/features/pack.ts';
+import type { PackStore } from '@thaw/common/features/pack-store.ts';
+import type { ServedPacks } from '@thaw/common/wire/client/feature-client.ts';
 import type { BucketClient } from './bucket-client.ts';
 
 /** How long a presigned URL is reused; it is valid for an hour. */
@@ -15,26 +15,42 @@ interface SignedUrl {
   readonly until: number;
 }
 
-export function featureBucket(
-  client: FeaturesClient,
-  retryWindow: () => RetryWindow,
-  bucket: BucketClient,
-): BucketFiles {
+export function featureBucket(coordinator: ServedPacks, bucket: BucketClient): PackStore {
   const urls = new Map<string, SignedUrl>();
   const readUrl = (level: string, name: string, isRetry: boolean): Promise<string> => {
-    const key = `${level}/${name}`;
-    const known = urls.get(key);
+    const known = urls.get(name);
     if (known && !isRetry && performance.now() < known.until) return known.url;
-    const url = locateFeatures(client, { level, name, isWritten: false }, retryWindow());
-    url.catch(() => urls.delete(key));
-    urls.set(key, { url, until: performance.now() + urlReuseMilliseconds });
+    const url = coordinator.locate({ level, name, isWritten: false });
+    url.catch(() => urls.delete(name));
+    urls.set(name, { url, until: performance.now() + urlReuseMilliseconds });
     return url;
   };
+  const readRange = async ({ key }: PackLevel, { name, offset, bytes }: PackRange): Promise<Uint8Array | null> => {
+    try {
+      return await bucket.read((isRetry) => readUrl(key, name, isRetry), { from: offset, to: offset + bytes });
+    } catch (thrown) {
+      // The pack has expired, is too short, or was replaced during the download.
+      if (['SourceNotFound', 'BlobCorrupt', 'DataInvalid'].includes(toThawError(thrown).code)) return null;
+      throw thrown;
+    }
+  };
   return {
-    list: (level) => listFeatures(client, level, retryWindow()),
-    read: (level, name, ranges) =>
-      Promise.all(ranges.map((range) => bucket.read((isRetry) => readUrl(level, name, isRetry), range))),
-    write: (level, name, bytes) =>
-      bucket.write(() => locateFeatures(client, { level, name, isWritten: true }, retryWindow()), bytes),
+    list: coordinator.list,
+    reserve: coordinator.reserve,
+    read(level, ranges) {
+      const areIndexes = ranges.every(({ offset }) => offset === 0);
+      return areIndexes ? coordinator.read(level, ranges) : Promise.all(ranges.map((range) => readRange(level, range)));
+    },
+    async write({ key }, { name, bytes }) {
+      try {
+        await bucket.write(() => coordinator.locate({ level: key, name, isWritten: true }), bytes);
+        return null;
+      } catch (thrown) {
+        // A job may have read-only access to the features of other jobs.
+        const { code, message } = toThawError(thrown);
+        if (code === 'StorageFailed') return message;
+        throw thrown;
+      }
+    },
   };
 }

@@ -131,10 +131,11 @@ test('the welcome is given to those who have waited for it, and to those who ask
   assert.deepEqual(await Promise.all([early, late]), [welcome, welcome]);
 });
 
-test('interruptible waits follow each other, however they end, but are never two at once', async () => {
+test('concurrent interruptible waits end independently, and a failure interrupts all that are left', async () => {
   const inbox = createInbox();
   await assert.rejects(inbox.interruptible(Promise.reject(gone)), gone);
-  const second = inbox.interruptible(Promise.resolve('second'));
-  assert.throws(() => inbox.interruptible(Promise.resolve('too early')), /two interruptible waits at once/);
-  assert.deepEqual([await second, await inbox.interruptible(Promise.resolve('third'))], ['second', 'third']);
+  const endless = [0, 1].map(() => inbox.interruptible(new Promise(() => {})));
+  assert.equal(await inbox.interruptible(Promise.resolve('second')), 'second');
+  inbox.fail(gone);
+  await Promise.all(endless.map((wait) => assert.rejects(wait, gone)));
 });

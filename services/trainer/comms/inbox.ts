@@ -1,8 +1,9 @@
 // Turns messages from the comms thread into promises for the compute thread. A fatal error rejects all pending and
-// future waits; a newer directive rejects only the interruptible wait.
+// future waits; a newer directive rejects only the interruptible waits.
 
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ChunkAssignment__Output } from '@thaw/proto/gen/thaw/v1/ChunkAssignment.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
@@ -25,10 +26,11 @@ export interface Inbox {
   nextDirective(): Promise<Directive__Output>;
   /** The newest sync point so far; null before the first one. */
   syncPoint(): SyncPoint__Output | null;
-  /**
-   * Settles as `work` does, or rejects with Superseded or the fatal error, whichever is first. Only one call may be
-   * open at a time.
-   */
+  /** The newest chunk assignment; null before the first one. */
+  chunks(): ChunkAssignment__Output | null;
+  /** Resolves when the next chunk assignment arrives. A call replaces the one before it. */
+  nextChunks(): Promise<void>;
+  /** Settles as `work` does, or rejects with Superseded or the fatal error, whichever is first. */
   interruptible<T>(work: Promise<T>): Promise<T>;
   request<T>(post: (id: number) => void): Promise<T>;
   /** Reports that the comms thread has exited. `error` is fatal unless closed() was called. */
@@ -47,7 +49,9 @@ export function createInbox(): Inbox {
   let welcome: Welcome__Output | null = null;
   let directive: Directive__Output | null = null;
   let syncPoint: SyncPoint__Output | null = null;
-  let interrupt: ((error: Error) => void) | null = null;
+  let chunks: ChunkAssignment__Output | null = null;
+  let onChunks = (): void => {};
+  const interrupts = new Set<(error: Error) => void>();
   let nextId = 1;
   const welcomeWaiters: Waiter<Welcome__Output>[] = [];
   const directiveWaiters: Waiter<Directive__Output>[] = [];
@@ -62,7 +66,7 @@ export function createInbox(): Inbox {
       waiter.reject(failure);
     }
     requests.clear();
-    interrupt?.(failure);
+    for (const interrupt of interrupts) interrupt(failure);
   };
   const wait = <T>(waiters: Waiter<T>[]): Promise<T> =>
     failure ? Promise.reject(failure) : new Promise((resolve, reject) => waiters.push({ resolve, reject }));
@@ -78,7 +82,7 @@ export function createInbox(): Inbox {
     const waiter = directiveWaiters.shift();
     if (waiter) waiter.resolve(received);
     else directive = received;
-    interrupt?.(new Superseded());
+    for (const interrupt of interrupts) interrupt(new Superseded());
   };
 
   return {
@@ -94,16 +98,20 @@ export function createInbox(): Inbox {
       return pending && !failure ? Promise.resolve(pending) : wait(directiveWaiters);
     },
     syncPoint: () => syncPoint,
+    chunks: () => chunks,
+    nextChunks: () =>
+      new Promise((resolve) => {
+        onChunks = resolve;
+      }),
     interruptible<T>(work: Promise<T>) {
-      invariant(interrupt === null, 'two interruptible waits at once');
+      let interrupt: (error: Error) => void;
       return new Promise<T>((resolve, reject) => {
         interrupt = reject;
+        interrupts.add(interrupt);
         if (failure) reject(failure);
         if (directive) reject(new Superseded());
         work.then(resolve, reject);
-      }).finally(() => {
-        interrupt = null;
-      });
+      }).finally(() => interrupts.delete(interrupt));
     },
     request<T>(post: (id: number) => void) {
       const id = nextId++;
@@ -135,6 +143,10 @@ export function createInbox(): Inbox {
         return;
       case 'syncPoint':
         syncPoint = message.syncPoint;
+        return;
+      case 'chunks':
+        chunks = message.chunks;
+        onChunks();
         return;
       case 'answered':
         takeWaiter(message.id)?.resolve(message.value);

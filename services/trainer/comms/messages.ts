@@ -2,14 +2,16 @@
 // and progress through the board; everything here is small or transferred.
 
 import type { MessagePort } from 'node:worker_threads';
+import type { PackLevel } from '@thaw/common/features/pack.ts';
+import type { PackStore } from '@thaw/common/features/pack-store.ts';
 import type { NetworkEnvironment } from '@thaw/common/network/network-environment.ts';
 import type { LogLevel } from '@thaw/common/system/logger.ts';
 import type { ClientAccess } from '@thaw/common/wire/client/connect.ts';
+import type { ChunkAssignment__Output } from '@thaw/proto/gen/thaw/v1/ChunkAssignment.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
-import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
 import type { DownloadRequest } from '../data/lease-channel.ts';
 import type { DownloadSettings } from '../data/sample-downloads.ts';
 import type { MeshSettings } from '../nats/mesh.ts';
@@ -66,10 +68,11 @@ export interface CommsRequests {
   store(bytes: Uint8Array<ArrayBuffer>): Promise<Blob>;
   /** Whether the coordinator still has a stored blob, which it then keeps. */
   keep(digest: string): Promise<boolean>;
-  /** Files in the bucket where trainers share features. */
-  readonly listFeatures: BucketFiles['list'];
-  readonly readFeatures: BucketFiles['read'];
-  readonly writeFeatures: BucketFiles['write'];
+  /** The methods of the job's shared feature store. */
+  readonly listFeatures: PackStore['list'];
+  readonly readFeatures: PackStore['read'];
+  writeFeatures(level: PackLevel, name: string, bytes: Uint8Array<ArrayBuffer>): Promise<string | null>;
+  readonly reserveFeatures: PackStore['reserve'];
 }
 
 /** Builds a transfer list: the buffers of all byte arrays in `values`, including those in arrays. */
@@ -97,6 +100,7 @@ export type FromComms =
   | { readonly kind: 'welcome'; readonly welcome: Welcome__Output }
   | { readonly kind: 'directive'; readonly directive: Directive__Output }
   | { readonly kind: 'syncPoint'; readonly syncPoint: SyncPoint__Output }
+  | { readonly kind: 'chunks'; readonly chunks: ChunkAssignment__Output }
   | { readonly kind: 'answered'; readonly id: number; readonly value: unknown }
   | { readonly kind: 'refused'; readonly id: number; readonly code: string; readonly message: string }
   | { readonly kind: 'fatal'; readonly code: string; readonly message: string }
@@ -116,8 +120,8 @@ export type Observation =
     }
   | {
       readonly kind: 'features';
-      /** Cache hits on features in memory, features on disk and decoded samples. */
-      readonly hits: Readonly<Record<'memory' | 'disk' | 'pixels', number>>;
+      /** Cache hits on features in memory, on disk and on another machine, and on decoded samples. */
+      readonly hits: Readonly<Record<'memory' | 'disk' | 'shared' | 'pixels', number>>;
       /** Samples that ran through frozen layers, by the cache level that supplied their input. */
       readonly computed: readonly (readonly [from: string, samples: number])[];
       readonly misses: number;

@@ -60,9 +60,3 @@ test("a response's bytes are moved", async () => {
   const requests = { ...requestsWith({}).requests, fetch: async () => value };
   assert.deepEqual(await answered(requests, 'fetch'), [{ kind: 'answered', id: 4, value }, [value.buffer]]);
 });
-
-test('shared features are asked of the bucket', () => {
-  const bucket = { list: async () => [], read: async () => [], write: async () => undefined };
-  const { listFeatures: list, readFeatures: read, writeFeatures: write } = requestsWith({ bucket }).requests;
-  assert.deepEqual({ list, read, write }, bucket);
-});

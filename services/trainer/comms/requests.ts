@@ -1,10 +1,10 @@
 // Handles the compute thread's requests in the comms thread, records their metrics, and sends the responses.
 
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { PackStore } from '@thaw/common/features/pack-store.ts';
 import { freeBytes } from '@thaw/common/system/free-bytes.ts';
 import { fetchBlob, keepBlob, type RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
-import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
 import type { TrainerMetrics } from '../metrics.ts';
 import type { BlobExchange } from './blobs/blob-exchange.ts';
 import { type CommsRequests, type FromComms, type ToComms, transferListOf } from './messages.ts';
@@ -16,14 +16,14 @@ export interface RequestDependencies {
   /** Returns the blob exchange; null until this trainer is admitted. */
   readonly exchange: () => Promise<BlobExchange> | null;
   readonly openDownloads: CommsRequests['openDownloads'];
-  readonly bucket: BucketFiles;
+  readonly packs: () => PackStore;
   /** Returns how long to retry while the coordinator is unreachable. */
   readonly patience: () => RetryWindow;
   readonly metrics: Pick<TrainerMetrics, 'fetched' | 'received'>;
 }
 
 export function commsRequests(dependencies: RequestDependencies): CommsRequests {
-  const { session, blobs, exchange, openDownloads, bucket, patience, metrics } = dependencies;
+  const { session, blobs, exchange, openDownloads, packs, patience, metrics } = dependencies;
 
   async function fetchFile(digest: string): Promise<string> {
     const opening = exchange();
@@ -60,9 +60,10 @@ export function commsRequests(dependencies: RequestDependencies): CommsRequests 
     openDownloads,
     store,
     keep: (digest) => keepBlob(blobs, digest, patience()),
-    listFeatures: bucket.list,
-    readFeatures: bucket.read,
-    writeFeatures: bucket.write,
+    listFeatures: (level) => packs().list(level),
+    readFeatures: (level, ranges) => packs().read(level, ranges),
+    writeFeatures: (level, name, bytes) => packs().write(level, { name, bytes }),
+    reserveFeatures: (inUse, bytes) => packs().reserve(inUse, bytes),
   };
 }
 

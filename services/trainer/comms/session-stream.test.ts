@@ -24,7 +24,7 @@ function aStream(context: TestContext, isReachable: boolean) {
       ready(world.isReachable ? undefined : new Error('away')),
     close: () => say('close'),
   };
-  const handlers = { welcome: () => say('welcome'), directive() {}, syncPoint() {}, fatal() {} };
+  const handlers = { welcome: () => say('welcome'), directive() {}, syncPoint() {}, chunks() {}, fatal() {} };
   const session = createSession({ incarnation: '00000000000000aa', name: 'trainer-0', pid: 1 }, handlers);
   const stream = keepSessionOpen(client as unknown as SessionClient, session, {
     patienceSeconds: () => 5,

@@ -18,6 +18,7 @@ function aSession() {
       welcome: ({ term }) => welcomes.push(term),
       directive: (directive) => directives.push(directive.revision),
       syncPoint: ({ number }) => plans.push(number),
+      chunks: () => undefined,
       fatal: (error) => fatal.push(`${error.code}: ${error.message}`),
     },
   );
@@ -180,7 +181,7 @@ const of = (...incarnations: string[]) => ({
 
 it('reports readiness and its reason from the first hello to the end', () => {
   const ignore = (): void => undefined;
-  const handlers = { welcome: ignore, directive: ignore, syncPoint: ignore, fatal: ignore };
+  const handlers = { welcome: ignore, directive: ignore, syncPoint: ignore, chunks: ignore, fatal: ignore };
   const session = createSession({ incarnation: self, name: 'trainer-0', pid: 1 }, handlers);
   const reasons: (string | null)[] = [session.unready()];
   const then = (happen: () => void): void => {
@@ -197,7 +198,7 @@ it('reports readiness and its reason from the first hello to the end', () => {
   then(() => session.received({ welcome: { runToken: 'a', term: 1 } } as CoordinatorMessage__Output));
   then(() => session.send({ ready: { probeDigest: 'abc' } }));
   then(directed({ ...of(self, 'b'), prepare: {} }));
-  then(directed({ ...of(self, 'b'), prepare: { isFirstPass: true } }));
+  then(directed({ ...of(self, 'b'), extract: {} }));
   then(directed({ ...of(self, 'b'), train: {} }));
   then(directed({ ...of(self), halt: { reason: 'b is gone' } }));
   then(() => session.lost());

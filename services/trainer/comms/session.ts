@@ -1,9 +1,10 @@
 // A trainer's side of the control stream. The protocol is level-triggered: hello, ready, the leave request, the latest
-// checkpoint and the bad samples are resent after every reconnect, because the coordinator may not have stored them. A
-// repeated directive gets the existing report. This module makes no decisions and owns no thread.
+// checkpoint, the finished chunks and the bad samples are resent after every reconnect, because the coordinator may not
+// have stored them. A repeated directive gets the existing report. This module makes no decisions and owns no thread.
 
 import { type ErrorCode, errorCatalogue } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ChunkAssignment__Output } from '@thaw/proto/gen/thaw/v1/ChunkAssignment.ts';
 import type { CoordinatorMessage__Output } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { Refusal__Output } from '@thaw/proto/gen/thaw/v1/Refusal.ts';
@@ -24,6 +25,7 @@ export interface SessionHandlers {
   directive(directive: Directive__Output): void;
   /** Called with a sync point newer than any before. */
   syncPoint(syncPoint: SyncPoint__Output): void;
+  chunks(chunks: ChunkAssignment__Output): void;
   /** Called when the session cannot continue, because the trainer was refused or superseded. */
   fatal(error: ThawError): void;
 }
@@ -65,6 +67,7 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
   let leaving: TrainerMessage | null = null;
   let newestSyncPoint = 0;
   let checkpoint: TrainerMessage | null = null;
+  let extracted: TrainerMessage | null = null;
   let failure: TrainerMessage | null = null;
   const badSamples: TrainerMessage[] = [];
 
@@ -103,6 +106,7 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
       if (checkpoint) stream.send(checkpoint);
       if (leaving) stream.send(leaving);
       for (const message of badSamples) stream.send(message);
+      if (extracted) stream.send(extracted);
       if (failure) stream.send(failure);
     },
     lost() {
@@ -118,6 +122,8 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
         receivedDirective(message.directive);
       } else if (message.syncPoint) {
         receivedSyncPoint(message.syncPoint);
+      } else if (message.chunks && message.chunks.term >= highestTerm) {
+        handlers.chunks(message.chunks);
       }
     },
     send(message) {
@@ -125,6 +131,7 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
       if (message.report) report = message;
       if (message.leaving) leaving = message;
       if (message.checkpointTaken) checkpoint = message;
+      if (message.extracted) extracted = { extracted: { ...message.extracted, features: null } };
       if (message.failure) failure = message;
       if (message.badSamples && badSamples.push(message) > badSamplesMessagesMax) badSamples.shift();
       stream?.send(message);
@@ -171,8 +178,9 @@ function unready({ incarnation, isWelcome, isReady, directive }: ReadinessState)
     const { outcome, reason } = directive.finish;
     return outcome === 'Released' ? `released: ${reason}` : `the job has ended: ${outcome}: ${reason}`;
   }
-  // All trainers take part in the first pass over the data, so it does not count as preparing.
-  if (directive.prepare && !directive.prepare.isFirstPass) return 'preparing to join the trainer group';
+  // An idle trainer is healthy, and must not block a rolling update.
+  if (directive.wait) return null;
+  if (directive.prepare) return 'preparing to join the trainer group';
   const isMember = directive.generation?.members.some((member) => member.incarnation === incarnation);
   return isMember ? null : 'waiting to join the trainer group';
 }

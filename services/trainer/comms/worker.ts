@@ -3,6 +3,7 @@
 
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { PackStore } from '@thaw/common/features/pack-store.ts';
 import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
 import { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
 import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
@@ -10,6 +11,7 @@ import { brokerFallbackText } from '@thaw/common/results/event-text.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import type { RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
 import { connectBlobs, connectFeatures, connectSamples, connectSession } from '@thaw/common/wire/client/connect.ts';
+import { servedPacks } from '@thaw/common/wire/client/feature-client.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 import { loadMemoryFiles } from '../collective/memory-file.ts';
@@ -66,7 +68,9 @@ const fetchSample = sampleFetcher({
 /** Calls to the coordinator that the compute thread may be waiting for. */
 const coordinatorCalls = new PendingWork();
 const features = connectFeatures(options.coordinator, options);
-const bucket = featureBucket(features, patience, transfers);
+const served = servedPacks(features, patience);
+/** The job's feature store, which the welcome may replace with a bucket. */
+let packs: PackStore = served;
 const post = (message: FromComms, transfer: ArrayBuffer[] = []): void => compute.postMessage(message, transfer);
 const fail = ({ code, message }: ThawError): void => {
   log.error({ code }, message);
@@ -91,6 +95,7 @@ const session = createSession(
     welcome(welcome) {
       registry.setDefaultLabels({ finetunejob: welcome.name, trainer: options.name });
       exchange = startBlobExchange(welcome.uid);
+      if (welcome.sharedFolder.startsWith('s3:')) packs = featureBucket(served, transfers);
       post({ kind: 'welcome', welcome });
     },
     directive(directive) {
@@ -102,6 +107,7 @@ const session = createSession(
       log.info({ term: syncPoint.term, number: syncPoint.number, change: syncPoint.change }, 'syncPoint');
       post({ kind: 'syncPoint', syncPoint });
     },
+    chunks: (chunks) => post({ kind: 'chunks', chunks }),
     fatal: fail,
   },
 );
@@ -166,7 +172,15 @@ async function openDownloads(settings: DownloadSettings): Promise<void> {
   downloads = await sampleDownloads(settings, (sample) => coordinatorCalls.during(fetchSample(sample)), log);
 }
 
-const requests = commsRequests({ session, blobs, exchange: () => exchange, openDownloads, bucket, patience, metrics });
+const requests = commsRequests({
+  session,
+  blobs,
+  exchange: () => exchange,
+  openDownloads,
+  packs: () => packs,
+  patience,
+  metrics,
+});
 
 async function close(): Promise<void> {
   clearInterval(heartbeats);

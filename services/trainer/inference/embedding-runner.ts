@@ -72,7 +72,8 @@ export async function openEmbedder(model: EmbeddingModel, openEngine = createEng
     embedding,
     width: embeddingDimension(graph, embedding),
     areTexts: modality.canBeInline === true,
-    cache: cacheDirectory === null ? null : embeddingCache(cacheDirectory, levelOf(model, engineClass, blockSize)),
+    cache:
+      cacheDirectory === null ? null : await embeddingCache(cacheDirectory, levelOf(model, engineClass, blockSize)),
     hasFixedPositions: hasFixedPositions(engineClass),
     withFile: semaphore(loaderCoresMax),
     programs: new Map(),

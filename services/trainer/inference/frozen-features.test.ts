@@ -35,7 +35,7 @@ test('features are average-pooled over the boundary grid', { skip }, async (cont
   const cacheDirectory = await temporaryFolder(context);
   const stages = [{ name: 'last', trainable: ['head/**', 'last(1)'], epochs: 1 }];
   const job = await preparedTinyJob(cacheDirectory, { train: { schedule: { stages } } });
-  const refs = refsOf(...Array<number>(blockSize).fill(2), 5);
+  const refs = refsOf(...Array<number>(blockSize).fill(2), 5).map((ref, view) => ({ ...ref, view }));
   const expected = await meansOf(job, 'backbone/block2_relu', 5);
   const notices: Notice[] = [];
   // The two blocks use 32 and 64 microseconds of CPU time, regardless of wall time.

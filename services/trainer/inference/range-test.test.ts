@@ -46,7 +46,7 @@ test('each step has its rate of the range, and the mean loss with the penalty, o
   );
   // The three test samples fill unused positions of the block, and the validation set is not read.
   const bad = prepared.manifest.sets.train.ids.at(0);
-  assert.deepEqual([...new Set(told)], [bad, 'features 8 of 8', 'step 0 of 3', 'step 1 of 3', 'step 2 of 3']);
+  assert.deepEqual([...new Set(told)], [bad, 'features 5 of 5', 'step 0 of 3', 'step 1 of 3', 'step 2 of 3']);
 });
 
 for (const [what, range, expected] of [

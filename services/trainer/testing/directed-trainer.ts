@@ -12,6 +12,7 @@ import { diskBlobStore } from '@thaw/coordinator/adapters/blob-store.ts';
 import { storeArtifacts } from '@thaw/coordinator/store-artifacts.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
+import type { Extracted__Output } from '@thaw/proto/gen/thaw/v1/Extracted.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
@@ -104,6 +105,7 @@ export async function directedTrainer(context: TestContext, served: ServedJob, o
     },
     send(message) {
       sent.push(message);
+      if (message.extracted) reports.emit('extracted', message.extracted);
       if (message.report && !message.report.stateReceived) reports.emit(`${message.report.revision}`, message.report);
     },
     observe: (observation) => void observed.push(observation),
@@ -111,7 +113,7 @@ export async function directedTrainer(context: TestContext, served: ServedJob, o
   const log = { debug() {}, info() {}, warn() {} } as unknown as Logger;
   const cacheDirectory = options.cacheDirectory ?? (await temporaryFolder(context));
   const usual = { featureBytes: 1e8, diskBytes: 1e8, cacheDirectory, dataFolder: null, flipBitAfter: null, log };
-  const ended = openTrainer(link, { ...usual, ...rank, ...options })
+  const ended = openTrainer(link, { ...usual, hasCoordinatorCache: true, ...rank, ...options })
     .then(followDirectives)
     .finally(() => {
       isEnded = true;
@@ -122,6 +124,12 @@ export async function directedTrainer(context: TestContext, served: ServedJob, o
     async ask(work: Partial<Directive__Output>): Promise<Report__Output> {
       direct(work);
       const reported = once(reports, `${revision}`);
+      return (await Promise.race([reported, ended.then(() => reported)]))[0];
+    },
+    /** Assigns chunks of the current pass, and resolves with the trainer's next report on the pass. */
+    async extract(...chunks: number[]): Promise<Extracted__Output> {
+      inbox.receive({ kind: 'chunks', chunks: { term: 1, revision, chunks, laterChunks: 0 } });
+      const reported = once(reports, 'extracted');
       return (await Promise.race([reported, ended.then(() => reported)]))[0];
     },
     /** Plans a halt after the first step of the next directive. */
@@ -136,16 +144,16 @@ type Heard = Pick<CommsLink, 'check' | 'send' | 'observe'>;
 
 function linkTo({ welcome, blobs }: ServedJob, inbox: Inbox, ports: readonly MessagePort[], heard: Heard): CommsLink {
   const unasked = (): never => assert.fail('a trainer with the data asks for nothing else');
-  const { nextDirective, syncPoint, fail, interruptible } = inbox;
+  const { nextDirective, syncPoint, chunks, nextChunks, fail, interruptible } = inbox;
   return {
-    ...{ ...blobs, ...heard, nextDirective, syncPoint, fail, interruptible },
+    ...{ ...blobs, ...heard, nextDirective, syncPoint, chunks, nextChunks, fail, interruptible },
     board: progressBoard(newBoardBuffer()),
     metrics: { metricsPort: 9400, metricsAddress: '' },
     welcome: async () => welcome,
     retryBucketFor: unasked,
     startCollectives: () => ports,
     ...{ requestLeave: unasked, openDownloads: unasked, requestDownloads: unasked, close: unasked },
-    features: { list: unasked, read: unasked, write: unasked },
+    features: { list: unasked, read: unasked, write: unasked, reserve: unasked },
   };
 }
 

@@ -2,7 +2,7 @@
 
 import { evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
 import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
-import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
@@ -17,6 +17,7 @@ import type { CommsLink } from '../comms/comms-link.ts';
 import { labelsOf } from '../data/labels.ts';
 import type { Engine, EngineModel } from '../engine/engine.ts';
 import { completePrompts } from '../text-generation/complete-prompts.ts';
+import { type ExtractorWork, jobExtractor } from './pass/job-extractor.ts';
 import type { JobContext } from './stage/job-context.ts';
 import { previousTaskOf, type StageRuntime, type Stages } from './stage/stage-runtime.ts';
 import type { BaselineCache } from './step/baseline-cache.ts';
@@ -24,11 +25,10 @@ import { beginStage } from './step/begin-stage.ts';
 import { epochData, fillFeatures } from './step/epoch-data.ts';
 import { type Assignment, type Membership, ownedShards } from './step/epoch-work.ts';
 import { evaluateParts, requestedBy } from './step/evaluation.ts';
-import { assignedRefs } from './step/first-pass.ts';
 import { measureBlocks } from './step/rank-blocks.ts';
 import type { Workload } from './trainer.ts';
 
-export interface JobParts {
+export interface JobParts extends Pick<ExtractorWork, 'runToken' | 'blocksAhead'> {
   readonly link: CommsLink;
   readonly context: JobContext;
   readonly engine: Engine;
@@ -50,11 +50,11 @@ export function jobWorkload(parts: JobParts): Workload {
     dataOf: (assignment) => epochData(inStage(assignment)),
     beginStage: (assignment) => beginStage(inStage(assignment), stages),
     async warmUp(assignment) {
-      await fillFeatures(inStage(assignment));
+      await fillFeatures(inStage(assignment), 'joining');
       link.check(assignment.revision);
       stages.entered().warmUp();
     },
-    shareFeatures: (assignment) => stages.entered().features.share(assignedRefs(inStage(assignment))),
+    openPass: (assignment, chunks) => jobExtractor(inStage(assignment), chunks),
     evaluate: (work, membership) => evaluate(parts, work, membership),
     rankBlocks: (membership, open) => measureBlocks({ ...parts, ...membership, owned: ownedShards(membership), open }),
     featureWork: () => featureWork(parts, written),
@@ -125,13 +125,13 @@ async function checkCanceled(link: CommsLink, revision: number): Promise<void> {
 
 /** Collects the feature cache's activity since the last call. `written` is its total on disk at that call. */
 function featureWork({ link, engine, store, counts }: JobParts, written: { bytes: number }): FeatureWork {
-  store.shared?.publish();
+  store.flush().catch((thrown: unknown) => link.fail(toThawError(thrown)));
   const newCounts = takeCounts(counts);
-  const { memoryHits, diskHits, misses, corrupt, decoded, inputHits } = newCounts;
-  const hits = { memory: memoryHits, disk: diskHits, pixels: inputHits };
+  const { memoryHits, diskHits, sharedHits, misses, corrupt, decoded, inputHits } = newCounts;
+  const hits = { memory: memoryHits, disk: diskHits, shared: sharedHits, pixels: inputHits };
   const bytes = {
-    memory: store.memoryBytes,
-    written: store.folders.reduce((sum, { bytesWritten }) => sum + bytesWritten, 0),
+    memory: store.memory.bytes,
+    written: store.tiers.reduce((sum, { bytesWritten }) => sum + bytesWritten, 0),
   };
   link.observe({ kind: 'features', computed: [...newCounts.computed], hits, misses, decoded, corrupt, bytes });
   link.observe({ kind: 'engine', ...engine.memory() });
@@ -149,6 +149,6 @@ function featureWork({ link, engine, store, counts }: JobParts, written: { bytes
     verified: newCounts.verified,
     choices: [...newCounts.choices],
     memoryHits,
-    diskHits,
+    diskHits: diskHits + sharedHits,
   };
 }

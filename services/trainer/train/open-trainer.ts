@@ -7,7 +7,7 @@ import { jobSettingsDigest } from '@thaw/common/job/settings-digests.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { hasFixedPositions } from '../cache/block-positions.ts';
 import { noFeatureCounts } from '../cache/feature-counts.ts';
-import { openFeatureStore } from '../cache/open-store.ts';
+import { openFeatureStore, originOf, type StoreOptions } from '../cache/open-store.ts';
 import { collectiveClient } from '../collective/client.ts';
 import type { Collective } from '../collective/collective.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
@@ -16,8 +16,8 @@ import { jobWorkload } from './job-workload.ts';
 import { runProbe } from './probe/probe.ts';
 import { probeCache } from './probe/probe-cache.ts';
 import { checkRuntime } from './probe/runtime-check.ts';
-import { fetchJob } from './stage/job-context.ts';
-import { loadJobModel } from './stage/load-job-model.ts';
+import { fetchJob, type JobContext } from './stage/job-context.ts';
+import { type LoadedModel, loadJobModel } from './stage/load-job-model.ts';
 import { stageFeatures } from './stage/stage-features.ts';
 import { createStages } from './stage/stage-runtime.ts';
 import { baselineCache } from './step/baseline-cache.ts';
@@ -29,6 +29,8 @@ export interface TrainerOptions {
   /** Disk budget of the cache, unless the job sets one. The default depends on the free space. */
   readonly diskBytes?: number | undefined;
   readonly cacheDirectory: string;
+  /** Whether the coordinator has the same cache folder, which is then the job's shared feature store. */
+  readonly hasCoordinatorCache: boolean;
   /** The job's data folder on this machine; null uses the coordinator's path. */
   readonly dataFolder: string | null;
   readonly log: Logger;
@@ -71,15 +73,14 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
     Collective,
     Collective,
   ];
-  const { featureBytes, diskBytes, cacheDirectory, log } = options;
-  const counts = noFeatureCounts();
-  const store = openFeatureStore({
-    ...{ context, memoryBytes: featureBytes, diskBytes, cacheDirectory, counts, log },
+  const { cacheDirectory, log } = options;
+  const origin = originOf([probe.digest, runtimeDigest], cache);
+  const { features, store, counts } = openFeatures(link, loaded, {
+    ...options,
+    context,
+    origin,
     otherBytes: cacheBytes,
-    writer: cache?.keyOf({ of: 'features' }),
-    bucket: link.features,
   });
-  const features = stageFeatures({ ...loaded, context, engineClass, store, counts, board: link.board, log });
   const stages = createStages({ context, model, link, features, log });
   const { digest: probeDigest, stageDigests: stageProbeDigests } = probe;
   log.info({ probeDigest, engineClass, ...link.metrics }, 'ready');
@@ -95,7 +96,17 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
     incarnation: options.incarnation,
     link,
     stages,
-    workload: jobWorkload({ link, context, engine, model, stages, loadBlock, store, counts, collective, baselines }),
+    workload: jobWorkload({
+      ...loaded,
+      runToken: welcome.runToken,
+      link,
+      context,
+      stages,
+      store,
+      counts,
+      collective,
+      baselines,
+    }),
     collective,
     stateCollective,
     log,
@@ -105,5 +116,22 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
       if (step === options.flipBitAfter) stages.flipBit();
       log.debug({ step, generation: generation.number, seconds: link.board.get('stepSeconds') }, 'step');
     },
+  };
+}
+
+function openFeatures(
+  link: CommsLink,
+  loaded: LoadedModel,
+  options: TrainerOptions & Pick<StoreOptions, 'origin' | 'otherBytes'> & { readonly context: JobContext },
+) {
+  const { context, featureBytes, hasCoordinatorCache, log } = options;
+  const served = hasCoordinatorCache && context.sharedFolder === undefined ? undefined : link.features;
+  const counts = noFeatureCounts();
+  const store = openFeatureStore({ ...options, memoryBytes: featureBytes, counts, served });
+  const [{ engineClass }, { board, interruptible: wait }] = [loaded.engine, link];
+  return {
+    store,
+    counts,
+    features: stageFeatures({ ...loaded, context, engineClass, store, counts, board, wait, log }),
   };
 }

@@ -81,11 +81,11 @@ test('each report contains the cache activity of its own directive', { skip }, a
   const { ask, observed } = await directedTrainer(context, served);
   const [{ features: first }, { features: second }] = [await ask(epoch(0)), await ask(epoch(1))];
   assert.ok(first && second);
-  assert.deepEqual([first.computed, first.memoryHits, first.diskHits, first.misses], [30, 24, 0, 0]);
-  assert.deepEqual([second.computed, second.memoryHits, second.read, second.writtenBytes], [0, 24, 2 * 24 - 30, 0]);
+  assert.deepEqual([first.computed, first.memoryHits, first.diskHits, first.misses], [27, 24, 0, 0]);
+  assert.deepEqual([second.computed, second.memoryHits, second.read, second.writtenBytes], [0, 24, 2 * 24 - 27, 0]);
   assert.ok(first.writtenBytes > 0 && first.memoryBytes > 0);
   const last = observed.findLast((one) => one.kind === 'features');
-  assert.deepEqual(last?.hits, { memory: 24, disk: 0, pixels: 0 });
+  assert.deepEqual(last?.hits, { memory: 24, disk: 0, shared: 0, pixels: 0 });
   assert.deepEqual(last?.bytes, { memory: second.memoryBytes, written: first.writtenBytes });
 });
 
@@ -149,17 +149,19 @@ test('blocks are measured over all shards, and nothing is trained by it', { skip
   assert.deepEqual(resultOf(await ask(epoch(0))), straight);
 });
 
-test('the members of a first pass compute each sample once between them', { skip }, async (context) => {
+test('the pass computes each sample of all splits once, and another trainer finds its chunks', {
+  skip,
+}, async (context) => {
   const sharing = { ...served, welcome: { ...served.welcome, sharedFolder: await temporaryFolder(context) } };
-  const trainers = [await aTrainer(context, {}, sharing), await aTrainer(context, { member: 1 }, sharing)];
-  const computed: number[] = [];
-  for (const { ask } of trainers) {
-    const { prepared, features } = await ask({ prepare: { ...epoch(0), isFirstPass: true }, generation: pair });
-    assert.deepEqual(prepared, {});
-    computed.push(features?.computed ?? 0);
-  }
-  const [one = 0, other = 0] = computed;
-  assert.ok(one > 0 && other > 0 && one + other === 24 + 3, `${computed}`);
+  const [first, second] = [await aTrainer(context, {}, sharing), await aTrainer(context, {}, sharing)];
+  const extract = { ...epoch(0), chunks: 1 };
+  first.direct({ extract });
+  assert.deepEqual((await first.extract()).finished, []);
+  const { finished, features } = await first.extract(0);
+  assert.deepEqual([finished, features?.computed], [[0], 24 + 3 + 3]);
+  second.direct({ extract });
+  assert.deepEqual((await second.extract()).finished, [0]);
+  assert.equal((await second.ask(epoch(0))).features?.computed, 0);
 });
 
 test('a sample that cannot be decoded is reported and left out', { skip }, async (context) => {
@@ -188,7 +190,7 @@ test('a trainer that joins mid-epoch gets the state, and both match a single tra
   const [first, joining] = [await aTrainer(context, {}, job), await aTrainer(context, { member: 1 }, job)];
   context.after(() => server.stop());
   const straight = resultOf(await first.ask(epoch(0)));
-  const prepare = { ...epoch(0), isFirstPass: false };
+  const prepare = epoch(0);
   assert.deepEqual((await joining.ask({ prepare, generation: pair })).prepared, {});
   assert.equal(joining.board.get('prepared'), 12, 'it has the features of its shard');
   const partBytes = 2048;
@@ -284,8 +286,8 @@ test('statistics are adapted before the first step of a stage, and before no oth
     await ask(work);
     return board.get('prepared') - before;
   };
-  // The pass reads all samples to train on. Then their features are computed, with those that validate and test.
-  assert.deepEqual([await preparedFor(epoch(0)), await preparedFor(epoch(1))], [24 + 30, 0]);
+  // The pass reads all samples to train on. Then their features are computed, with those of the validation set.
+  assert.deepEqual([await preparedFor(epoch(0)), await preparedFor(epoch(1))], [24 + 27, 0]);
 });
 
 test('the best epoch is uploaded and tested from its copy, which leaves the last state unchanged', {

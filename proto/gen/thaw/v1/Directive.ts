@@ -10,6 +10,7 @@ import type { RankBlocks as _thaw_v1_RankBlocks, RankBlocks__Output as _thaw_v1_
 import type { Halt as _thaw_v1_Halt, Halt__Output as _thaw_v1_Halt__Output } from '../../thaw/v1/Halt.ts';
 import type { Prepare as _thaw_v1_Prepare, Prepare__Output as _thaw_v1_Prepare__Output } from '../../thaw/v1/Prepare.ts';
 import type { BestEpoch as _thaw_v1_BestEpoch, BestEpoch__Output as _thaw_v1_BestEpoch__Output } from '../../thaw/v1/BestEpoch.ts';
+import type { Extract as _thaw_v1_Extract, Extract__Output as _thaw_v1_Extract__Output } from '../../thaw/v1/Extract.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface Directive {
@@ -26,7 +27,8 @@ export interface Directive {
   'halt'?: (_thaw_v1_Halt | null);
   'prepare'?: (_thaw_v1_Prepare | null);
   'best'?: (_thaw_v1_BestEpoch | null);
-  'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rankBlocks"|"halt"|"prepare";
+  'extract'?: (_thaw_v1_Extract | null);
+  'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rankBlocks"|"halt"|"prepare"|"extract";
 }
 
 export interface Directive__Output {
@@ -43,5 +45,6 @@ export interface Directive__Output {
   'halt'?: (_thaw_v1_Halt__Output | null);
   'prepare'?: (_thaw_v1_Prepare__Output | null);
   'best': (_thaw_v1_BestEpoch__Output | null);
-  'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rankBlocks"|"halt"|"prepare";
+  'extract'?: (_thaw_v1_Extract__Output | null);
+  'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rankBlocks"|"halt"|"prepare"|"extract";
 }

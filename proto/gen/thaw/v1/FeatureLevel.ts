@@ -3,8 +3,12 @@
 
 export interface FeatureLevel {
   'key'?: (string);
+  'name'?: (string);
+  'rowBytes'?: (number);
 }
 
 export interface FeatureLevel__Output {
   'key': (string);
+  'name': (string);
+  'rowBytes': (number);
 }

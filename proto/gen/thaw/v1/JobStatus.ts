@@ -6,6 +6,7 @@ import type { TrainerNeeds as _thaw_v1_TrainerNeeds, TrainerNeeds__Output as _th
 import type { TrialStanding as _thaw_v1_TrialStanding, TrialStanding__Output as _thaw_v1_TrialStanding__Output } from '../../thaw/v1/TrialStanding.ts';
 import type { RunServing as _thaw_v1_RunServing, RunServing__Output as _thaw_v1_RunServing__Output } from '../../thaw/v1/RunServing.ts';
 import type { SlowExchange as _thaw_v1_SlowExchange, SlowExchange__Output as _thaw_v1_SlowExchange__Output } from '../../thaw/v1/SlowExchange.ts';
+import type { IdleTrainers as _thaw_v1_IdleTrainers, IdleTrainers__Output as _thaw_v1_IdleTrainers__Output } from '../../thaw/v1/IdleTrainers.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface JobStatus {
@@ -28,6 +29,10 @@ export interface JobStatus {
   'standing'?: (_thaw_v1_TrialStanding | null);
   'serving'?: (_thaw_v1_RunServing | null);
   'slowExchange'?: (_thaw_v1_SlowExchange | null);
+  'idle'?: (_thaw_v1_IdleTrainers | null);
+  'cacheWarning'?: (string);
+  '_idle'?: "idle";
+  '_cacheWarning'?: "cacheWarning";
 }
 
 export interface JobStatus__Output {
@@ -50,4 +55,8 @@ export interface JobStatus__Output {
   'standing': (_thaw_v1_TrialStanding__Output | null);
   'serving': (_thaw_v1_RunServing__Output | null);
   'slowExchange': (_thaw_v1_SlowExchange__Output | null);
+  'idle'?: (_thaw_v1_IdleTrainers__Output | null);
+  'cacheWarning'?: (string);
+  '_idle'?: "idle";
+  '_cacheWarning'?: "cacheWarning";
 }

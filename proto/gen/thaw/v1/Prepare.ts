@@ -4,10 +4,8 @@ import type { Train as _thaw_v1_Train, Train__Output as _thaw_v1_Train__Output }
 
 export interface Prepare {
   'train'?: (_thaw_v1_Train | null);
-  'isFirstPass'?: (boolean);
 }
 
 export interface Prepare__Output {
   'train': (_thaw_v1_Train__Output | null);
-  'isFirstPass': (boolean);
 }

@@ -11,6 +11,7 @@ import type { Goodbye as _thaw_v1_Goodbye, Goodbye__Output as _thaw_v1_Goodbye__
 import type { CheckpointTaken as _thaw_v1_CheckpointTaken, CheckpointTaken__Output as _thaw_v1_CheckpointTaken__Output } from '../../thaw/v1/CheckpointTaken.ts';
 import type { Leaving as _thaw_v1_Leaving, Leaving__Output as _thaw_v1_Leaving__Output } from '../../thaw/v1/Leaving.ts';
 import type { BestStored as _thaw_v1_BestStored, BestStored__Output as _thaw_v1_BestStored__Output } from '../../thaw/v1/BestStored.ts';
+import type { Extracted as _thaw_v1_Extracted, Extracted__Output as _thaw_v1_Extracted__Output } from '../../thaw/v1/Extracted.ts';
 
 export interface TrainerMessage {
   'hello'?: (_thaw_v1_Hello | null);
@@ -24,7 +25,8 @@ export interface TrainerMessage {
   'checkpointTaken'?: (_thaw_v1_CheckpointTaken | null);
   'leaving'?: (_thaw_v1_Leaving | null);
   'bestStored'?: (_thaw_v1_BestStored | null);
-  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"checkpointTaken"|"leaving"|"bestStored";
+  'extracted'?: (_thaw_v1_Extracted | null);
+  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"checkpointTaken"|"leaving"|"bestStored"|"extracted";
 }
 
 export interface TrainerMessage__Output {
@@ -39,5 +41,6 @@ export interface TrainerMessage__Output {
   'checkpointTaken'?: (_thaw_v1_CheckpointTaken__Output | null);
   'leaving'?: (_thaw_v1_Leaving__Output | null);
   'bestStored'?: (_thaw_v1_BestStored__Output | null);
-  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"checkpointTaken"|"leaving"|"bestStored";
+  'extracted'?: (_thaw_v1_Extracted__Output | null);
+  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"checkpointTaken"|"leaving"|"bestStored"|"extracted";
 }

@@ -6,6 +6,8 @@ export interface TrainerNeeds {
   'memoryBytes'?: (number | string);
   'featureBytes'?: (number | string);
   'scratchBytes'?: (number | string);
+  'cacheBytes'?: (number | string);
+  '_cacheBytes'?: "cacheBytes";
 }
 
 export interface TrainerNeeds__Output {
@@ -13,4 +15,6 @@ export interface TrainerNeeds__Output {
   'memoryBytes': (number);
   'featureBytes': (number);
   'scratchBytes': (number);
+  'cacheBytes'?: (number);
+  '_cacheBytes'?: "cacheBytes";
 }

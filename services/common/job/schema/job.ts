@@ -84,8 +84,8 @@ export const trainersSchema = z
           'Memory cache limit per trainer. Default: a fraction of the memory available to the trainer.',
         ).optional(),
         disk: byteQuantity(
-          'Disk cache limit per host, shared by all jobs; "0" disables the disk cache. Default: 10Gi, or a ' +
-            'quarter of the free space if that is less.',
+          'Disk cache limit per host, shared by all jobs; "0" disables the disk cache. Default: 10Gi, or more ' +
+            'if the features need it, up to half of the available space.',
         ).optional(),
         shared: z
           .string()
@@ -93,7 +93,7 @@ export const trainersSchema = z
           .optional()
           .describe(
             'A shared folder or s3://BUCKET/FOLDER through which all trainers and later runs share cached ' +
-              'features. A relative path is resolved like data.source.',
+              "features. A relative path is resolved like data.source. Default: the coordinator's cache folder.",
           ),
         alsoFor: z
           .array(selection)

@@ -112,6 +112,14 @@ export function needsInputAgain(cuts: readonly StageCut[], index: number): boole
     );
 }
 
+/** Returns whether the prefix of stage `index` still has the pretrained weights when the stage trains. */
+export function hasPretrainedPrefix(cuts: readonly StageCut[], index: number): boolean {
+  const { partition } = cuts[index] as StageCut;
+  return (
+    !prefixComputes(partition) || (!cuts[0]?.entersChanged && staysUnchanged(partition, cuts, { from: 0, to: index }))
+  );
+}
+
 /** Returns whether the prefix stays unchanged from stage `from` until stage `to` starts. */
 function staysUnchanged(
   { prefix }: Partition,

@@ -1,36 +1,64 @@
-// Asks the coordinator to list the feature files in the job's bucket, and for presigned URLs to read and write them.
+// The job's feature store, as the coordinator serves it. Every call is repeated while the coordinator is away.
 
-import type { FeatureFile__Output } from '@thaw/proto/gen/thaw/v1/FeatureFile.ts';
-import type { FeatureFiles__Output } from '@thaw/proto/gen/thaw/v1/FeatureFiles.ts';
+import type { requestCallback } from '@grpc/grpc-js';
+import type { FeatureAddress__Output } from '@thaw/proto/gen/thaw/v1/FeatureAddress.ts';
 import type { FeatureRequest } from '@thaw/proto/gen/thaw/v1/FeatureRequest.ts';
 import type { FeaturesClient } from '@thaw/proto/gen/thaw/v1/Features.ts';
+import type { PackNames__Output } from '@thaw/proto/gen/thaw/v1/PackNames.ts';
+import type { PackRanges__Output } from '@thaw/proto/gen/thaw/v1/PackRanges.ts';
+import type { ReserveReply__Output } from '@thaw/proto/gen/thaw/v1/ReserveReply.ts';
+import type { WritePackReply__Output } from '@thaw/proto/gen/thaw/v1/WritePackReply.ts';
+import type { PackStore } from '../../features/pack-store.ts';
+import { messageBytesMax } from '../message-size.ts';
 import { type RetryWindow, retried } from './blob-client.ts';
 
-const locateMilliseconds = 60_000;
-
-export function listFeatures(
-  client: FeaturesClient,
-  key: string,
-  { patienceSeconds }: RetryWindow,
-): Promise<readonly FeatureFile__Output[]> {
-  const attempt = async (): Promise<FeatureFile__Output[]> => {
-    const found: FeatureFile__Output[] = [];
-    for await (const { files } of client.list({ key }) as AsyncIterable<FeatureFiles__Output>) found.push(...files);
-    return found;
-  };
-  return retried('listing shared features', { attempt, received: () => 0, patienceSeconds });
+export interface ServedPacks extends PackStore {
+  /** Returns a presigned URL for a pack in the job's bucket, valid for an hour. */
+  locate(request: Required<FeatureRequest>): Promise<string>;
 }
 
-/** Returns a presigned URL for a feature file, valid for an hour. */
-export function locateFeatures(
-  client: FeaturesClient,
-  location: Required<FeatureRequest>,
-  { patienceSeconds }: RetryWindow,
-): Promise<string> {
-  const attempt = (): Promise<string> =>
-    new Promise((resolve, reject) => {
-      const deadline = new Date(Date.now() + locateMilliseconds);
-      client.locate(location, { deadline }, (error, reply) => (error ? reject(error) : resolve(reply?.url ?? '')));
-    });
-  return retried('looking for shared features', { attempt, received: () => 0, patienceSeconds });
+const pieceBytes = 512 * 1024;
+/** A range is returned in one message, together with smaller ones. */
+export const servedRangeBytesMax = messageBytesMax - 4 * 2 ** 20;
+
+export function servedPacks(client: FeaturesClient, retryWindow: () => RetryWindow): ServedPacks {
+  const retry = <T>(what: string, attempt: () => Promise<T>, received = () => 0): Promise<T> =>
+    retried(`${what} shared features`, { attempt, received, patienceSeconds: retryWindow().patienceSeconds });
+  const call = <Reply>(what: string, start: (done: requestCallback<Reply>) => void): Promise<Reply> =>
+    retry(
+      what,
+      () =>
+        new Promise((resolve, reject) => start((error, reply) => (error ? reject(error) : resolve(reply as Reply)))),
+    );
+  return {
+    list: async (level) => (await call<PackNames__Output>('listing', (done) => client.list(level, done))).names,
+    async read(level, ranges) {
+      const found: (Uint8Array | null)[] = [];
+      const attempt = async (): Promise<void> => {
+        const stream: AsyncIterable<PackRanges__Output> = client.read({ level, ranges: ranges.slice(found.length) });
+        for await (const message of stream) {
+          for (const bytes of message.ranges) found.push(bytes.length > 0 ? new Uint8Array(bytes) : null);
+        }
+      };
+      await retry('reading', attempt, () => found.length);
+      return found;
+    },
+    async write(level, { name, bytes }) {
+      if (bytes.length > servedRangeBytesMax) return `a sample has ${level.rowBytes} bytes, which is too much to share`;
+      const { refusal } = await call<WritePackReply__Output>('storing', (done) => {
+        const stream = client.write(done);
+        stream.write({ level, name });
+        for (let at = 0; at < bytes.length; at += pieceBytes)
+          stream.write({ data: bytes.subarray(at, at + pieceBytes) });
+        stream.end();
+      });
+      return refusal || null;
+    },
+    async reserve(inUse, bytes) {
+      const request = { inUse: [...inUse], bytes };
+      return (await call<ReserveReply__Output>('making room for', (done) => client.reserve(request, done))).bytes;
+    },
+    locate: async (request) =>
+      (await call<FeatureAddress__Output>('locating', (done) => client.locate(request, done))).url,
+  };
 }

@@ -1,5 +1,6 @@
 // Maps a blob error to a gRPC status.
 
+import type { sendUnaryData } from '@grpc/grpc-js';
 import { status } from '@grpc/grpc-js';
 import type { ErrorCode } from '../../errors/catalogue.ts';
 import { toThawError } from '../../errors/thaw-error.ts';
@@ -20,4 +21,15 @@ export interface ErrorStatus {
 export function errorStatus(thrown: unknown): ErrorStatus {
   const { name, code, message } = toThawError(thrown);
   return { name, message, code: statusOfCode[code] ?? status.INTERNAL, details: message };
+}
+
+export function unaryHandler<Call, Reply>(
+  handle: (call: Call) => Promise<Reply>,
+): (call: Call, reply: sendUnaryData<Reply>) => void {
+  return (call, reply) => {
+    handle(call).then(
+      (value) => reply(null, value),
+      (thrown: unknown) => reply(errorStatus(thrown)),
+    );
+  };
 }

@@ -22,7 +22,8 @@ export function onStop(
 
 /** Whether nothing was trained since the newest checkpoint. */
 export function isNothingToStore(state: JobState): boolean {
-  return state.directive === null || (!isTraining(state) && state.cursor.step <= newestStep(state));
+  if (state.directive === null || state.directive.work.kind === 'pass') return true;
+  return !isTraining(state) && state.cursor.step <= newestStep(state);
 }
 
 /**

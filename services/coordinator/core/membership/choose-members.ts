@@ -3,23 +3,18 @@
 // another one holds the state. A new trainer must prepare first if others are training.
 // This runs after every event, and each trainer causes events, so it must take linear time in the number of trainers.
 
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { holdsBest, unstoredBestEpoch } from '../state/best-epoch.ts';
 import { isListed, memoized } from '../state/memoized.ts';
-import type { Generation, JobState, Member } from '../state/state.ts';
-import { isPassDue, usableTrainers } from './first-pass.ts';
+import type { Generation, GroupSize, JobState, Member } from '../state/state.ts';
+import { isPassDue, limitedGroup, type SizedState, usableTrainers } from './group-size.ts';
 import { isReceivingState } from './state-transfer.ts';
 
 /** Compares names by the numbers in them: trainer-2 comes before trainer-10. */
 export const { compare: compareNumbered } = new Intl.Collator('en', { numeric: true });
 
-type MembershipState = Pick<
-  JobState,
-  'members' | 'generation' | 'directive' | 'preparation' | 'wanted' | 'stopping' | 'suspended' | 'isPassOver'
-> &
-  Pick<JobState, 'stages' | 'bestHolders'> & {
-    readonly plan: Pick<JobPlan, 'trainersMin' | 'trainersMax' | 'shards' | 'artifacts'>;
-  };
+type MembershipState = SizedState &
+  Pick<JobState, 'members' | 'generation' | 'directive' | 'preparation' | 'wanted' | 'stopping' | 'suspended'> &
+  Pick<JobState, 'stages' | 'bestHolders'>;
 
 /** The members that should train now, sorted by incarnation like a generation. */
 export function chosenMembers(state: MembershipState): readonly Member[] {
@@ -28,12 +23,11 @@ export function chosenMembers(state: MembershipState): readonly Member[] {
   if (state.stopping !== null) return sorted(training);
   const staying = stayingMembers(state);
   const wanted = mayJoin(state) ? wantedMembers(state) : staying;
-  const isStateRetained = state.directive === null || staying.some((member) => holdsAllStates(state, member));
+  const isStateRetained =
+    state.directive === null || isPassDue(state) || staying.some((member) => holdsAllStates(state, member));
   // Members that leave stay until others have taken over the state from them.
   const leaving = training.filter((member) => member.leaving !== undefined && holdsState(state, member));
-  return sorted(
-    isStateRetained ? wanted : [...leaving, ...wanted].slice(0, isPassDue(state) ? undefined : state.plan.shards),
-  );
+  return sorted(isStateRetained ? wanted : [...leaving, ...wanted].slice(0, state.plan.shards));
 }
 
 /** The members that will train once all new ones are prepared, sorted by incarnation. */
@@ -41,18 +35,37 @@ export function wantedMembers(state: MembershipState): readonly Member[] {
   return sorted([...stayingMembers(state), ...joiningMembers(state)]);
 }
 
-/** The members that keep training, up to the requested number. Members that hold the state come first. */
 function stayingMembers(state: MembershipState): readonly Member[] {
-  const training = readyMembers(state).filter((member) => isTraining(state, member));
-  const holding = training.filter((member) => holdsState(state, member));
-  const holdingAll = holding.filter((member) => holdsAllStates(state, member));
-  return wantedOf(state, [...new Set([...holdingAll, ...holding, ...training])]);
+  return activeMembers(state).filter((member) => isTraining(state, member));
 }
 
 /** Ready trainers that are not training yet, up to the number of free slots. */
 export function joiningMembers(state: MembershipState): readonly Member[] {
-  const others = readyMembers(state).filter((member) => !isTraining(state, member));
-  return wantedOf(state, [...stayingMembers(state), ...others]).filter((member) => !isTraining(state, member));
+  return activeMembers(state).filter((member) => !isTraining(state, member));
+}
+
+/** The members that the job keeps although they neither train nor join, and the reason. */
+export function idleMembers(state: MembershipState): { readonly members: readonly Member[]; readonly reason: string } {
+  const retained = retainedMembers(state);
+  const { trainers = retained.length, reason = '' } = limitOf(state, retained) ?? {};
+  return { members: retained.slice(trainers).filter((member) => !isTraining(state, member)), reason };
+}
+
+function activeMembers(state: MembershipState): readonly Member[] {
+  const retained = retainedMembers(state);
+  return retained.slice(0, limitOf(state, retained)?.trainers);
+}
+
+function limitOf(state: MembershipState, retained: readonly Member[]): GroupSize | null {
+  return state.directive && limitedGroup(state, retained.length);
+}
+
+/** The members that the job keeps: first those that hold the state, then the rest of the generation, then the others. */
+export function retainedMembers(state: MembershipState): readonly Member[] {
+  const training = readyMembers(state).filter((member) => isTraining(state, member));
+  const holding = training.filter((member) => holdsState(state, member));
+  const holdingAll = holding.filter((member) => holdsAllStates(state, member));
+  return wantedOf(state, [...new Set([...holdingAll, ...holding, ...training, ...readyMembers(state)])]);
 }
 
 /** The first members that are not leaving, up to the requested number, plus guests. */
@@ -60,7 +73,8 @@ function wantedOf(state: MembershipState, members: readonly Member[]): readonly 
   const willing = members.filter(({ leaving }) => leaving === undefined);
   const replicas = willing.filter(({ isGuest }) => !isGuest).slice(0, wantedNow(state));
   const guests = state.suspended === null ? willing.filter(({ isGuest }) => isGuest) : [];
-  return [...replicas, ...guests].slice(0, usableTrainers(state));
+  const wanted = new Set([...replicas, ...guests].slice(0, usableTrainers(state)));
+  return willing.filter((member) => wanted.has(member));
 }
 
 function readyMembers({ members }: Pick<JobState, 'members'>): readonly Member[] {
@@ -98,7 +112,7 @@ function holdsAllStates(state: MembershipState, member: Member): boolean {
 /** Members to release: they are ready and not wanted, or want to leave and are not needed. */
 export function surplusMembers(state: MembershipState): readonly Member[] {
   const chosen = new Set(state.suspended === null ? chosenMembers(state) : []);
-  const wanted = new Set(wantedMembers(state));
+  const wanted = new Set(retainedMembers(state));
   return state.members.filter(
     (one) => !chosen.has(one) && (one.leaving !== undefined || (one.ready && !wanted.has(one))),
   );

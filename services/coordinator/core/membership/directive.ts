@@ -2,6 +2,7 @@
 // before it is sent, and is resent after every Hello and until it is acknowledged.
 
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
+import type { ChunkAssignment } from '@thaw/proto/gen/thaw/v1/ChunkAssignment.ts';
 import type { Directive } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import { bestEpochMessage } from '../state/best-epoch.ts';
 import type { Decision } from '../state/events.ts';
@@ -22,7 +23,8 @@ export function issueDirective(state: JobState, work: Work): Decision {
 /** Builds the directive message for one trainer, or null if it has no work. */
 export function directiveFor(state: JobState, incarnation: string): Directive | null {
   if (directedMembers(state).includes(incarnation)) return directiveMessage(state);
-  const { preparation, term } = state;
+  const { preparation, idle, term } = state;
+  if (idle?.members.includes(incarnation)) return { term, revision: idle.revision, wait: { reason: idle.reason } };
   if (!preparation?.joining.includes(incarnation)) return null;
   const { revision, generation, train } = preparation;
   return {
@@ -52,7 +54,10 @@ export function directiveMessage(state: JobState): Directive | null {
       return { ...head, train: { ...work.train, restoring, transfer } };
     }
     case 'pass':
-      return { ...head, prepare: { train: { ...work.train, restoring: [], transfer: null }, isFirstPass: true } };
+      return {
+        ...head,
+        extract: { train: { ...work.train, restoring: [], transfer: null }, chunks: state.plan.chunks ?? 0 },
+      };
     case 'halt':
       return { ...head, halt: { reason: work.reason } };
     case 'evaluate': {
@@ -84,6 +89,14 @@ export function directiveMessage(state: JobState): Directive | null {
   }
 }
 
+/** The chunks of one member of the extraction pass; null for any other trainer. */
+export function chunksFor({ term, directive, chunks }: JobState, incarnation: string): ChunkAssignment | null {
+  const own = chunks?.assigned[incarnation];
+  if (directive?.work.kind !== 'pass' || !own) return null;
+  const laterChunks = chunks.unassigned.length / Object.keys(chunks.assigned).length;
+  return { term, revision: directive.revision, chunks: [...own.chunks], laterChunks };
+}
+
 /** Incarnations that carry out the directive: all trainers when the job ends, otherwise those of the generation. */
 export function directedMembers({ directive, generation, members }: JobState): readonly string[] {
   const directed = generation && directive?.work.kind !== 'finish' ? generation.members : members;
@@ -92,8 +105,9 @@ export function directedMembers({ directive, generation, members }: JobState): r
 
 /** The directive revision to send to each trainer, by incarnation. Trainers without work are omitted. */
 export function revisionsToSend(state: JobState): ReadonlyMap<string, number> {
-  const { directive, preparation } = state;
+  const { directive, preparation, idle } = state;
   return new Map([
+    ...(idle?.members ?? []).map((to) => [to, idle?.revision ?? 0] as const),
     ...(preparation?.joining ?? []).map((to) => [to, preparation?.revision ?? 0] as const),
     ...directedMembers(state).map((to) => [to, directive?.revision ?? 0] as const),
   ]);

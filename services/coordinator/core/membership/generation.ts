@@ -9,7 +9,7 @@ export function formGeneration(state: JobState, members: readonly Member[], firs
   const before = state.generation;
   const previousOwners = before?.shardOwners.map((owner) => before.members[owner]?.incarnation ?? '') ?? null;
   const incarnations = members.map(({ incarnation }) => incarnation);
-  // In the first pass there may be more members than shards.
+  // In the extraction pass there may be more members than shards.
   const owners = assignShards(previousOwners, incarnations.slice(0, state.plan.shards), state.plan.shards);
   const generation: Generation = {
     number: (before?.number ?? 0) + 1,

@@ -16,7 +16,6 @@ import { isTraining } from './choose-members.ts';
 import { revisionsToSend } from './directive.ts';
 import { canChangeEngine, changeEngine, engineDifference } from './engine-match.ts';
 import { fail } from './failing.ts';
-import { recomputesFeatures } from './first-pass.ts';
 
 export function onHello(state: JobState, now: number, hello: Hello__Output): Decision {
   const { incarnation, name, pid, isGuest, node } = hello;
@@ -75,14 +74,7 @@ export function onReady(state: JobState, now: number, from: string, ready: Ready
   // A job keeps its first engine's versions, which are part of its stage cache keys.
   const engine = { ...(matched.engine ?? trainerEngine), runtimeDigest };
   const members = state.members.map((other) => (other === member ? { ...member, ready: true, metricsPort } : other));
-  // Trainers on the run's own machine share features through the local cache.
-  const computesOwnFeatures = member.isGuest && state.directive !== null && recomputesFeatures(state);
-  const facts = {
-    trainer: member.name,
-    engineClass,
-    probeDigest,
-    ...(computesOwnFeatures && { computesApart: true as const }),
-  };
+  const facts = { trainer: member.name, engineClass, probeDigest };
   const joined = record({ ...matched, engine, members }, now, { kind: 'trainerReady', ...facts });
   // Stage cache keys depend on the engine, so the lookup starts as soon as the engine is known.
   const search: Effect[] = state.engine ? [] : [{ kind: 'findStages' }];

@@ -3,8 +3,14 @@
 import { chosenMembers, wantedNow } from '../membership/choose-members.ts';
 import type { JobState } from '../state/state.ts';
 
+/** Whether the job can start, or continue from a checkpoint. */
+export function hasEnoughTrainers(state: JobState): boolean {
+  const { trainersMin, startsEarly } = state.plan;
+  return readyReplicas(state) >= (startsEarly ? trainersMin : wantedNow(state));
+}
+
 /** Number of ready trainers, excluding guests, which the job does not wait for. */
-export function readyReplicas(state: JobState): number {
+function readyReplicas(state: JobState): number {
   return chosenMembers(state).filter(({ isGuest }) => !isGuest).length;
 }
 

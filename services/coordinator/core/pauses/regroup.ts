@@ -2,6 +2,7 @@
 // they differ, training halts and resumes with the right members. Other work is reassigned to the remaining members.
 
 import { dropPendingCheckpoints } from '../checkpoints/checkpoints.ts';
+import { regroupPass } from '../extraction/pass.ts';
 import { changeText, departingNames, stopText } from '../membership/change-text.ts';
 import {
   areAllLeaving,
@@ -9,17 +10,17 @@ import {
   isGeneration,
   isTraining,
   surplusMembers,
-  wantedNow,
 } from '../membership/choose-members.ts';
-import { usableTrainers } from '../membership/first-pass.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
+import { usableTrainers } from '../membership/group-size.ts';
+import { reconcileIdle } from '../membership/idle.ts';
 import { withoutMember } from '../membership/members.ts';
 import { reissueWork, startTraining } from '../stages/progression.ts';
 import { unstoredBestEpoch } from '../state/best-epoch.ts';
 import { record } from '../state/event-log.ts';
 import { type Decision, type Effect, followedBy } from '../state/events.ts';
 import { isDone, isWaiting, type JobState, type Member, type Work } from '../state/state.ts';
-import { readyReplicas, stillGathering } from './gathering.ts';
+import { hasEnoughTrainers, stillGathering } from './gathering.ts';
 import { halt, interruptedBy } from './halting.ts';
 import { canEndStep, requestHalt } from './planned-halt.ts';
 import { reconcileCacheWarmup } from './preparation.ts';
@@ -31,7 +32,7 @@ export function reconcileMembers(before: JobState, decision: Decision, now: numb
   if (isDone(state)) return decision;
   const released = followedBy(decision, (given) => releaseSurplus(checkpointIfAllLeave(given), now));
   const checked = followedBy(regrouped(before, released, now), (given) => reconcileBestHolders(given, now));
-  return followedBy(checked, reconcileCacheWarmup);
+  return followedBy(followedBy(checked, reconcileCacheWarmup), (given) => reconcileIdle(given, now));
 }
 
 /** Forgets the holders of the best epoch that no longer train, and rolls back if its only copies are gone with them. */
@@ -95,6 +96,7 @@ function surplusText(state: JobState, { isGuest }: Member): string {
 function regroup(state: JobState, before: JobState, now: number): Decision {
   const { directive, generation } = state;
   if (!directive || !generation) return { state, effects: [] };
+  if (directive.work.kind === 'pass' && state.stopping === null) return regroupPass(state, before, now);
   const interrupted = interruptedBy(state);
   if (!interrupted) return reassignWork(state, directive.work as Exclude<Work, { train: unknown }>, now);
   const chosen = chosenMembers(state);
@@ -120,7 +122,6 @@ function reassignWork(state: JobState, work: Exclude<Work, { train: unknown }>, 
 
 /** Starts training once the trainers are ready and the stage cache lookup is done. `reason` predates the decision. */
 function startIfReady(state: JobState, now: number, reason: string): Decision {
-  const isComplete = readyReplicas(state) === wantedNow(state);
   const waiting = state.reason === reason ? stillGathering(state) : state;
-  return isComplete && state.reuseKnown ? startTraining(state, now) : { state: waiting, effects: [] };
+  return hasEnoughTrainers(state) && state.reuseKnown ? startTraining(state, now) : { state: waiting, effects: [] };
 }

@@ -4,6 +4,7 @@
 
 import type { SetName } from '@thaw/common/data/manifest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { assignChunks } from '../extraction/chunks.ts';
 import { wantedNow } from '../membership/choose-members.ts';
 import { badSamplesListedMax } from '../stages/bad-samples.ts';
 import { record } from '../state/event-log.ts';
@@ -35,7 +36,7 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
     ...{ write, engine, generation, directivesIssued, syncPointsIssued, eventSequence, outbox },
     ...(featureGain && { featureGain }),
     ...(engineChange && { engineChange: { ...engineChange, step: Math.min(engineChange.step, firstStep) } }),
-    ...(state.isPassOver && { isPassOver: state.isPassOver }),
+    ...(isSameProcess && passProgress(state)),
     ...(isSameProcess && state.hasSlowExchangeLogged && { hasSlowExchangeLogged: true }),
     ...(isSameProcess && { wanted: state.wanted, members: state.members }),
     ...(isStillSuspended && { suspended: state.suspended, phase: 'Suspended' as const }),
@@ -69,6 +70,15 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
     ...(damaged.length > 0 && { damaged }),
   });
   return { state: stillGathering(logged), effects: search };
+}
+
+/** A new process repeats the extraction pass instead, because the store may have lost features while the run was stopped. */
+function passProgress({ isPassOver, chunks, hasUnsharedFeatures }: JobState): Partial<JobState> {
+  return {
+    ...(isPassOver && { isPassOver }),
+    ...(chunks && { chunks: assignChunks(chunks, new Set()) }),
+    ...(hasUnsharedFeatures && { hasUnsharedFeatures }),
+  };
 }
 
 /** The job progress stored in a checkpoint, advanced to the checkpoint's step. */

@@ -1,16 +1,20 @@
 // Builds the user-facing job status from the stored state and the trainers' latest heartbeats. Heartbeats supply the
 // fast-changing values and affect no decision.
 
+import { splitNames } from '@thaw/common/data/manifest.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { epochsOf, stepsInEpoch, totalSteps } from '@thaw/common/job/job-plan.ts';
 import { namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { countUnfinished } from '../extraction/chunks.ts';
 import { wantedNow } from '../membership/choose-members.ts';
-import { usableTrainers } from '../membership/first-pass.ts';
+import { usableTrainers } from '../membership/group-size.ts';
 import { scoreAtPause } from '../pauses/pause-point.ts';
 import { servingOf } from '../state/accepted-stages.ts';
 import type { JobState } from '../state/state.ts';
+import { isDone } from '../state/state.ts';
 import { remainingSeconds, totalPassSeconds } from './remaining-time.ts';
 
 export function jobStatus(
@@ -18,7 +22,7 @@ export function jobStatus(
   heartbeats: readonly Heartbeat__Output[],
   now: number,
 ): Omit<JobStatus__Output, 'advice' | 'slowExchange'> {
-  const { uid, plan, phase, reason, failure, generation, members } = state;
+  const { uid, plan, phase, reason, failure, generation, members, idle } = state;
   const serving = phase === 'Succeeded' ? servingOf(state) : null;
   return {
     uid,
@@ -33,6 +37,7 @@ export function jobStatus(
     trainersAsked: state.wanted,
     trainersMax: usableTrainers(state),
     guests: members.filter(({ ready, isGuest }) => ready && isGuest).length,
+    ...(idle && !isDone(state) && { idle: { trainers: idle.members.length, reason: idle.reason } }),
     progress: jobProgress(state, heartbeats, now),
     weightsDigest: state.result?.weightsDigest ?? '',
     trainerNeeds: null,
@@ -81,6 +86,7 @@ export function jobProgress(
     phase: awaited?.phase ?? '',
     phaseDone: heartbeats.reduce((sum, { done }) => sum + done, 0),
     phaseTotal: heartbeats.reduce((sum, { total }) => sum + total, 0),
+    ...passProgress(state),
     phaseRemainingSeconds: phaseLeft,
     loss: latest.train.loss ?? 0,
     accuracy: latest.train.accuracy ?? 0,
@@ -95,6 +101,17 @@ export function jobProgress(
     remainingSeconds: trainingSecondsLeft + passLeft,
     ratio,
     metrics: { ...latest.train, ...withSplitPrefix('validation', latest), ...withSplitPrefix('test', latest) },
+  };
+}
+
+/** The progress of the extraction pass in samples. It counts stored chunks, so it never falls when trainers change. */
+function passProgress({ directive, chunks, plan }: JobState): Partial<JobProgress__Output> {
+  if (directive?.work.kind !== 'pass' || !chunks || !plan.chunks) return {};
+  const phaseTotal = sumOf(splitNames.map((split) => (plan.windows ?? plan.samples)[split]));
+  return {
+    phase: 'features',
+    phaseDone: Math.round(phaseTotal * (1 - countUnfinished(chunks) / plan.chunks)),
+    phaseTotal,
   };
 }
 

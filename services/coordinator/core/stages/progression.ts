@@ -12,11 +12,12 @@ import { temperatureGrid } from '@thaw/common/objectives/classification/temperat
 import { isLowerBetter } from '@thaw/common/tasks.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import { withSchedule } from '../checkpoints/checkpoints.ts';
-import { chosenMembers } from '../membership/choose-members.ts';
+import { allChunks } from '../extraction/chunks.ts';
+import { chosenMembers, wantedNow } from '../membership/choose-members.ts';
 import { issueDirective } from '../membership/directive.ts';
 import { fail } from '../membership/failing.ts';
-import { isPassDue } from '../membership/first-pass.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
+import { isPassDue } from '../membership/group-size.ts';
 import { isPauseDue } from '../pauses/pause-point.ts';
 import { pauseHere } from '../pauses/suspending.ts';
 import { acceptedValue, chosenEpoch, chosenWeights, entryOf, lastAcceptedStage } from '../state/accepted-stages.ts';
@@ -41,11 +42,13 @@ import { epochStart } from './progress.ts';
 
 /** Forms a generation from the ready trainers and enters the first untrained stage. */
 export function startTraining(state: JobState, now: number): Decision {
-  // Blocks are measured on whole shards; further trainers join as soon as the first pass starts.
+  // Blocks are measured on whole shards; further trainers join as soon as the extraction pass starts.
   const membersMax = needsRanking(state, state.stages.length) ? state.plan.shards : undefined;
   const members = chosenMembers(state).slice(0, membersMax);
   const generation = formGeneration(state, members, state.cursor.step + 1);
-  const formed = recordGeneration(generation, now, 'every trainer is ready');
+  const reason =
+    chosenMembers(state).length < wantedNow(state) ? 'the first trainers are ready' : 'every trainer is ready';
+  const formed = recordGeneration(generation, now, reason);
   if (state.plan.isToFinish) return afterLastStage(truncateToBestEpoch(formed, now), now);
   if (state.resumed.at)
     return trainEpoch(withoutDowntime(formed, now), now, {
@@ -208,12 +211,13 @@ function trainEpoch(state: JobState, now: number, entry: Entry = continueEntry):
   return directTraining({ ...state, cursor }, { stage, epoch, ...steps, ...entry, ...all });
 }
 
-/** Issues a training directive, preceded by the first feature pass if the trainers share a feature cache. */
+/** Issues a training directive, or the extraction pass if that is still due. */
 export function directTraining(state: JobState, train: TrainWork): Decision {
   if (isPassDue(state)) {
     const passing: JobState = {
       ...state,
       phase: 'Training',
+      chunks: state.chunks ?? allChunks(state.plan.chunks ?? 0),
       reason: 'extracting frozen-layer features on all trainers',
     };
     return issueDirective(passing, { kind: 'pass', train });

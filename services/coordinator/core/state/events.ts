@@ -7,12 +7,13 @@ import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { BestStored__Output } from '@thaw/proto/gen/thaw/v1/BestStored.ts';
 import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';
+import type { Extracted__Output } from '@thaw/proto/gen/thaw/v1/Extracted.ts';
 import type { Failure__Output } from '@thaw/proto/gen/thaw/v1/Failure.ts';
 import type { Hello__Output } from '@thaw/proto/gen/thaw/v1/Hello.ts';
 import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
-import type { Checkpoint, JobState, RestorePoint, SeenBadSamples, StageResult } from './state.ts';
+import type { Checkpoint, GroupSize, JobState, RestorePoint, SeenBadSamples, StageResult } from './state.ts';
 
 export type CoreEvent =
   /** The coordinator has taken the job under its own term. */
@@ -42,6 +43,9 @@ export type CoreEvent =
   | { readonly kind: 'hello'; readonly hello: Hello__Output }
   | { readonly kind: 'ready'; readonly from: string; readonly ready: Ready__Output }
   | { readonly kind: 'report'; readonly from: string; readonly report: Report__Output }
+  | { readonly kind: 'extracted'; readonly from: string; readonly extracted: Extracted__Output }
+  /** The heartbeats show that a stage is faster on another number of the ready trainers. */
+  | { readonly kind: 'groupMeasured'; readonly size: GroupSize }
   /** Unreadable samples, each reported once: the runtime drops repetitions. */
   | { readonly kind: 'badSamples'; readonly from: string; readonly samples: BadSamples__Output['samples'] }
   /** Cached results of the job's first stages, in order, with their unreadable samples that are not counted yet. */
@@ -97,6 +101,8 @@ export type Effect =
   | { readonly kind: 'direct'; readonly to: readonly string[] }
   /** Send the open sync point. The runtime resends it until it is carried out. */
   | { readonly kind: 'syncPoint'; readonly to: readonly string[] }
+  /** Send these trainers their chunks. The runtime repeats that until the pass is over. */
+  | { readonly kind: 'assignChunks'; readonly to: readonly string[] }
   /** Store the checkpoint's file. Results in `checkpointStored`. */
   | { readonly kind: 'storeCheckpoint'; readonly checkpoint: Checkpoint }
   /** Look up this job's stages in the cache. Results in `stagesFound`. */

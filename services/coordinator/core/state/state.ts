@@ -24,6 +24,7 @@ import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/Checkpoint
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
+import type { Chunks } from '../extraction/chunks.ts';
 
 /** Format version of the stored state. migrate.ts converts older ones. */
 export const jobStateVersion = 11;
@@ -64,8 +65,18 @@ export interface JobState {
   readonly directive: DirectiveState | null;
   /** The work of joining trainers while the others train, or null if none is joining. */
   readonly preparation: Preparation | null;
-  /** Set once the initial feature extraction into the shared cache is complete. Absent in jobs without that cache. */
+  /** The directive of the idle trainers, by incarnation. Absent if there are none. */
+  readonly idle?: { readonly revision: number; readonly members: readonly string[]; readonly reason: string };
+  /** The latest group size that was chosen by measurement. */
+  readonly groupSize?: GroupSize;
+  /** The unfinished chunks of the extraction pass, while it runs. */
+  readonly chunks?: Chunks;
+  /** Set once the extraction pass is complete. */
   readonly isPassOver?: true;
+  /** The duration of the extraction pass, and the epoch whose time includes it. */
+  readonly passTime?: { readonly epoch: number; readonly seconds: number };
+  /** Set if the shared store has no room for some features. */
+  readonly hasUnsharedFeatures?: true;
   /** Highest directive revision so far; it keeps growing when the job is resumed. */
   readonly directivesIssued: number;
   readonly cursor: Cursor;
@@ -117,6 +128,13 @@ export interface JobState {
   /** Events that the event stream has not acknowledged yet. */
   readonly outbox: readonly OutboxEvent[];
   readonly pending: Pending;
+}
+
+/** The most trainers that train a stage. */
+export interface GroupSize {
+  readonly stage: number;
+  readonly trainers: number;
+  readonly reason: string;
 }
 
 export interface Stopping {
@@ -196,7 +214,7 @@ export interface Preparation {
 
 export type Work =
   | { readonly kind: 'train'; readonly train: TrainWork }
-  /** The first pass over the data, after which `train` follows. */
+  /** The extraction pass, after which `train` follows. */
   | { readonly kind: 'pass'; readonly train: TrainWork }
   | ({ readonly kind: 'halt' } & Interrupted)
   /** A member stores the training state before a longer stop. */

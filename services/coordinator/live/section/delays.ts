@@ -1,6 +1,6 @@
 // Describes a run's bottlenecks, one sentence each. Reports only measured facts, never generic advice.
 
-import { adviceText, slowExchangeText } from '@thaw/common/results/advice-text.ts';
+import { adviceText, idleText, slowExchangeText } from '@thaw/common/results/advice-text.ts';
 import { countText, groupedText } from '@thaw/common/text/number-text.ts';
 import type { LiveData } from '../live-data.ts';
 
@@ -11,6 +11,7 @@ export function delays(data: LiveData): string[] {
   return [
     ...missingTrainers(data),
     ...scalingAdvice(data),
+    ...(data.status.idle ? [`${idleText(data.status.idle)}.`] : []),
     ...slowExchange(data),
     ...straggler(data),
     ...cacheMisses(data),

@@ -37,6 +37,8 @@ function effectText(state: JobState, effect: Effect): string | null {
       return 'end of its stream';
     case 'direct':
       return directiveText(state, effect.to);
+    case 'assignChunks':
+      return `assign chunks: ${effect.to.map((to) => `${nameOf(to)} [${state.chunks?.assigned[to]?.chunks}]`).join(', ')}`;
     case 'syncPoint':
       return planText(state);
     case 'takeUp':

@@ -55,12 +55,11 @@ function afterFirstNight(): Nights {
   return nights;
 }
 
-it('starts the first run at once, as a job that trains and shares its features', () => {
+it('starts the first run at once, as a job that trains', () => {
   const nights = new Nights();
   assert.equal(nights.look('01T12:00:00').begin, 'digits-260101-120000');
   assert.equal(nights.look('01T12:00:02').begin, null);
   assert.deepEqual([nights.job, ...nights.runs].map(isRepeating), [true, false]);
-  assert.equal(nights.runs[0]?.spec.trainers.cache?.shared, 'file:features');
   nights.say({ state: 'Training' });
   const { state, trainers } = nights.look('01T12:01:00').status;
   assert.deepEqual([state, trainers.readyOfWanted], ['Training', '2/2']);

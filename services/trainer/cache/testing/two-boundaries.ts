@@ -2,22 +2,23 @@
 // early boundary doubles it, and the late one adds 0.5. The fake clock advances only when a block is read, by eight
 // seconds.
 
+import { randomUUID } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
 import type { TestContext } from 'node:test';
+import { packFolder } from '@thaw/common/features/pack-folder.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { packsBelow } from '../../../../test/support/own-cache.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
-import { diskRows } from '../disk/disk-rows.ts';
-import { levelDirectory, packsOf } from '../disk/pack-folder.ts';
-import { rowClaims } from '../disk/row-claims.ts';
 import { noFeatureCounts } from '../feature-counts.ts';
 import type { FeatureSourceOptions, Route } from '../feature-options.ts';
 import { featureSource } from '../feature-source.ts';
-import { featureStore } from '../feature-store.ts';
+import { FeatureStore } from '../feature-store.ts';
 import { cachedInput, inputLevelName, type LoadBlock } from '../input-level.ts';
 import type { Level, SampleRef } from '../level.ts';
-import { memoryRows } from '../memory-rows.ts';
-import { sharedFolder } from '../shared/shared-folder.ts';
-import { sharedRows } from '../shared/shared-rows.ts';
+import { plainSampleKey } from '../sample-key.ts';
+import { memoryRows } from '../tiers/memory-rows.ts';
+import { PackTier } from '../tiers/pack-tier.ts';
 
 const blockSize = 4;
 export const early: Level = { key: 'a'.repeat(64), name: 'early', rowBytes: 4 };
@@ -30,13 +31,18 @@ export const indicesIn = (some: readonly SampleRef[]): string => some.map(({ ind
 
 export const positionOf = ({ index }: SampleRef): number => index % blockSize;
 
-interface TrainerSetup
+export interface TrainerSetup
   extends Partial<
     Pick<FeatureSourceOptions, 'positionOf' | 'blocksAhead' | 'onFull' | 'onChoice' | 'readBefore' | 'checkCanceled'>
   > {
   readonly memoryBytes?: number;
   readonly diskBytes?: number;
+  /** Names the trainer's machine and build, and the result of its determinism check. Both are unique by default. */
   readonly writer?: string;
+  readonly check?: string;
+  /** Replaces the machine's cache folder. */
+  readonly root?: string;
+  readonly sharedBytes?: number;
   /** A folder that is shared with other machines. */
   readonly sharedRoot?: string;
   /** Index of a sample that cannot be read. */
@@ -46,38 +52,46 @@ interface TrainerSetup
 }
 
 interface Machine {
-  readonly context: TestContext;
   readonly root: string;
   readonly clock: { milliseconds: number };
 }
 
 export async function aMachine(context: TestContext) {
-  const machine = { context, root: await temporaryFolder(context), clock: { milliseconds: 1000 } };
+  const machine = { root: await temporaryFolder(context), clock: { milliseconds: 1000 } };
   context.mock.method(performance, 'now', () => machine.clock.milliseconds);
   return {
     ...machine,
     aTrainer: (setup: TrainerSetup = {}) => aTrainer(machine, setup),
-    /** Corrupts a row in the level's only pack. `fromEnd` is 1 for the last row. */
+    /** Corrupts a row in the pack with the level's highest sample. `fromEnd` is 1 for the last row. */
     async damage(level: Level, fromEnd: number): Promise<void> {
-      const [pack = ''] = packsOf(levelDirectory(machine.root, level));
+      const packs = await packsBelow(path.join(machine.root, level.key));
+      const pack = packs.sort((a, b) => Number(b.index.samples[0]) - Number(a.index.samples[0]))[0]?.file ?? '';
       const bytes = await readFile(pack);
-      const start = bytes.length - fromEnd * level.rowBytes;
+      const start = bytes.length - fromEnd * (level.rowBytes + 4);
       await writeFile(pack, bytes.fill(0xff, start, start + level.rowBytes));
     },
   };
 }
 
-function aTrainer({ context, root, clock }: Machine, setup: TrainerSetup) {
-  const { memoryBytes = 1e6, diskBytes = 1e6, writer, sharedRoot, bad, drift = () => 0, ...others } = setup;
+function aTrainer({ root, clock }: Machine, setup: TrainerSetup) {
+  const { memoryBytes = 1e6, diskBytes = 1e6, sharedBytes = 1e6, sharedRoot, bad, drift = () => 0, ...others } = setup;
   const counts = noFeatureCounts();
   const keyOf = ({ index }: SampleRef): string => String(index).padStart(32, '0');
-  const opening = { root, keyOf, counts, log: { warn() {}, info() {} }, now: () => new Date(clock.milliseconds) };
-  const disk = diskRows({ ...opening, writer, budgetBytes: diskBytes });
-  const claims = rowClaims(opening);
-  const shared = sharedRoot ? sharedRows({ ...opening, files: sharedFolder(sharedRoot, opening.now) }) : null;
-  const store = featureStore(memoryRows(memoryBytes), diskBytes > 0 ? disk : null, shared, claims);
+  const origin = {
+    check: plainSampleKey(setup.check ?? randomUUID()),
+    machine: plainSampleKey(setup.writer ?? randomUUID()),
+  };
+  const tierIn = (folder: string, bytes: number) =>
+    new PackTier({ store: packFolder(folder, () => bytes), origin, counts, log: { warn() {} } });
+  const disk = tierIn(setup.root ?? root, diskBytes);
+  const shared = sharedRoot ? tierIn(sharedRoot, sharedBytes) : undefined;
+  const store = new FeatureStore({
+    memory: memoryRows(memoryBytes),
+    local: diskBytes > 0 ? disk : undefined,
+    shared,
+    keyOf,
+  });
   store.retain([early, late, pixels]);
-  context.after(() => store.retain([]));
   /** The indices of each block that was read from its samples. */
   const loaded: string[] = [];
   /** The indices passed as `following` with each of these blocks. */
@@ -96,13 +110,17 @@ function aTrainer({ context, root, clock }: Machine, setup: TrainerSetup) {
   const board = progressBoard(newBoardBuffer());
   const usual = { ...others, store, counts, board, blockSize, loadBlock, boundaryFloats: 1, inputLevel: null };
   const stage = (level: Level | null, routes: readonly Route[], changes: Partial<FeatureSourceOptions> = {}) =>
-    aStage({ checkCanceled: async () => {}, ...usual, level, routes, ...changes });
+    aStage({ checkCanceled: async () => {}, wait: (work) => work, ...usual, level, routes, ...changes });
   return {
-    ...{ store, disk, claims, counts, board, loaded, announced },
+    ...{ store, disk, counts, board, loaded, announced },
     atEarly: stage(early, [{ from: null, passes: [], start: (input) => () => [toEarly(input)] }]),
     atLate: stage(late, [
       { from: early, passes: [], start: (rows) => () => [toLate(new Float32Array(rows.buffer))] },
       { from: null, passes: [early], start: (input) => () => [toLate(toEarly(input)), toEarly(input)] },
+    ]),
+    atLateOnly: stage(late, [
+      { from: early, passes: [], start: (rows) => () => [toLate(new Float32Array(rows.buffer))] },
+      { from: null, passes: [], start: (input) => () => [toLate(toEarly(input))] },
     ]),
     atPixels: stage(null, [{ from: null, passes: [], start: (input) => () => [Float32Array.from(input)] }], {
       inputLevel: pixels,

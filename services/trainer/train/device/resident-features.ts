@@ -28,18 +28,30 @@ export function residentFeatures(source: FeatureSource, options: ResidentOptions
   const resident = residentRows(source, options);
   const joining = deviceKernel(device, 'batch', (ops, ...rows) => [ops.concat(rows)]);
   const batchBuffer = reusedBuffer(Float32Array);
+  let isAllPrepared = true;
   return {
     ...source,
+    prepare(refs, upcoming) {
+      isAllPrepared = true;
+      return source.prepare(refs, upcoming);
+    },
     prepareBatches(refs, upcoming = []) {
-      const isResident = refs.every(resident.has);
-      resident.pin(isResident ? refs : []);
-      if (isResident) countHits(refs.length);
-      return source.prepare(isResident ? [] : refs, upcoming.every(resident.has) ? [] : upcoming);
+      const isMissing = (ref: SampleRef): boolean => !resident.has(ref);
+      const missing = refs.filter(isMissing);
+      // batch() may then upload all rows at once.
+      const isMostlyMissing = (some: readonly SampleRef[]): boolean => some.filter(isMissing).length > some.length / 2;
+      isAllPrepared = isMostlyMissing(refs);
+      resident.pin(isAllPrepared ? [] : refs);
+      if (!isAllPrepared) countHits(refs.length - missing.length);
+      return source.prepare(
+        isAllPrepared ? refs : missing,
+        isMostlyMissing(upcoming) ? upcoming : upcoming.filter(isMissing),
+      );
     },
     batch(refs, rows) {
       const missing = refs.filter((ref) => !resident.has(ref));
       // Every upload waits for the device, so one batch is faster than many rows.
-      if (missing.length > 0 && !resident.hasRoom() && missing.length > refs.length / 2)
+      if (isAllPrepared && missing.length > 0 && !resident.hasRoom() && missing.length > refs.length / 2)
         return source.rows(refs, rows, batchBuffer(rows * floats));
       const present = refs.map((ref) => resident.has(ref) || source.isPresent(ref));
       const assemble = (): DeviceTensor => {

@@ -12,7 +12,7 @@ import { type BatchSource, reusedBuffer } from '../stage/batch-source.ts';
 import { featuresOfSamples } from '../step/mixed-input.ts';
 
 export interface SampleBatchOptions
-  extends Pick<FeatureSourceOptions, 'blockSize' | 'board'>,
+  extends Pick<FeatureSourceOptions, 'blockSize' | 'board' | 'wait'>,
     Pick<CachedInput, 'loadRows'> {
   readonly program: StageProgram;
   readonly rowBytes: number;
@@ -42,7 +42,7 @@ export function sampleBatches(source: FeatureSource, options: SampleBatchOptions
     ...source,
     async prepare(refs, upcoming = []) {
       const started = performance.now();
-      prepared = await (next?.key === keyOf(refs) ? next.rows : readRows(refs, options));
+      prepared = await options.wait(next?.key === keyOf(refs) ? next.rows : readRows(refs, options));
       board.waited((performance.now() - started) / 1000);
       next = { key: keyOf(upcoming), rows: readRows(upcoming, options) };
       next.rows.catch(() => {}); // the next call throws the error, if it needs these rows

@@ -10,9 +10,9 @@ import { aTinyJob, type Fields } from '../../../../test/support/fixtures/tiny-jo
 import { entityChanges, textClassChanges, writeTinyTexts } from '../../../../test/support/fixtures/tiny-texts.ts';
 import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
 import { noFeatureCounts } from '../../cache/feature-counts.ts';
-import { featureStore } from '../../cache/feature-store.ts';
+import { FeatureStore } from '../../cache/feature-store.ts';
 import type { SampleRef } from '../../cache/level.ts';
-import { memoryRows } from '../../cache/memory-rows.ts';
+import { memoryRows } from '../../cache/tiers/memory-rows.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import { contextOfJob } from '../../inference/measure-times.ts';
 import { sentJob } from '../../testing/prepared-tiny-job.ts';
@@ -46,7 +46,10 @@ async function openStage(test: TestContext, changes: Fields, { memoryBytes = 2 *
   const loaded = await loadJobModel(context, { onBad: () => undefined });
   const trainable = selectTrainable(context.graph, (stages[0] as ResolvedStage).select).tensors.map(({ name }) => name);
   const program = loaded.model.stageProgram(programOptions(context, { trainable, microBatch: 4 }));
-  const [store, board] = [featureStore(memoryRows(Number(memoryBytes))), progressBoard(newBoardBuffer())];
+  const [store, board] = [
+    new FeatureStore({ memory: memoryRows(Number(memoryBytes)) }),
+    progressBoard(newBoardBuffer()),
+  ];
   const counts = noFeatureCounts();
   const { engineClass } = loaded.engine;
   const features = stageFeatures({ ...loaded, context, engineClass, store, counts, board, log: { info() {} } }).open(
@@ -74,7 +77,7 @@ for (const changes of [textClassChanges, entityChanges]) {
       await openStage(t, changes, { ...lastBlock, defaults: 2 }),
     ];
     for (const { source, refs } of [short, full]) await source.fill(refs);
-    assert.ok(short.store.memoryBytes < 0.7 * full.store.memoryBytes);
+    assert.ok(short.store.memory.bytes < 0.7 * full.store.memory.bytes);
     assert.deepEqual([short.board.get('done'), short.board.get('total')], [short.refs.length, short.refs.length]);
     const lengths = new Set<number | undefined>();
     for (let start = 0; start < short.refs.length; start += 3) {
@@ -105,7 +108,7 @@ test("rows for a later stage do not evict the current stage's rows of another bu
   const train = { schedule: { stages: [stageOf('head'), stageOf('last', 'last(1)')] } };
   const { source, refs, counts, store } = await openStage(t, textClassChanges, { train, memoryBytes: 8000 });
   await source.fill(refs);
-  assert.ok(store.memoryBytes > 6000);
+  assert.ok(store.memory.bytes > 6000);
   await source.prepare(refs);
   assert.deepEqual([counts.misses, counts.memoryHits], [0, refs.length]);
 });

@@ -7,9 +7,9 @@ import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import { stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { noFeatureCounts } from '../../cache/feature-counts.ts';
-import { featureStore } from '../../cache/feature-store.ts';
+import { FeatureStore } from '../../cache/feature-store.ts';
 import type { Level, SampleRef } from '../../cache/level.ts';
-import { memoryRows } from '../../cache/memory-rows.ts';
+import { memoryRows } from '../../cache/tiers/memory-rows.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import type { PrefixPass, StageProgram } from '../../engine/engine.ts';
 import { randomWeights, smallGraph } from '../../testing/small-model.ts';
@@ -75,7 +75,9 @@ async function through(boundaries: readonly Boundary[], given: Given = {}) {
       readWeights: () => weights,
       canPass: ({ from }: PrefixPass) => nameOf(from) !== noWayFrom,
     },
-    store: { ...featureStore(memoryRows(1e6)), retain: (levels: readonly Level[]) => Object.assign(seen, { levels }) },
+    store: Object.assign(new FeatureStore({ memory: memoryRows(1e6) }), {
+      retain: (levels: readonly Level[]) => Object.assign(seen, { levels }),
+    }),
     async loadBlock(refs: readonly SampleRef[]) {
       seen.loaded.push(...refs);
       return { input: new Uint8Array(blockSize), present: refs.map(() => true) };

@@ -20,7 +20,7 @@ import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { hasFixedPositions, samplePositions } from '../../cache/block-positions.ts';
-import { choiceText } from '../../cache/disk/verify-rows.ts';
+import { choiceText } from '../../cache/discover-rows.ts';
 import { addMemoryHits, type FeatureChoice, type FeatureCounts } from '../../cache/feature-counts.ts';
 import type { FeatureSourceOptions } from '../../cache/feature-options.ts';
 import { type FeatureSource, featureSource } from '../../cache/feature-source.ts';
@@ -53,6 +53,8 @@ export interface FeatureOptions {
   readonly loadBlock: LoadBlock;
   readonly board: ProgressBoard;
   readonly log: Pick<Logger, 'info'>;
+  /** Absent in a process whose work is never superseded. */
+  readonly wait?: FeatureSourceOptions['wait'];
 }
 
 export interface StageFeatures {
@@ -85,7 +87,8 @@ export interface StagePrograms {
   readonly previousTask: StageProgram | null;
 }
 
-export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
+export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
+  const options = { wait: <T>(work: Promise<T>) => work, ...given };
   const { context, model, engineClass, store, reader } = options;
   const { graph, job } = context;
   const modality = modalityOf(job.task);

@@ -2,14 +2,15 @@
 
 import { viewOf } from '@thaw/common/data/epoch-order.ts';
 import { assignParts, evaluationPartCount, evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
+import type { FillPurpose } from '../../cache/cache-filler.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import type { StageRuntime } from '../stage/stage-runtime.ts';
 import { rowsNewIn, trainRefs } from '../stage/train-refs.ts';
 import { epochBatches } from './epoch-batches.ts';
 import { type Assignment, type EpochData, ownedShards } from './epoch-work.ts';
-import { inViews } from './evaluation.ts';
 
 export interface FillWork extends Assignment {
   readonly context: JobContext;
@@ -20,35 +21,51 @@ export function epochData(work: FillWork): EpochData {
   return { fill: () => fillFeatures(work), batchesOf: (shards) => epochBatches(work, shards) };
 }
 
-/** Computes the features that the stage will read and the cache lacks, up to the cache's budget. */
-export async function fillFeatures(work: FillWork): Promise<void> {
-  const { context, directive, runtime } = work;
-  const batches = epochBatches(work, ownedShards(work));
-  const read: number[] = [];
-  for (let step = directive.firstStep; step <= directive.lastStep; step++) {
-    for (const { index } of batches.cached(step)) read.push(index);
-  }
-  const rows = Uint32Array.from(read);
-  const refsOf = trainRefs(context);
-  const newIn = rowsNewIn(context);
-  const [epochRefs = [], ...otherViewRefs] = remainingViews(work).map((view) => refsOf(newIn(rows, view), view));
-  const toEvaluate = evaluatedRefs(work, 'validation');
-  const toTest = inViews(evaluatedRefs(work, 'test').slice(0, blockSizeOf(context.graph)), context.job.data.testViews);
-  await runtime.features.fill([...epochRefs, ...toEvaluate, ...otherViewRefs.flat()], toTest);
+/** The generation for which a stage has cached all that it will read. Checking a large cache again takes seconds. */
+const filledFor = new WeakMap<StageRuntime, number>();
+
+/** Caches the features that this member will read in the stage, up to the cache's budget. */
+export async function fillFeatures(work: FillWork, purpose: FillPurpose = 'training'): Promise<void> {
+  const { context, runtime, generation } = work;
+  if (filledFor.get(runtime) === generation.number) return;
+  const shards = ownedShards(work);
+  const rows = Uint32Array.from(cachedRows(work, shards));
+  const [epochRefs = [], ...otherViewRefs] = viewRefs(work, rows);
+  await runtime.features.fill([...epochRefs, ...validationRefs(work), ...otherViewRefs.flat()], purpose);
+  const isComplete = rows.length === sumOf(shards.map((shard) => context.shards[shard]?.length ?? 0));
+  if (isComplete && purpose === 'training') filledFor.set(runtime, generation.number);
 }
 
-/** The samples of a split that this member will evaluate, unless the membership changes first. */
-function evaluatedRefs({ context, generation, rank }: FillWork, set: 'validation' | 'test'): SampleRef[] {
-  const [samples, blockSize] = [context.manifest.sets[set].ids.length, blockSizeOf(context.graph)];
+/** The training samples of some shards that the epoch reads from the cache. Those of its remaining steps come first. */
+export function cachedRows(work: FillWork, shards: readonly number[]): number[] {
+  const { epochFirstStep, firstStep, lastStep } = work.directive;
+  const batches = epochBatches(work, shards);
+  const steps = Array.from({ length: lastStep - epochFirstStep + 1 }, (_, i) => epochFirstStep + i);
+  const earlier = steps.splice(0, firstStep - epochFirstStep);
+  const read = remainingEpochs(work) > 1 ? [...steps, ...earlier] : steps;
+  return read.flatMap((step) => batches.cached(step).map(({ index }) => index));
+}
+
+/** The distinct refs of training samples in the augmented view of this epoch, and of each later epoch of the stage. */
+export function viewRefs(work: FillWork, rows: Uint32Array): SampleRef[][] {
+  const { context, directive } = work;
+  const [refsOf, newIn, { views }] = [trainRefs(context), rowsNewIn(context), context.job.data];
+  return Array.from({ length: Math.min(remainingEpochs(work), views) }, (_, i) => {
+    const view = viewOf(directive.epoch + i, views);
+    return refsOf(newIn(rows, view), view);
+  });
+}
+
+/** The validation samples that this member will evaluate, unless the membership changes first. */
+function validationRefs({ context, generation, rank }: FillWork): SampleRef[] {
+  const [samples, blockSize] = [context.manifest.sets.validation.ids.length, blockSizeOf(context.graph)];
   const parts = evaluationParts(samples, blockSize, evaluationPartCount(samples, blockSize, context.job));
   const owned = partsOwnedBy(rank, assignParts(parts.length, generation.members.length), parts);
-  return [...owned.values()].flat().map((index) => ({ set, index, view: 0 }));
+  return [...owned.values()].flat().map((index) => ({ set: 'validation', index, view: 0 }));
 }
 
-/** The augmented views of this epoch and the stage's remaining epochs, in order. */
-export function remainingViews({ directive, runtime, context }: FillWork): number[] {
-  const { views } = context.job.data;
+/** The stage's epochs from this one on. */
+function remainingEpochs({ directive, runtime }: FillWork): number {
   const stageEnd = directive.stageFirstStep + runtime.stageSteps;
-  const epochs = Math.ceil((stageEnd - directive.epochFirstStep) / runtime.stepsPerEpoch);
-  return Array.from({ length: Math.min(epochs, views) }, (_, i) => viewOf(directive.epoch + i, views));
+  return Math.ceil((stageEnd - directive.epochFirstStep) / runtime.stepsPerEpoch);
 }

@@ -120,8 +120,7 @@ test('a stage first caches all views that its epochs use, and the validation set
   const { trained, seen } = anEpoch({ views: 3, stageEpochs: 2, validation: ['a', 'b'] });
   await trained;
   // Epoch 5 uses view 2, epoch 6 view 0; view 1 is left to later stages.
-  const runs = seen.order.filter((what, i) => what !== seen.order[i - 1]);
-  assert.deepEqual(runs, ['train 2', 'validation 0', 'train 0']);
+  assert.deepEqual([...new Set(seen.order)], ['train 2', 'train 0', 'validation 0']);
   assert.equal(seen.order.length, 19 + 2 + 19);
 });
 

@@ -1,0 +1,20 @@
+// Original file: thaw/v1/session.proto
+
+import type { FeatureWork as _thaw_v1_FeatureWork, FeatureWork__Output as _thaw_v1_FeatureWork__Output } from '../../thaw/v1/FeatureWork.ts';
+import type { Long } from '@grpc/proto-loader';
+
+export interface Extracted {
+  'revision'?: (number | string | Long);
+  'finished'?: (number)[];
+  'capacity'?: (number);
+  'fits'?: (boolean);
+  'features'?: (_thaw_v1_FeatureWork | null);
+}
+
+export interface Extracted__Output {
+  'revision': (number);
+  'finished': (number)[];
+  'capacity': (number);
+  'fits': (boolean);
+  'features': (_thaw_v1_FeatureWork__Output | null);
+}

@@ -1,0 +1,19 @@
+// The interface of a place that stores packs: a folder, the coordinator's disk or a bucket. Any number of processes may
+// use a store at once, because packs are immutable and appear atomically.
+
+import type { Pack, PackLevel, PackRange } from './pack.ts';
+
+/** The folder of the levels, below a cache folder or a bucket's prefix. */
+export const featureFolder = 'features/v1';
+
+/** Remote stores retry transient errors, so a method rejects only if the job cannot continue. */
+export interface PackStore {
+  /** The names of the level's packs. */
+  list(level: PackLevel): Promise<readonly string[]>;
+  /** Reads ranges in the given order. A range is null if its pack is gone or too short. */
+  read(level: PackLevel, ranges: readonly PackRange[]): Promise<readonly (Uint8Array | null)[]>;
+  /** Stores a pack, whose bytes the caller gives up. Returns why the store refused it, or null. */
+  write(level: PackLevel, pack: Pack): Promise<string | null>;
+  /** Makes room for up to `bytes` by evicting levels whose keys are not `inUse`. Returns how many of the bytes fit. */
+  reserve(inUse: readonly string[], bytes: number): Promise<number>;
+}

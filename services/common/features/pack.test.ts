@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  bytesOfPack,
+  decodeIndex,
+  decodeRow,
+  encodePack,
+  indexRange,
+  isPackName,
+  type PackRange,
+  rowRange,
+} from './pack.ts';
+
+const level = { key: 'a'.repeat(64), name: 'pooled', rowBytes: 3 };
+const origin = { check: 'c'.repeat(32), machine: 'd'.repeat(32) };
+const rows = new Map([1, 2].map((n) => [String(n).repeat(32), Uint8Array.of(n, 0, 255)]));
+const { name, bytes } = encodePack(level, { origin, rowSeconds: 0.5 }, rows);
+
+function decode(file: Uint8Array, asLevel = level) {
+  const part = (range: PackRange) => file.subarray(range.offset, range.offset + range.bytes);
+  const index = decodeIndex(asLevel, name, part(indexRange(asLevel, name)));
+  return (
+    index && { ...index, rows: index.samples.map((sample, row) => decodeRow(sample, part(rowRange(level, name, row)))) }
+  );
+}
+
+test('a pack round-trips, and its name has its size', () => {
+  assert.deepEqual(decode(bytes), { origin, rowSeconds: 0.5, samples: [...rows.keys()], rows: [...rows.values()] });
+  assert.deepEqual([isPackName(name), bytesOfPack(name)], [true, bytes.length]);
+});
+
+test('a flipped bit is detected in every byte except those of the timing', () => {
+  const undetected = [...bytes.keys()].filter((at) =>
+    decode(bytes.with(at, (bytes[at] as number) ^ 1))?.rows.every(Boolean),
+  );
+  assert.deepEqual(undetected, [64, 65, 66, 67]);
+});
+
+test('a pack of another level is rejected', () => {
+  assert.equal(decode(bytes, { ...level, key: 'b'.repeat(64) }), null);
+});
+
+test('trainers that store the same chunk write the same file, whatever their speed', () => {
+  assert.equal(encodePack(level, { origin, rowSeconds: 9 }, rows).name, name);
+});
+
+test('files of 0.3.0, temporary files and paths are not packs', () => {
+  const names = ['123-0123456789abcdef.pack', `${'a'.repeat(64)}.pack`, `${name}.1f.part`, `../${name}`];
+  assert.deepEqual(names.filter(isPackName), []);
+});

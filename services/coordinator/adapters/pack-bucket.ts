@@ -1,0 +1,52 @@
+// The coordinator's side of a feature store in a bucket. It lists the packs, presigns their URLs, and reads each pack's
+// index once for all trainers. Rows do not pass through the coordinator.
+
+import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { indexRange, isPackName, type PackLevel } from '@thaw/common/features/pack.ts';
+import { featureFolder, type PackStore } from '@thaw/common/features/pack-store.ts';
+import { listObjects } from '@thaw/fetching/list-objects.ts';
+import { readRemote } from '@thaw/fetching/read-remote.ts';
+import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
+
+/** `read` returns only indexes. */
+export interface PackBucket extends Omit<PackStore, 'write'> {
+  locate(levelKey: string, name: string, isWritten: boolean): Promise<string>;
+}
+
+const field = 'spec.trainers.cache.shared';
+const urlLifetimeSeconds = 3600;
+
+export function packBucket(root: BucketRoot): PackBucket {
+  const folderOf = (levelKey: string): string => `${featureFolder}/${levelKey}/`;
+  /** The indexes by pack name, which is unique over all levels. They take 16 bytes per row. */
+  const indexes = new Map<string, Promise<Uint8Array | null>>();
+  const readIndex = async (level: PackLevel, name: string): Promise<Uint8Array | null> => {
+    const part = indexRange(level, name);
+    try {
+      return (await readRemote(root.fileAt(folderOf(level.key) + name), field, { part, bytesMax: part.bytes })).bytes;
+    } catch (thrown) {
+      indexes.delete(name);
+      // A lifecycle rule may have deleted the pack since it was listed.
+      if (toThawError(thrown).code === 'SourceNotFound') return null;
+      throw thrown;
+    }
+  };
+  return {
+    async list({ key }) {
+      const names: string[] = [];
+      for await (const { objects } of listObjects(root, folderOf(key), { field, isFlat: true })) {
+        names.push(...objects.map(({ path }) => path.slice(folderOf(key).length)).filter(isPackName));
+      }
+      return names;
+    },
+    read(level, ranges) {
+      for (const { name } of ranges) if (!indexes.has(name)) indexes.set(name, readIndex(level, name));
+      return Promise.all(ranges.map(({ name }) => indexes.get(name) ?? null));
+    },
+    reserve: async (_inUse, bytes) => bytes,
+    async locate(levelKey, name, isWritten) {
+      const { url } = root.fileAt(folderOf(levelKey) + name);
+      return (await root.bucket.server[isWritten ? 'writable' : 'readable'](url, urlLifetimeSeconds)).href;
+    },
+  };
+}

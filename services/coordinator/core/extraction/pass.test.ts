@@ -1,0 +1,132 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import { assertMatches } from '../../../../test/support/assert-matches.ts';
+import { aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
+import { membersOf } from '../../testing/driver-actions.ts';
+import { chunksFor } from '../membership/directive.ts';
+import { jobStatus } from '../stages/progress.ts';
+
+const extracting: Partial<JobPlan> = { chunks: 8, shards: 1, trainersMax: 4 };
+const allChunks = [0, 1, 2, 3, 4, 5, 6, 7];
+
+function gathered(replicas: number, changes: Partial<JobPlan> = {}): JobDriver {
+  return new JobDriver(aPlan({ ...extracting, replicas, ...changes })).gather(replicas);
+}
+
+function report(play: JobDriver, trainer: number, finished: number[] = [], changes: object = {}): JobDriver {
+  const revision = play.state.directive?.revision ?? 0;
+  const extracted = { revision, finished, capacity: 2, fits: true, features: null, ...changes };
+  play.dispatch({ kind: 'extracted', from: incarnationOf(trainer), extracted });
+  return play;
+}
+
+function restore(play: JobDriver, isSameProcess: boolean): JobDriver {
+  const { plan, runToken } = play.state;
+  play.dispatch({
+    kind: 'restored',
+    plan,
+    runToken,
+    isSameProcess,
+    checkpoint: null,
+    restorePoints: [],
+    badSamples: [],
+    damaged: [],
+  });
+  return play;
+}
+
+const chunksOf = (play: JobDriver) =>
+  membersOf(play).map((index) => chunksFor(play.state, incarnationOf(index))?.chunks);
+const statusOf = ({ state }: JobDriver) => jobStatus(state, [], 0);
+
+describe('the extraction pass', () => {
+  it('assigns only the missing chunks, and only to trainers that have asked for them', () => {
+    const play = report(gathered(2), 0, [1, 2]);
+    assert.deepEqual(chunksOf(play), [[0, 3], undefined]);
+    assert.deepEqual(chunksOf(report(report(play, 1), 0, [1, 2, 0])), [
+      [3, 6],
+      [4, 5],
+    ]);
+  });
+
+  it('gives no trainer more than an equal share', () => {
+    assert.deepEqual(chunksOf(report(gathered(2), 0, [], { capacity: 100 })), [[0, 1, 2, 3], undefined]);
+  });
+
+  it('gives a joining trainer new chunks without interrupting the others or lowering the progress', () => {
+    const play = report(report(gathered(1), 0), 0, [0, 1]);
+    const [{ directive }, before] = [play.state, statusOf(play).progress];
+    play.dispatch({ kind: 'scale', replicas: 2 });
+    assert.deepEqual(chunksOf(report(play.join(1, 1), 1)), [
+      [2, 3],
+      [4, 5],
+    ]);
+    assert.equal(play.state.directive, directive);
+    assert.equal(statusOf(play).progress?.phaseDone, Math.round((before?.phaseTotal ?? 0) / 4));
+  });
+
+  for (const kind of ['lost', 'leaving'] as const) {
+    it(`reassigns the chunks of a ${kind} trainer first, and ignores its later reports`, () => {
+      const play = report(report(gathered(2), 0), 1);
+      play.dispatch({ kind, from: incarnationOf(0), reason: 'gone' });
+      assert.deepEqual(chunksOf(report(report(play, 0, [0]), 1, [2, 3])), [[0, 1]]);
+    });
+  }
+
+  it('releases the trainers beyond the shards at its end', () => {
+    const play = gathered(3);
+    assert.deepEqual([play.kind(), membersOf(play), statusOf(play).trainersWanted], ['pass', [0, 1, 2], 3]);
+    report(play, 2, allChunks);
+    assertMatches(
+      play.effects.flatMap((effect) => (effect.kind === 'release' ? [[effect.to, effect.reason]] : [])),
+      [1, 2].map((index) => [incarnationOf(index), /shard \(1\)$/]),
+    );
+    const [{ train }, status] = [play.reportAll().work('train'), statusOf(play)];
+    assert.deepEqual(
+      [train.firstStep, train.restoreDigest, status.trainersWanted, status.trainersAsked],
+      [1, 'source', 1, 3],
+    );
+    assert.equal(play.runToEnd().kind(), 'finish');
+  });
+
+  it('is followed by training without a halt if all its trainers stay', () => {
+    const play = report(gathered(2, { shards: 8 }), 0, allChunks);
+    assert.deepEqual([play.kind(), membersOf(play)], ['train', [0, 1]]);
+  });
+
+  it('starts with the first trainer of a large job', () => {
+    const kinds = [{}, { startsEarly: true as const }].map((size) =>
+      new JobDriver(aPlan({ ...extracting, replicas: 4, ...size })).gather(1).kind(),
+    );
+    assert.deepEqual(kinds, [undefined, 'pass']);
+  });
+
+  it('is suspended at once, and keeps its finished chunks', () => {
+    const play = report(gathered(2), 0, [0, 1, 2, 3, 4]);
+    play.dispatch({ kind: 'suspend', reason: 'asked' });
+    assert.deepEqual(
+      [play.state.phase, restore(play, true).state.chunks],
+      ['Suspended', { unassigned: [5, 6, 7], assigned: {} }],
+    );
+  });
+
+  it('is repeated by a resumed run, but not after a rollback', () => {
+    const isOver = (isSameProcess: boolean) =>
+      restore(report(gathered(1), 0, allChunks), isSameProcess).state.isPassOver;
+    assert.deepEqual([isOver(false), isOver(true)], [undefined, true]);
+  });
+
+  it('waits for block ranking, which uses at most one trainer per shard', () => {
+    const stages = [aStage(), aStage({ name: 'block', ranked: 1 })];
+    const kept = report(gathered(1, { stages }), 0, allChunks).runToEnd().cachedStages().slice(0, 1);
+    const play = new JobDriver(aPlan({ ...extracting, replicas: 3, stages }), kept).gather(3);
+    assert.deepEqual([play.kind(), membersOf(play)], ['rankBlocks', [0]]);
+  });
+
+  it('keeps all trainers training if some features are not shared', () => {
+    const membersAfter = (fits: boolean) =>
+      membersOf(report(gathered(2, { shards: 2, stageSeconds: [[10, 50]] }), 0, allChunks, { fits }));
+    assert.deepEqual([membersAfter(true), membersAfter(false)], [[0], [0, 1]]);
+  });
+});

@@ -1,0 +1,93 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import { aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
+import { membersOf } from '../../testing/driver-actions.ts';
+import { jobStatus } from '../stages/progress.ts';
+import { directiveFor } from './directive.ts';
+import { fasterGroup } from './fastest-group.ts';
+
+function started(changes: Partial<JobPlan> = {}): JobDriver {
+  const stages = [aStage(), aStage({ name: 'blocks' })];
+  const play = new JobDriver(
+    aPlan({
+      replicas: 3,
+      stages,
+      stageSeconds: [
+        [10, 20, 30],
+        [90, 50, 40],
+      ],
+      ...changes,
+    }),
+  ).gather(3);
+  return play.kind() === 'halt' ? play.reportAll() : play;
+}
+
+for (const [what, changes, members] of [
+  ['a stage starts on the number of trainers that is estimated to be fastest', {}, [0]],
+  ['trainers.min limits the idle trainers', { trainersMin: 2 }, [0, 1]],
+  ['a small estimated gain idles no trainer', { stageSeconds: [[100, 102, 105]] }, [0, 1, 2]],
+  ['a job that uses all trainers idles none', { usesAllTrainers: true }, [0, 1, 2]],
+] as const) {
+  test(what, () => assert.deepEqual(membersOf(started(changes)), members));
+}
+
+test('idle trainers are told to wait, stay members, and appear in the status', () => {
+  const { state } = started();
+  const { idle, trainersReady, trainersWanted } = jobStatus(state, [], 0);
+  assert.deepEqual([idle?.trainers, trainersReady, trainersWanted], [2, 3, 3]);
+  assert.deepEqual(directiveFor(state, incarnationOf(2))?.wait, { reason: idle?.reason });
+});
+
+test('idle trainers prepare and join when the next stage is faster with them', () => {
+  const play = started();
+  while (play.state.cursor.stage === 0) play.reportAll().storeBest();
+  assert.deepEqual([play.state.idle, play.state.preparation?.joining], [undefined, [1, 2].map(incarnationOf)]);
+  assert.deepEqual(membersOf(play.prepared(...[1, 2].map(incarnationOf))), [0, 1, 2]);
+});
+
+test('a measurement replaces the estimate', () => {
+  const play = started();
+  play.dispatch({ kind: 'groupMeasured', size: { stage: 0, trainers: 2, reason: 'measured' } });
+  assert.deepEqual(
+    [membersOf(play.prepared(incarnationOf(1))), play.state.idle?.members],
+    [[0, 1], [incarnationOf(2)]],
+  );
+});
+
+test('an idle trainer replaces a lost one, and scaling down releases idle trainers first', () => {
+  const play = started();
+  play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
+  assert.deepEqual(membersOf(play.reportAll()), [1]);
+  play.dispatch({ kind: 'scale', replicas: 1 });
+  assert.deepEqual([membersOf(play), play.state.members.length, play.state.idle], [[1], 1, undefined]);
+});
+
+for (const [what, { trainers, own, exchange = 0, left = 10_000, tried = [] }, expected] of [
+  ['shrinks if the exchange dominates', { trainers: 4, own: 0.001, exchange: 0.1 }, 1],
+  ['grows if computing dominates', { trainers: 1, own: 1 }, 4],
+  ['does not try another size near the end of a stage', { trainers: 1, own: 1, left: 20 }, undefined],
+  ['returns to a size that measured faster', { trainers: 4, own: 1, left: 20, tried: [[1, 0.5]] }, 1],
+  ['stays after a larger group measured slower', { trainers: 1, own: 1, tried: [[4, 1.2]] }, undefined],
+  ['stays if the gain is within the noise', { trainers: 4, own: 1, tried: [[1, 0.95]] }, undefined],
+] as [
+  string,
+  { trainers: number; own: number; exchange?: number; left?: number; tried?: [number, number][] },
+  number?,
+][]) {
+  test(`the trainer group ${what}`, () => {
+    const beats = Array.from({ length: trainers }, () => ({
+      ownSeconds: own,
+      exchangeSeconds: exchange,
+      gradientBytes: 1e5,
+    }));
+    const steps = {
+      shards: 8,
+      left,
+      exchangesPerStep: 1,
+      nodes: [],
+      tried: new Map([...tried, [trainers, own + exchange]]),
+    };
+    assert.equal(fasterGroup(beats, { min: 1, max: 4, isOneMachine: false }, steps)?.trainers, expected);
+  });
+}

@@ -1,0 +1,80 @@
+// Where a job's shared features are stored, and whether they fit there.
+
+import path from 'node:path';
+import { sumOf } from '@thaw/common/data/sum.ts';
+import {
+  type FolderBudget,
+  freeBytesAt,
+  machineBudget,
+  sharedFolderBudget,
+  workspaceBudget,
+  workspaceShare,
+} from '@thaw/common/features/folder-budget.ts';
+import { featureFolder } from '@thaw/common/features/pack-store.ts';
+import { storedLevels } from '@thaw/common/features/stored-levels.ts';
+import { bytesText } from '@thaw/common/text/number-text.ts';
+import type { PreparedJob } from './prepared-job.ts';
+import { featureBytesMax, featureLevelBytes } from './trainer-needs.ts';
+
+export interface CoordinatorCache {
+  readonly cacheDirectory: string;
+  /** Whether the cache is on a cluster's workspace volume. */
+  readonly isWorkspace: boolean;
+}
+
+/** The size of a workspace volume that the operator creates, unless its settings have another one. */
+const workspaceBytesDefault = 100 * 2 ** 30;
+const bucketRemedy = 'set trainers.cache.shared to s3://BUCKET/FOLDER';
+
+/** The folder of a job that does not share its features in a bucket. */
+export function sharedFeatureFolder(
+  { job, sharedFolder }: Pick<PreparedJob, 'job' | 'sharedFolder'>,
+  { cacheDirectory, isWorkspace }: CoordinatorCache,
+): { readonly root: string; readonly budget: FolderBudget } {
+  const root = path.join(sharedFolder ?? cacheDirectory, featureFolder);
+  if (sharedFolder !== undefined) return { root, budget: sharedFolderBudget };
+  return { root, budget: isWorkspace ? workspaceBudget : machineBudget(job.trainers.cache?.diskBytes) };
+}
+
+/** A warning with the remedy, if the features fit neither in the shared store nor in a trainer's memory. */
+export function cacheWarning(prepared: PreparedJob, cache: CoordinatorCache): string | undefined {
+  const neededBytes = sumOf(featureLevelBytes(prepared));
+  if (prepared.sharedBucket || neededBytes <= (prepared.job.trainers.cache?.memoryBytes ?? featureBytesMax))
+    return undefined;
+  const { root, budget } = sharedFeatureFolder(prepared, cache);
+  const usedBytes = sumOf(storedLevels(root).map(({ bytes }) => bytes));
+  const roomBytes = budget({ usedBytes, neededBytes, freeBytes: freeBytesAt(root) });
+  if (neededBytes <= roomBytes) return undefined;
+  return (
+    `the job's features take ${bytesText(neededBytes)}, but ${root} may hold only ${bytesText(roomBytes)}. The rest is not ` +
+    "shared, and is recomputed in every epoch unless a trainer's own cache has room; " +
+    `${diskRemedy(prepared, cache, neededBytes)}, or ${bucketRemedy}`
+  );
+}
+
+/** The warnings of `thaw plan`, which does not know whether the job will run on this machine or on a cluster. */
+export function plannedCacheWarnings(prepared: PreparedJob, cacheDirectory: string): string[] {
+  const neededBytes = sumOf(featureLevelBytes(prepared));
+  const onCluster =
+    !prepared.sharedBucket &&
+    neededBytes > workspaceShare * workspaceBytesDefault &&
+    `on Kubernetes, the job's features (${bytesText(neededBytes)}) do not fit on the default workspace volume; ` +
+      `${workspaceRemedy(neededBytes)}, or ${bucketRemedy}`;
+  return [cacheWarning(prepared, { cacheDirectory, isWorkspace: false }), onCluster].filter(
+    (text) => typeof text === 'string',
+  );
+}
+
+function diskRemedy({ sharedFolder }: PreparedJob, { isWorkspace }: CoordinatorCache, neededBytes: number): string {
+  if (isWorkspace) return workspaceRemedy(neededBytes);
+  if (sharedFolder !== undefined) return 'free space on that volume';
+  return `set trainers.cache.disk to ${gibibytes(neededBytes)} with THAW_CACHE on a disk that has the space`;
+}
+
+function workspaceRemedy(neededBytes: number): string {
+  return `use a workspace volume with ${gibibytes(neededBytes / workspaceShare)} free (spec.workspace.pvc)`;
+}
+
+function gibibytes(bytes: number): string {
+  return `${Math.ceil(bytes / 2 ** 30)}Gi`;
+}

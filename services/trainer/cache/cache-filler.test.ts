@@ -1,0 +1,97 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { packBytes } from '@thaw/common/features/pack.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { aMachine, early, late, positionOf, refs, type TrainerSetup } from './testing/two-boundaries.ts';
+
+const range = (from: number, to: number) => refs(...Array.from({ length: to - from }, (_, i) => from + i));
+/** The size of a folder with one level that has room for this many rows. */
+const roomFor = (rows: number): number => rows * packBytes(early, 1) + 45;
+
+/** Returns a function that starts a trainer of one job on a new host. */
+async function aCluster(context: TestContext, sharedBytes = 1e6) {
+  const [{ aTrainer }, sharedRoot] = [await aMachine(context), await temporaryFolder(context)];
+  return async (setup: TrainerSetup = {}) =>
+    aTrainer({ check: 'job', sharedRoot, sharedBytes, root: await temporaryFolder(context), ...setup });
+}
+
+test('the pass writes only to the shared store, from which another host copies what it trains on', async (context) => {
+  const onHost = await aCluster(context);
+  const [first, second] = [await onHost(), await onHost({ memoryBytes: 0 })];
+  assert.equal(await first.atLate.source.beginSharing(range(0, 8)), true);
+  await first.atLate.source.share(range(0, 8), []);
+  await first.store.flush();
+  assert.deepEqual([first.store.memory.bytes, first.disk.bytesWritten], [0, 0]);
+  await second.atLate.source.fill(range(0, 4), 'training');
+  const tiers = [late, early].flatMap((level) => refs(3, 4).map((ref) => second.store.tierOf(level, ref)));
+  assert.deepEqual(tiers, ['disk', 'shared', 'shared', 'shared']);
+  assert.deepEqual([await second.atLate.epoch(3, 4), second.loaded], [[26.5, 28.5], []]);
+  assert.deepEqual([second.counts.diskHits, second.counts.sharedHits], [1, 1]);
+});
+
+for (const [engine, setup] of [
+  ['CPU', {}],
+  ['GPU', { positionOf, blocksAhead: 3 }],
+] as const) {
+  test(`a ${engine} fills its blocks across chunks, and loads each sample once`, async (context) => {
+    const { atEarly, loaded } = await (await aCluster(context))(setup);
+    await atEarly.source.beginSharing(range(0, 15));
+    for (let at = 0; at < 15; at += 3)
+      await atEarly.source.share(range(at, at + 3), range(at + 3, Math.min(15, at + 9)));
+    assert.deepEqual(loaded, ['0,1,2,3', '4,5,6,7', '8,9,10,11', '12,13,14']);
+    assert.equal(atEarly.source.countUnshared(range(0, 15)), 0);
+  });
+}
+
+test('a reassigned chunk skips the rows that its lost trainer had stored', async (context) => {
+  const onHost = await aCluster(context);
+  const [lost, next] = [await onHost(), await onHost()];
+  for (const { atEarly } of [lost, next]) await atEarly.source.beginSharing(range(0, 8));
+  await lost.atEarly.source.share(range(0, 4), []);
+  await lost.store.flush();
+  await next.atEarly.source.share(range(0, 8), []);
+  assert.deepEqual(next.loaded, ['4,5,6,7']);
+});
+
+test("the pass uploads the rows on a trainer's own disk instead of computing them", async (context) => {
+  const [onHost, root] = [await aCluster(context), await temporaryFolder(context)];
+  await (await onHost({ root, sharedRoot: '' })).atEarly.fill(0, 1);
+  const { atEarly, loaded } = await onHost({ root });
+  await atEarly.source.beginSharing(range(0, 3));
+  await atEarly.source.share(range(0, 3), []);
+  assert.deepEqual([loaded, atEarly.source.countUnshared(range(0, 3))], [['2'], 0]);
+});
+
+test('the pass skips rows that the shared store has no room for', async (context) => {
+  const { atEarly, loaded } = await (await aCluster(context, roomFor(3)))();
+  assert.equal(await atEarly.source.beginSharing(range(0, 8)), false);
+  await atEarly.source.share(range(0, 8), []);
+  assert.deepEqual(loaded, ['0,1,2']);
+});
+
+test("a trainer's disk takes the rows that the shared store has no room for", async (context) => {
+  const { atEarly, store } = await (await aCluster(context, roomFor(2)))({ memoryBytes: 0, diskBytes: roomFor(2) });
+  await atEarly.source.fill(range(0, 5), 'training');
+  assert.deepEqual(
+    range(0, 5).map((ref) => store.tierOf(early, ref)),
+    ['shared', 'shared', 'disk', 'disk', null],
+  );
+});
+
+test('a full disk evicts the rows of shards that the trainer has lost', async (context) => {
+  const { atEarly, store } = await (await aCluster(context))({ memoryBytes: 0, diskBytes: roomFor(4) });
+  await atEarly.source.fill(range(0, 4), 'training');
+  await atEarly.source.fill(range(4, 8), 'training');
+  assert.deepEqual(
+    refs(0, 4, 7).map((ref) => store.tierOf(early, ref)),
+    ['shared', 'disk', 'disk'],
+  );
+});
+
+test('a fill skips the rows that another trainer stores in the meantime', async (context) => {
+  const onHost = await aCluster(context);
+  const other = await onHost();
+  const { atEarly, loaded } = await onHost({ checkCanceled: () => other.atEarly.source.fill(range(8, 16)) });
+  await atEarly.source.fill(range(0, 16), 'training');
+  assert.deepEqual(loaded, ['0,1,2,3', '4,5,6,7']);
+});

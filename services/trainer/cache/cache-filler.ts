@@ -1,0 +1,141 @@
+// Fills the feature cache ahead of its use: with the chunks of the job's extraction pass, and then with the rows that
+// this trainer reads. Nothing depends on the pass, because a fill computes whatever the cache still lacks.
+
+import { chunkCount } from '@thaw/common/features/chunk-count.ts';
+import type { BlockPipeline } from './block-pipeline.ts';
+import { discoverRows } from './discover-rows.ts';
+import type { FeatureSourceOptions } from './feature-options.ts';
+import type { Purpose } from './feature-store.ts';
+import { followingMax } from './input-level.ts';
+import type { Level, SampleRef } from './level.ts';
+import { costsOf } from './level-costs.ts';
+import { fitOf } from './store-fit.ts';
+
+/** See Purpose. `joining` is like `training`, in a trainer that nobody waits for yet. */
+export type FillPurpose = 'reading' | 'training' | 'joining';
+
+export interface CacheFiller {
+  /** Computes and caches the missing rows of `refs`, as a progress phase of its own. The first ones have priority. */
+  fill(refs: readonly SampleRef[], purpose?: FillPurpose): Promise<void>;
+  /** Reserves the shared store for all samples of the extraction pass. Returns whether their rows fit. */
+  beginSharing(refs: readonly SampleRef[]): Promise<boolean>;
+  /** The number of rows that share() would store. */
+  countUnshared(refs: readonly SampleRef[]): number;
+  /** Adds the rows of `refs` to the shared store, which has them after its next flush. `upcoming` follow. */
+  share(refs: readonly SampleRef[], upcoming: readonly SampleRef[]): Promise<void>;
+}
+
+const copyBytesMax = 32 * 2 ** 20;
+const copyRowsMax = 4096;
+/** Rows of this size are read as fast one by one as in bulk, so training starts at once and copies them as it goes. */
+const streamedRowBytesMin = 256 * 1024;
+/** Looking for the rows of other processes takes at most this fraction of the time. */
+const discoveryShareMax = 0.02;
+
+/** `target` is the level that the stage reads: its boundary, or the decoded samples. */
+export function cacheFiller(target: Level, pipeline: BlockPipeline, options: FeatureSourceOptions): CacheFiller {
+  const { routes, inputLevel, store, board, blockSize, wait, reserve = store.reserve.bind(store) } = options;
+  const laterLevels = [...(routes.at(-1)?.passes ?? []), ...(inputLevel && inputLevel !== target ? [inputLevel] : [])];
+  const isMissing = (ref: SampleRef): boolean => store.tierOf(target, ref) === null;
+  let [nextDiscovery, hasReportedFull] = [0, false];
+
+  const reserveFor = (refs: readonly SampleRef[], purpose: Purpose): Promise<boolean> =>
+    wait(
+      reserve(
+        [{ level: target, refs }],
+        laterLevels.map((level) => ({ level, refs })),
+        purpose,
+      ),
+    );
+
+  /** Another trainer or job may be computing the same rows. */
+  const discoverAgain = async (refs: readonly SampleRef[]): Promise<void> => {
+    const [started, { verified }] = [performance.now(), options.counts];
+    if (started < nextDiscovery) return;
+    await discoverRows(refs, options);
+    if (options.counts.verified === verified)
+      nextDiscovery = started + (performance.now() - started) / discoveryShareMax;
+  };
+
+  const computeMissing = async (refs: readonly SampleRef[]): Promise<void> => {
+    // In the manifest's order, the views and clips of a file are adjacent, so the file is downloaded once.
+    const missing = store
+      .storable(target, refs)
+      .sort((a, b) => Number(a.set > b.set) - Number(a.set < b.set) || a.index - b.index);
+    if (missing.length > 0) board.enter('features', missing.length);
+    const size = blockSize * Math.ceil(missing.length / blockSize / chunkCount(missing.length, blockSize));
+    for (let start = 0; start < missing.length; start += size) {
+      const [chunk, upcoming] = [
+        missing.slice(start, start + size),
+        missing.slice(start + size, start + size + followingMax),
+      ];
+      if (start > 0) await discoverAgain(chunk);
+      await pipeline.cache(chunk.filter(isMissing), upcoming.filter(isMissing));
+      await wait(store.flush());
+    }
+  };
+
+  return {
+    async fill(refs, purpose = 'reading') {
+      if (refs.some(isMissing)) await discoverRows(refs, options);
+      if (purpose === 'reading' && !refs.some(isMissing)) return;
+      await reserveFor(refs, purpose === 'reading' ? purpose : 'training');
+      if (purpose === 'joining' || target.rowBytes < streamedRowBytesMin) {
+        board.enter('loading');
+        board.spendOn('features');
+        await copyRows(target, store.promotable(target, refs), options);
+        await wait(store.flush());
+      }
+      await computeMissing(refs);
+      if (hasReportedFull || !refs.some(isMissing)) return;
+      hasReportedFull = true;
+      options.onFull?.({ ...fitOf(store, target, refs), what: options.level ? 'features' : 'pixels' });
+    },
+    async beginSharing(refs) {
+      await discoverRows(refs, options);
+      return reserveFor(refs, 'sharing');
+    },
+    countUnshared: (refs) => store.sharable(target, refs).length,
+    async share(refs, upcoming) {
+      await discoverAgain(refs);
+      await copyRows(
+        target,
+        store.sharable(target, refs).filter((ref) => !isMissing(ref)),
+        options,
+      );
+      await pipeline.cache(store.sharable(target, refs), store.sharable(target, upcoming).filter(isMissing));
+    },
+  };
+}
+
+/** The filler of a source that caches nothing. */
+export const noFiller: CacheFiller = {
+  fill: async () => {},
+  beginSharing: async () => true,
+  countUnshared: () => 0,
+  share: async () => {},
+};
+
+/** Copies cached rows to every tier that has admitted them. The next batch is read while one is written. */
+async function copyRows(level: Level, refs: readonly SampleRef[], options: FeatureSourceOptions): Promise<void> {
+  const { store, counts, board, wait } = options;
+  if (refs.length === 0) return;
+  const started = performance.now();
+  const size = Math.max(1, Math.min(copyRowsMax, Math.floor(copyBytesMax / level.rowBytes)));
+  const left = [...refs];
+  const copy = async (): Promise<void> => {
+    while (left.length > 0) {
+      const batch = left.splice(0, size);
+      const rows = await wait(store.read(level, batch));
+      store.write(
+        level,
+        batch.flatMap((ref, i) => (rows[i] ? [[ref, rows[i]] as const] : [])),
+      );
+      board.tick(0);
+      await wait(store.throttle());
+      await options.checkCanceled();
+    }
+  };
+  await Promise.all([copy(), copy()]);
+  if (options.level) costsOf(counts.costs, level).readSeconds += (performance.now() - started) / 1000;
+}

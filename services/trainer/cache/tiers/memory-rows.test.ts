@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Demand, Level, SampleRef } from '../level.ts';
+import { type MemoryRows, memoryRows } from './memory-rows.ts';
+
+const rowBytes = 10;
+const first: Level = { key: 'a', name: 'first', rowBytes };
+const second: Level = { key: 'b', name: 'second', rowBytes };
+
+const refs = (count: number): SampleRef[] =>
+  Array.from({ length: count }, (_, index) => ({ set: 'train', index, view: 0 }));
+const wants = (level: Level, count: number): Demand => ({ level, refs: refs(count) });
+
+function fill(rows: MemoryRows, level: Level, count: number): void {
+  rows.put(
+    level,
+    refs(count).map((ref) => [ref, new Uint8Array(rowBytes)]),
+  );
+}
+
+/** Indices of the samples whose rows a level holds. */
+const heldBy = (rows: MemoryRows, level: Level): number[] =>
+  refs(9).flatMap((ref) => (rows.get(level, ref) ? [ref.index] : []));
+
+describe('a budget of four rows, of which a level holds three', () => {
+  for (const [what, demands, expected] of [
+    ['leaves one to a level that is needed less', [wants(first, 3), wants(second, 4)], [[0, 1, 2], [0]]],
+    ['goes to a level that is needed more', [wants(second, 4), wants(first, 3)], [[], [0, 1, 2, 3]]],
+    [
+      'leaves the newest rows to a level that is not named',
+      [wants(second, 2)],
+      [
+        [1, 2],
+        [0, 1],
+      ],
+    ],
+  ] as const) {
+    it(what, () => {
+      const rows = memoryRows(4 * rowBytes);
+      rows.reserveLevels([wants(first, 3)]);
+      fill(rows, first, 3);
+      rows.reserveLevels(demands);
+      fill(rows, second, 4);
+      assert.deepEqual([heldBy(rows, first), heldBy(rows, second)], expected);
+      assert.equal(rows.bytes, 4 * rowBytes);
+    });
+  }
+});
+
+it('has room for whole rows, of which a bad sample takes none, and keeps copies until a level is dropped', () => {
+  const rows = memoryRows(2.5 * rowBytes);
+  const [bad, good] = refs(2) as [SampleRef, SampleRef];
+  const row = new Uint8Array(rowBytes).fill(1);
+  rows.reserveLevels([wants(first, 3)]);
+  rows.put(first, [
+    [bad, 'bad'],
+    [good, row],
+  ]);
+  row.fill(2);
+  assert.deepEqual([rows.roomFor(first), rows.get(first, bad), rows.get(first, good)?.[0]], [1, 'bad', 1]);
+  rows.retain([first]);
+  assert.equal(rows.bytes, rowBytes);
+  rows.reserveLevels([wants(second, 3)]);
+  assert.deepEqual([rows.bytes, rows.roomFor(second)], [0, 2]);
+  fill(rows, second, 3);
+  rows.retain([first]);
+  assert.deepEqual([rows.bytes, heldBy(rows, second)], [0, []]);
+});
+
+it('copies a Buffer view, so that its backing memory can be freed', () => {
+  const rows = memoryRows(1e6);
+  const ref = { set: 'train', index: 0, view: 0 } as const;
+  rows.reserveLevels([wants(first, 1)]);
+  rows.put(first, [[ref, Buffer.alloc(1000).subarray(0, rowBytes)]]);
+  assert.equal((rows.get(first, ref) as Uint8Array).buffer.byteLength, rowBytes);
+});

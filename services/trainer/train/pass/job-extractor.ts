@@ -1,0 +1,88 @@
+// The extraction pass of a real job: its samples, their chunks, and the stage's feature source that computes them.
+
+import { hashOrder } from '@thaw/common/data/hash-order.ts';
+import { columnsOf, fileNameOf } from '@thaw/common/data/manifest.ts';
+import { fitsOnValidation } from '@thaw/common/job/total-test-views.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
+import { hasPretrainedPrefix, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
+import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
+import { hasFixedPositions, openBlocksMax, samplePositions } from '../../cache/block-positions.ts';
+import type { FeatureStore } from '../../cache/feature-store.ts';
+import type { SampleRef } from '../../cache/level.ts';
+import { lengthsIn } from '../../data/text-lengths.ts';
+import type { JobContext } from '../stage/job-context.ts';
+import type { LoadedModel } from '../stage/load-job-model.ts';
+import { cachedRows, type FillWork, viewRefs } from '../step/epoch-data.ts';
+import { inViews } from '../step/evaluation.ts';
+import { chunkLayout } from './chunk-layout.ts';
+import type { ChunkExtractor } from './extract-chunks.ts';
+
+export interface ExtractorWork extends FillWork, Pick<LoadedModel, 'engine' | 'blocksAhead'> {
+  readonly store: FeatureStore;
+  readonly runToken: string;
+}
+
+/** A local file is divided among chunks if it has more than this fraction of all samples. */
+const localFileShareMax = 1 / 32;
+
+export async function jobExtractor(work: ExtractorWork, chunks: number): Promise<ChunkExtractor> {
+  const { context, runtime, store, runToken, blocksAhead = 1 } = work;
+  const { job, graph, manifest } = context;
+  const [blockSize, refs] = [blockSizeOf(graph), passRefs(work)];
+  const isPositioned = hasFixedPositions(work.engine.engineClass);
+  const layout = chunkLayout(refs, {
+    chunks,
+    blockSize,
+    positionOf: isPositioned
+      ? samplePositions({ manifest, data: job.data, seed: job.train.seed }, blockSize)
+      : undefined,
+    fileOf: ({ set, index }) => fileNameOf(columnsOf(manifest, set), index),
+    fileSamplesMax: /^(s3|https?):/.test(job.data.source) ? refs.length : localFileShareMax * refs.length,
+  });
+  const fits = await runtime.features.beginSharing(layout.flat());
+  // Each run has its own order, so that concurrent runs on the same data find each other's chunks in the store.
+  const ordered = Array.from(
+    hashOrder(chunks, (chunk) => `${runToken} ${chunk}`),
+    (chunk) => layout[chunk] ?? [],
+  );
+  const refsOf = (chunk: number): SampleRef[] => ordered[chunk] ?? [];
+  const missingRows = ordered.map((chunk) => runtime.features.countUnshared(chunk));
+  // Unless the chunks consist of whole blocks, only a long queue of samples fills a GPU's fixed positions.
+  const isRagged = isPositioned && (job.data.views > 1 || manifest.sets.train.timeRanges !== undefined);
+  return {
+    missingRows,
+    lookaheadRows: blockSize * (blocksAhead + (isRagged ? openBlocksMax : 0)),
+    fits,
+    extract: (chunk, upcoming) => runtime.features.share(refsOf(chunk), upcoming.flatMap(refsOf)),
+    flush: () => store.flush(),
+  };
+}
+
+/**
+ * The training set in the stage's views, then the validation and test sets. The order follows the shards, so that a
+ * trainer later reads few packs. The pass has only the pretrained weights, so it skips a prefix with other ones.
+ */
+function passRefs(work: FillWork): SampleRef[] {
+  const { context, directive } = work;
+  const { job, graph, shards } = context;
+  const cuts = stageCuts(
+    graph,
+    job.stages.map((stage) => withEveryBlock(stage, graph)),
+  );
+  if (!hasPretrainedPrefix(cuts, directive.stage)) return [];
+  const rows = Uint32Array.from([...shards.keys()].flatMap((shard) => cachedRows(work, [shard])));
+  const [validation, { testViews }] = [splitRefs(context, 'validation'), job.data];
+  const refs = [
+    ...viewRefs(work, rows).flat(),
+    ...validation,
+    ...(testViews && fitsOnValidation(job) ? inViews(validation, testViews).filter(({ framing }) => framing) : []),
+    ...inViews(splitRefs(context, 'test'), testViews),
+  ];
+  // A block has texts of one length.
+  const lengthOf = lengthsIn(context);
+  return lengthOf ? refs.sort((a, b) => lengthOf(a) - lengthOf(b)) : refs;
+}
+
+function splitRefs({ manifest }: JobContext, set: 'validation' | 'test'): SampleRef[] {
+  return Array.from({ length: manifest.sets[set].ids.length }, (_, index) => ({ set, index, view: 0 }));
+}

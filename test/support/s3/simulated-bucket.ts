@@ -1,0 +1,126 @@
+// A simulated S3 bucket on loopback, with any number of distinct clips, first-byte latency, faults and counters. It does
+// not check signatures; s3-server.ts starts a real server that does.
+
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+
+export interface BucketOptions {
+  /** Clip i is s3://data/clips/class(i % classes)/i.mp4. Its content is that of `videos[i % videos.length]`. */
+  readonly clips: number;
+  readonly classes: number;
+  readonly videos: readonly Buffer[];
+  /** Each clip is padded to this size. */
+  readonly clipBytes: number;
+  readonly latencyMilliseconds: number;
+}
+
+/** The fractions of requests that get 503 SlowDown, and that stop sending in the middle of their response. */
+export interface BucketFaults {
+  readonly refused?: number;
+  readonly stalled?: number;
+}
+
+export interface SimulatedBucket {
+  /** The variables with which Thaw finds the bucket. */
+  readonly env: NodeJS.ProcessEnv;
+  /** `downloads` counts whole clips; a range counts as its fraction. */
+  readonly counts: Record<'downloads' | 'refused' | 'stalled' | 'uploads', number>;
+  faults: BucketFaults;
+  close(): void;
+}
+
+export async function startSimulatedBucket(options: BucketOptions): Promise<SimulatedBucket> {
+  const { clips, classes, clipBytes, latencyMilliseconds } = options;
+  /** A clip's number, or the bytes of an uploaded object. */
+  const objects = new Map<string, number | Buffer>(
+    Array.from({ length: clips }, (_, i) => [`clips/class${i % classes}/${i}.mp4`, i]),
+  );
+  const counts = { downloads: 0, refused: 0, stalled: 0, uploads: 0 };
+  let [keys, requests] = [[...objects.keys()].sort(), 0];
+  const sizeOf = (key: string): number => (objects.get(key) as Partial<Buffer>).length ?? clipBytes;
+
+  async function serve(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
+    const { pathname, searchParams } = new URL(request.url ?? '', 'http://bucket');
+    const refuse = (status: number, code: string) =>
+      response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`);
+    // Multiples of the golden ratio spread the faults and latencies evenly, without a random seed.
+    const draw = (++requests * 0.618_033_988_75) % 1;
+    const [body] = await Promise.all([buffer(request), delay(latencyMilliseconds * (0.5 + draw))]);
+    const { refused = 0, stalled = 0 } = bucket.faults;
+    counts.refused += Number(draw < refused);
+    if (draw < refused) return refuse(503, 'SlowDown');
+    const key = decodeURIComponent(pathname.split('/').slice(2).join('/'));
+    if (key === '') return response.end(listing(keys, searchParams, sizeOf));
+    if (request.method === 'PUT') {
+      counts.uploads += 1;
+      keys = [...objects.set(key, body).keys()].sort();
+      return response.writeHead(200, { etag: etagOf(key) }).end();
+    }
+    const object = objects.get(key);
+    if (object === undefined) return refuse(404, 'NoSuchKey');
+    const part = writeHead(response, key, typeof object === 'number' ? clipOf(object, options) : object);
+    const sent = draw >= 1 - stalled ? part.subarray(0, part.length >> 1) : part;
+    if (typeof object === 'number') counts.downloads += sent.length / clipBytes;
+    counts.stalled += Number(sent !== part);
+    return sent === part ? response.end(part) : response.write(sent);
+  }
+
+  const server = createServer((request, response) => serve(request, response).catch(() => response.destroy()));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const bucket: SimulatedBucket = {
+    env: {
+      AWS_ENDPOINT_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      AWS_ACCESS_KEY_ID: 'test',
+      AWS_SECRET_ACCESS_KEY: 'test',
+      AWS_EC2_METADATA_DISABLED: 'true',
+    },
+    counts,
+    faults: {},
+    close: () => server.close().closeAllConnections(),
+  };
+  return bucket;
+}
+
+/** The video, followed by an MP4 `free` box that holds the clip's number. */
+function clipOf(clip: number, { videos, clipBytes }: BucketOptions): Buffer {
+  const video = videos[clip % videos.length] as Buffer;
+  const padded = Buffer.concat([video], clipBytes);
+  padded.write(`free${clip}`, padded.writeUInt32BE(clipBytes - video.length, video.length));
+  return padded;
+}
+
+/** Sends the headers, and returns the requested range of the object. */
+function writeHead(response: ServerResponse, key: string, object: Buffer): Buffer {
+  const [range, from = 0, to] = /^bytes=(\d+)-(\d*)$/.exec(response.req.headers.range ?? '') ?? [];
+  const part = object.subarray(Number(from), to ? Number(to) + 1 : undefined);
+  const position = range && { 'content-range': `bytes ${from}-${Number(from) + part.length - 1}/${object.length}` };
+  response.writeHead(range ? 206 : 200, { etag: etagOf(key), 'content-length': part.length, ...position });
+  return part;
+}
+
+/** One page of ListObjectsV2. */
+function listing(keys: readonly string[], query: URLSearchParams, sizeOf: (key: string) => number): string {
+  const [prefix, after] = [query.get('prefix') ?? '', query.get('continuation-token') ?? ''];
+  const names = new Set<string>();
+  for (const key of keys) {
+    if (key <= after || !key.startsWith(prefix)) continue;
+    const name = (query.has('delimiter') && key.slice(0, key.indexOf('/', prefix.length) + 1)) || key;
+    if (name > after && names.add(name).size > 1000) break;
+  }
+  const page = [...names].slice(0, 1000);
+  const entries = page.map((name) =>
+    name.endsWith('/')
+      ? `<CommonPrefixes><Prefix>${name}</Prefix></CommonPrefixes>`
+      : `<Contents><Key>${name}</Key><ETag>${etagOf(name)}</ETag><Size>${sizeOf(name)}</Size></Contents>`,
+  );
+  const next = names.size > 1000 ? `<NextContinuationToken>${page.at(-1)}</NextContinuationToken>` : '';
+  return `<ListBucketResult><IsTruncated>${next !== ''}</IsTruncated>${next}${entries.join('')}</ListBucketResult>`;
+}
+
+function etagOf(key: string): string {
+  return `"${createHash('md5').update(key).digest('hex')}"`;
+}
