@@ -6,7 +6,7 @@ import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import type { SplitCheck } from '@thaw/common/results/report.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { comparedSamples } from './compared-samples.ts';
+import { comparedSamples, remoteLimits } from './compared-samples.ts';
 import type { SearchRequest } from './main.ts';
 import type { Checked } from './split-check.ts';
 import { cacheSplitCheck, readSplitCheck } from './split-check-cache.ts';
@@ -79,7 +79,7 @@ function startSearch(options: SearchOptions, isUrgent = false): StartedSearch {
       child.disconnect();
     });
   });
-  const samples = comparedSamples(manifest);
+  const samples = comparedSamples(manifest, remote && remoteLimits(manifest));
   const addressed = remote
     ? Promise.all(samples.map(async (one) => ({ ...one, path: await remote.addressOf(one.path) })))
     : Promise.resolve(samples);

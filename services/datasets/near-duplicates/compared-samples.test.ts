@@ -3,7 +3,7 @@ import { stat, utimes } from 'node:fs/promises';
 import { test } from 'node:test';
 import type { DataManifest, SampleColumns } from '@thaw/common/data/manifest.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { comparedSamples } from './compared-samples.ts';
+import { comparedSamples, remoteLimits } from './compared-samples.ts';
 import { checkSplits } from './split-check.ts';
 import { cacheSplitCheck, readSplitCheck } from './split-check-cache.ts';
 
@@ -108,4 +108,12 @@ test('time ranges of one file are compared by what each of them shows', async (c
     check.listed.map(({ id, other }) => [id, other.id]),
     [['test 1', 'train 1']],
   );
+});
+
+test('the search downloads all of a small remote dataset, and 2% of a large one', () => {
+  const limits = [30, 10_000].map((length) => {
+    const split = { ids: { length }, byteLengths: new Array(length).fill(1e6) };
+    return Math.min(length, remoteLimits({ sets: { train: split, validation: split, test: split } } as never).train);
+  });
+  assert.deepEqual(limits, [30, 200]);
 });

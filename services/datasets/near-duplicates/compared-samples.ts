@@ -10,6 +10,7 @@ import {
   timeRangeOf,
 } from '@thaw/common/data/manifest.ts';
 import { type SampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
 
 /** A sample that is compared with others. */
 export interface ComparedSample {
@@ -45,6 +46,17 @@ export function comparedSamples({ sets }: DataManifest, limits = comparedMax): C
     });
   });
   return selected.sort((a, b) => a.turn - b.turn).map(({ sample }) => sample);
+}
+
+/** Remote samples are downloaded a second time for the search, which therefore takes the larger of these amounts. */
+const downloadedMax = { share: 0.02, bytes: 100e6 };
+
+/** The limits for a dataset in a bucket or on a web server. */
+export function remoteLimits({ sets }: DataManifest): typeof comparedMax {
+  const bytes = sumOf(splitNames.map((set) => sumOf(Array.from(sets[set].byteLengths))));
+  const share = Math.max(downloadedMax.share, downloadedMax.bytes / Math.max(1, bytes));
+  const limitOf = (set: SplitName): number => Math.min(comparedMax[set], Math.ceil(share * sets[set].ids.length));
+  return { train: limitOf('train'), validation: limitOf('validation'), test: limitOf('test') };
 }
 
 /** Indices of at most `most` rows, spread evenly over all of them; fewer where files are large. */
