@@ -274,6 +274,18 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       options: { images: '250000 (clips)', passes: '3' },
       load: async () => (await import('./data/joined-clips.ts')).benchJoinedClips,
     },
+    'large-video': {
+      summary: 'A whole video job from a bucket, on simulated hosts and GPUs',
+      options: {
+        cases: 'speedup,full-speed,elastic,faults,large',
+        images: 'the clips of each case',
+        members: '1,4,8 (hosts)',
+        seconds: '300 (of each outage)',
+        folder: 'keeps the logs',
+      },
+      accumulates: true,
+      load: async () => (await import('./large-video/large-video.ts')).benchLargeVideo,
+    },
     bucket: {
       summary: 'Feature extraction from videos in an S3 bucket',
       options: { images: '60 (videos)', networks: 'tiny (or resnet18, which adds a PyTorch baseline)' },

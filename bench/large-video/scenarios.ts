@@ -1,0 +1,166 @@
+// The runs of the large-video benchmark. Its small version in the slow tests uses the same ones.
+
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { splitCheckFolder } from '@thaw/datasets/near-duplicates/split-check-cache.ts';
+import type { GpuScaling } from '@thaw/plan/gpu-scaling.ts';
+import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { nullGpu } from '../../test/gpu/null-gpu.ts';
+import { ffmpeg } from '../../test/support/fixtures/small-video.ts';
+import { ownCache } from '../../test/support/own-cache.ts';
+import {
+  type BucketOptions,
+  type SimulatedBucket,
+  startSimulatedBucket,
+} from '../../test/support/s3/simulated-bucket.ts';
+import { thawOutput } from '../../test/support/thaw-process.ts';
+import { HostedJob } from './hosts.ts';
+
+export interface Setup extends Omit<BucketOptions, 'videos'> {
+  readonly folder: string;
+  /** The job's `model`. */
+  readonly model: object;
+  /** The null driver's settings; absent for CPU trainers. */
+  readonly gpu?: NodeJS.ProcessEnv;
+}
+
+export interface RunOptions {
+  readonly replicas: number;
+  /** The workspace of an earlier run; by default an empty one. */
+  readonly workspace?: string;
+  /** Further fields of the job, and of its `trainers`. */
+  readonly fields?: object;
+  readonly trainers?: object;
+  readonly disturb?: Disturbance;
+}
+
+export type Disturbance = (job: HostedJob, bucket: SimulatedBucket) => Promise<void>;
+
+export type Run = Awaited<ReturnType<typeof runJob>>;
+
+function jobOf({ model, gpu }: Setup, { replicas, fields, trainers }: RunOptions) {
+  return {
+    task: 'videoClassification',
+    model,
+    data: 's3://data/clips',
+    ...fields,
+    trainers: { gpus: gpu ? 1 : 0, replicas, ...trainers },
+  };
+}
+
+/** The clips are tiny, so that two cores decode them about as fast as a GPU node decodes real ones. */
+async function withBucket<T>(setup: Setup, work: (bucket: SimulatedBucket) => Promise<T>): Promise<T> {
+  const videos: Buffer[] = [];
+  // One video more than there are classes gives the clips of a class different contents.
+  for (let i = 0; i <= setup.classes; i++) {
+    const file = path.join(setup.folder, 'clip.mp4');
+    const source = `testsrc2=s=128x112:r=4:d=3,hue=h=${(360 * i) / (setup.classes + 1)}`;
+    await ffmpeg(['-y', '-f', 'lavfi', '-i', source, '-pix_fmt', 'yuv420p', '-movflags', '+faststart', file]);
+    videos.push(await readFile(file));
+  }
+  const bucket = await startSimulatedBucket({ ...setup, videos });
+  return work(bucket).finally(() => bucket.close());
+}
+
+/** Runs a job on new hosts, from the start of its processes to the exported model. */
+export async function runJob(setup: Setup, options: RunOptions) {
+  const { folder, gpu, clips } = setup;
+  const workspace = options.workspace ?? (await emptyWorkspace(folder));
+  return withBucket(setup, (bucket) =>
+    HostedJob.run({ folder, workspace, gpu, job: jobOf(setup, options), bucketEnv: bucket.env }, async (job) => {
+      await options.disturb?.(job, bucket);
+      await job.until(isTraining);
+      const passEnd = job.seconds;
+      const { weightsDigest, trainerNeeds } = await job.until(({ state }) => state === 'Succeeded');
+      const [{ seconds, peakBytes }, events] = [job, job.events()];
+      const secondsAgo = (kind: string): number =>
+        (Date.now() - Date.parse(String(events.find((event) => event.kind === kind)?.at))) / 1000;
+      const startSeconds = seconds - secondsAgo('stageStarted');
+      return {
+        workspace,
+        events,
+        measured: {
+          clips,
+          hosts: options.replicas,
+          seconds,
+          startSeconds,
+          passSeconds: passEnd - startSeconds,
+          /** From the end of the pass to the end of the first stage. */
+          headSeconds: seconds - secondsAgo('stageEnded') - passEnd,
+          downloadsPerClip: bucket.counts.downloads / clips,
+          decodesPerClip: (await job.decodes()) / clips,
+          refusedRequests: bucket.counts.refused,
+          stalledRequests: bucket.counts.stalled,
+          trainerPeakBytes: peakBytes.trainer,
+          trainerRequestBytes: trainerNeeds?.memoryBytes ?? 0,
+          coordinatorPeakBytes: peakBytes.coordinator,
+          weightsDigest,
+        },
+      };
+    }),
+  );
+}
+
+/** The estimates of `thaw plan --measure` for the whole job, by number of hosts. */
+export function plannedSeconds(setup: Setup): Promise<Map<number, number>> {
+  const { folder: cwd, gpu } = setup;
+  return withBucket(setup, async (bucket) => {
+    await writeFile(path.join(cwd, 'job.yaml'), JSON.stringify(jobOf(setup, { replicas: 1 })));
+    const env = { ...(await nullGpu(cwd, { ...gpu, NODE_OPTIONS: '' })).env, ...bucket.env };
+    const plan = JSON.parse(await thawOutput(['plan', 'job.yaml', '--measure', '--json'], { cwd, env }));
+    const onNodes = (plan.gpuScaling as GpuScaling).estimates.filter(({ placement }) => placement === 'nodes');
+    return new Map(onNodes.map(({ gpus, configured }) => [gpus, configured.seconds]));
+  });
+}
+
+/** Has the pretrained models, but no result of any earlier job. */
+async function emptyWorkspace(folder: string): Promise<string> {
+  const workspace = await ownCache(await mkdtemp(path.join(folder, 'workspace-')));
+  await rm(path.join(workspace, splitCheckFolder));
+  return workspace;
+}
+
+/** Whether the pass is running and has stored at least this fraction of the clips. */
+export const hasExtracted =
+  (share: number) =>
+  (status: JobStatus__Output): boolean =>
+    isExtracting(status) && (status.progress?.phaseDone ?? 0) >= share * (status.progress?.phaseTotal ?? 0);
+
+const isExtracting = ({ reason }: JobStatus__Output): boolean => reason.startsWith('extracting');
+
+export const isTraining = ({ reason, progress }: JobStatus__Output): boolean =>
+  reason.startsWith('stage') || (progress?.step ?? 0) > 0;
+
+/** Scales from 1 to 4 to 2 trainers during the pass. In between, one trainer is killed and its disk is deleted. */
+export const scaleAndKill: Disturbance = async (job) => {
+  await job.until(hasExtracted(0.05));
+  await job.scale(4);
+  await job.until((status) => status.trainersReady === 4 && hasExtracted(0.4)(status));
+  await job.replaceTrainer();
+  await job.until(hasExtracted(0.7));
+  await job.scale(2);
+};
+
+/** Injects each fault once during the pass, and once during training. `outageSeconds` is the duration of the 503s. */
+export function everyFault(outageSeconds: number, { stalls }: { readonly stalls: boolean }): Disturbance {
+  return async (job, bucket) => {
+    /** Keeps a fault until at least `requests` requests have met it, and for `seconds`. */
+    const inject = async (kind: 'refused' | 'stalled', share: number, { requests = 1, seconds = 0 }): Promise<void> => {
+      const [count, end] = [bucket.counts[kind] + requests, job.seconds + seconds];
+      bucket.faults = { [kind]: share };
+      await job.until(() => bucket.counts[kind] >= count && job.seconds >= end);
+      bucket.faults = {};
+    };
+    for (const isInPhase of [hasExtracted(0.05), isTraining]) {
+      await job.until(isInPhase);
+      await inject('refused', 1, { seconds: outageSeconds });
+      await inject('refused', 0.02, { requests: 2 });
+      if (stalls) await inject('stalled', 0.2, { requests: 3 });
+      await job.until(isInPhase);
+      await job.restartCoordinator();
+    }
+  };
+}
+
+/** With this cache, every training step reads its features from the bucket, and so meets the bucket's faults. */
+export const streamedFeatures = { cache: { shared: 's3://data/features', memory: '0', disk: '0' } };
