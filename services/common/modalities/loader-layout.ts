@@ -6,7 +6,7 @@ import type { Modality } from '../modalities/modality.ts';
 export const loaderCoresMax = 64;
 /** Memory limit for prefetched blocks. One block is prefetched regardless of its size. */
 export const prefetchBytesMax = 512 * 2 ** 20;
-/** Memory limit for downloaded files that wait for a loader thread. */
+/** Memory for transfers: the bucket client's buffers, and chunks that are on disk but not yet garbage-collected. */
 export const downloadedBytesMax = 256 * 2 ** 20;
 /** Images are decoded in libuv's thread pool, which has four threads unless this is set before the process starts. */
 export const loaderEnvironment = { UV_THREADPOOL_SIZE: String(loaderCoresMax) } as const;

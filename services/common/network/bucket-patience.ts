@@ -20,9 +20,9 @@ export class BucketPatience {
   readonly #onChange: (problem: string | null) => void;
   readonly #clock: Pick<Clock, 'monotonic'>;
   readonly #failingSince = new Map<FailingRequest, number>();
-  /** The failing requests that are reported. The wait lasts while there are any. */
-  readonly #overdue = new Set<FailingRequest>();
-  #wait: { readonly problem: string; readonly since: number } | null = null;
+  /** The latest error of each failing request that is reported. The wait lasts while there are any. */
+  readonly #problems = new Map<FailingRequest, string>();
+  #waitingSince: number | null = null;
   #earlierWaitSeconds = 0;
   #retries = 0;
 
@@ -34,7 +34,7 @@ export class BucketPatience {
 
   /** Why the process is waiting for the bucket; null if it is not. */
   get problem(): string | null {
-    return this.#wait?.problem ?? null;
+    return this.#problems.values().next().value ?? null;
   }
 
   get retries(): number {
@@ -43,7 +43,8 @@ export class BucketPatience {
 
   /** The duration of all waits so far. */
   get waitSeconds(): number {
-    return this.#earlierWaitSeconds + (this.#wait ? (this.#clock.monotonic() - this.#wait.since) / 1000 : 0);
+    const now = this.#clock.monotonic();
+    return this.#earlierWaitSeconds + (now - (this.#waitingSince ?? now)) / 1000;
   }
 
   /** Records a transient failure, and returns the pause clipped to the time limit. Throws BucketUnavailable after it. */
@@ -58,9 +59,10 @@ export class BucketPatience {
     }
     this.#failingSince.set(request, since);
     this.#retries += 1;
-    if (now + pauseMilliseconds - since >= unreportedMilliseconds) this.#overdue.add(request);
-    if (this.#overdue.size > 0 && !this.#wait) {
-      this.#wait = { problem: `${request.shown}: ${reason}`, since: now };
+    if (now + pauseMilliseconds - since >= unreportedMilliseconds)
+      this.#problems.set(request, `${request.shown}: ${reason}`);
+    if (this.#problems.size > 0 && this.#waitingSince === null) {
+      this.#waitingSince = now;
       this.#onChange(this.problem);
     }
     return Math.min(pauseMilliseconds, leftMilliseconds);
@@ -69,9 +71,9 @@ export class BucketPatience {
   /** Records that a request has made progress or has ended. */
   forget(request: FailingRequest): void {
     this.#failingSince.delete(request);
-    if (!this.#overdue.delete(request) || this.#overdue.size > 0) return;
+    if (!this.#problems.delete(request) || this.#problems.size > 0) return;
     this.#earlierWaitSeconds = this.waitSeconds;
-    this.#wait = null;
+    this.#waitingSince = null;
     this.#onChange(null);
   }
 }

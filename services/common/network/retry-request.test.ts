@@ -99,3 +99,16 @@ test('an untrusted certificate is not waited for', async () => {
   const { outcome } = await withPatience(() => Promise.reject(withRemedy(new Error('fetch failed', { cause }), [])));
   assert.ok(outcome instanceof RetriesExhausted);
 });
+
+test('a wait has the latest error of a request that is still failing', () => {
+  const { patience, changes } = instantRetries();
+  const [a, b] = [{ shown: 'a' }, { shown: 'b' }];
+  for (const [request, reason] of [
+    [a, '503'],
+    [b, '503'],
+    [b, 'stalled'],
+  ] as const)
+    patience.failed(request, reason, 10_000);
+  patience.forget(a);
+  assert.deepEqual([patience.problem, changes], ['b: stalled', ['a: 503']]);
+});

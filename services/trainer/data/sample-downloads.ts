@@ -2,7 +2,7 @@
 // the way, and verified before a loader sees it.
 
 import { createHash } from 'node:crypto';
-import { appendFile, mkdir, readdir, rm } from 'node:fs/promises';
+import { appendFile, mkdir, readdir, rm, unlink } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import path from 'node:path';
 import {
@@ -81,7 +81,7 @@ export async function sampleDownloads(
       const nextLease = (position: SamplePosition) => (isDownloaded(position) && leases.shift()) || notDownloaded;
       for (const { port, positions } of groups) lend(port, positions.map(nextLease));
     },
-    close: () => remove(folder),
+    close: () => removeFolder(folder),
   };
 }
 
@@ -169,7 +169,7 @@ async function claimScratchFolder(parent: string): Promise<string> {
   const nameOf = (pid: number): string => `${pid}@${hostname()}`;
   for (const name of await readdir(parent).catch(() => [])) {
     const pid = Number.parseInt(name, 10);
-    if (name === nameOf(pid) && (pid === process.pid || !isRunning(pid))) await remove(path.join(parent, name));
+    if (name === nameOf(pid) && (pid === process.pid || !isRunning(pid))) await removeFolder(path.join(parent, name));
   }
   const folder = path.resolve(parent, nameOf(process.pid));
   await mkdir(folder, { recursive: true }).catch((thrown: unknown) => {
@@ -179,8 +179,12 @@ async function claimScratchFolder(parent: string): Promise<string> {
 }
 
 /** A file that cannot be deleted only wastes space until the next trainer starts. */
-function remove(location: string): Promise<void> {
-  return rm(location, { recursive: true, force: true, maxRetries: 2 }).catch(() => undefined);
+function remove(file: string): Promise<void> {
+  return unlink(file).catch(() => undefined);
+}
+
+function removeFolder(folder: string): Promise<void> {
+  return rm(folder, { recursive: true, force: true, maxRetries: 2 }).catch(() => undefined);
 }
 
 function* identitiesIn(manifest: DataManifest, sets: readonly SetName[]): Generator<string> {
