@@ -44,12 +44,8 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const dataRoot = options.dataFolder || welcome.dataRoot;
   const context = await fetchJob(link, { ...welcome, dataRoot }, options);
   if (context.job.bucket) link.retryBucketFor(context.job.bucket.retrySeconds);
-  const { requestDownloads, cacheBytes } = await openSamples({
-    ...options,
-    context,
-    servedRoot: welcome.dataRoot,
-    link,
-  });
+  const servedRoot = welcome.dataRoot;
+  const { requestDownloads, cacheBytes } = await openSamples({ ...options, context, servedRoot, link });
   const loaded = await loadJobModel(context, {
     requestDownloads,
     lengths: new DurationCache(options.cacheDirectory),
