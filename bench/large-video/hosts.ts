@@ -142,7 +142,7 @@ export class HostedJob {
     return jsonLines(readFileSync(path.join(this.#folder, 'out', 'events.jsonl'), 'utf8')) as JobEvent[];
   }
 
-  /** The number of videos that all processes, including killed ones, have passed to ffmpeg. */
+  /** The number of videos that all processes, including killed ones, have decoded. */
   async decodes(): Promise<number> {
     return (await readFile(path.join(this.#folder, 'decodes')).catch(() => '')).length;
   }
@@ -221,6 +221,8 @@ async function countDecodes(env: NodeJS.ProcessEnv, file: string): Promise<void>
   const wrapper = cachedFfmpeg(env);
   await rm(path.join(env.THAW_CACHE as string, 'ffmpeg'), { recursive: true });
   await mkdir(path.dirname(wrapper), { recursive: true });
-  const script = `#!/bin/sh\nfor one; do [ "$one" != -i ] || echo >>'${file}'; done\nexec '${cachedFfmpeg(process.env)}' "$@"\n`;
+  // A run without raw output reads only a header.
+  const count = `case "$*" in *rawvideo*) for one; do [ "$one" != -i ] || echo >>'${file}'; done; esac`;
+  const script = `#!/bin/sh\n${count}\nexec '${cachedFfmpeg(process.env)}' "$@"\n`;
   await writeFile(wrapper, script, { mode: 0o755 });
 }

@@ -1,6 +1,7 @@
 // Estimates one trainer's CPU, memory and disk requirements, for `thaw plan` and for pod resource requests. The
 // constants were measured on models with 3 to 82 million weights. Pure.
 
+import { downloadScratchBytes } from '@thaw/common/data/download-budget.ts';
 import { setNames } from '@thaw/common/data/manifest.ts';
 import { assumedBytes } from '@thaw/common/data/sample-file.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
@@ -49,7 +50,7 @@ const engineVectors = 4;
 const exchangeVectors = 5;
 /** Default limit of the in-memory feature cache of a trainer on a cluster. */
 export const featureBytesMax = 2 * 2 ** 30;
-/** Disk space for what the engine unpacks, for logs, and for a video that is being decoded. */
+/** Disk space for the files that the engine unpacks, and for logs. */
 const temporaryBytes = 500e6;
 
 /** A larger disk request would not fit on common nodes. A pod reads further features from the shared store in every epoch. */
@@ -91,7 +92,7 @@ export function trainerNeeds(prepared: PreparedJob, cores = loaderCoresMax): Tra
       Math.max(...stages.map(({ memoryBytes }) => memoryBytes)) + (hasGpu ? loaderBytes(prepared, cores) : 0),
     featureBytes: Math.max(...stages.map(({ featureBytes }) => featureBytes)),
     // Downloaded weights, and states waiting for upload to the coordinator.
-    scratchBytes: temporaryBytes + 4 * weights + cacheBytes,
+    scratchBytes: temporaryBytes + 4 * weights + downloadScratchBytes(prepared.manifest) + cacheBytes,
     cacheBytes,
   };
 }

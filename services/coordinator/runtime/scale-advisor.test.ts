@@ -146,16 +146,20 @@ it("the advice on local steps starts from the stage's own", () => {
 
 it('a slow group shrinks after its trial, and autoscaling is then advised to release the idle trainer', () => {
   const [play, advisor] = [aJob(), scaleAdvisor()];
-  const slow = beats({ ownSeconds: 0.4, exchangeSeconds: 10 });
-  const [first, early, size] = [0, 11_000, 12_000].map((now) => advisor.observe(play.state, slow, now));
-  assert.deepEqual([first, early, size?.trainers], [null, null, 1]);
+  /** Observes one step per second, and returns the last proposal. */
+  const train = (from: number, to: number, changes: Partial<Heartbeat__Output>) =>
+    Array.from({ length: to - from + 1 }, (_, i) => {
+      const observed = beats({ ...changes, step: from + i }).slice(0, play.state.generation?.members.length);
+      return advisor.observe(play.state, observed, 1000 * (from + i));
+    }).at(-1);
+  const slow = { ownSeconds: 0.4, exchangeSeconds: 10 };
+  const [early, size] = [train(1, 12, slow), train(13, 13, slow)];
+  assert.deepEqual([early, size?.trainers], [null, 1]);
   play.dispatch({ kind: 'groupMeasured', size: size ?? assert.fail() });
-  const [{ state }, alone] = [play.reportAll(), beats({ generation: 2, ownSeconds: 0.8 }).slice(1)];
-  const observed = [13_000, 25_000].map((now) => [advisor.observe(state, alone, now), advisor.advice?.trainers]);
-  assert.deepEqual(observed, [
-    [null, undefined],
-    [null, 1],
-  ]);
+  play.reportAll();
+  const alone = { generation: 2, ownSeconds: 0.8 };
+  assert.deepEqual([train(14, 15, alone), advisor.advice], [null, null]);
+  assert.deepEqual([train(16, 26, alone), advisor.advice?.trainers], [null, 1]);
 });
 
 it('idle trainers are called back when the group has many features to compute', () => {

@@ -46,6 +46,8 @@ const recoveredShare = 0.4;
 
 /** A group trains this long before its size is judged. By then, a slow exchange and its remedies have been logged. */
 const trialSeconds = slowSecondsMin + 2;
+/** The step times that a trial needs to outweigh its first steps, which compile programs, and the most that it keeps. */
+const trialSamples = { min: 10, max: 30 };
 /** Idle trainers help with features that would take longer than this. */
 const fillSecondsMax = 60;
 
@@ -57,8 +59,7 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
   let tried = new Map<number, number>();
   let slow: SlowPeriod | null = null;
 
-  /** The generation whose steps are being timed, since when, and the step times seen so far. */
-  let trial = { generation: 0, since: 0, seconds: [] as number[] };
+  let trial: Trial | null = null;
 
   const observeFeatures = ({ state, train, beats }: Observed): GroupSize | null => {
     if (beats.some(({ phaseSeconds }) => phaseSeconds < settledSeconds)) return null;
@@ -75,13 +76,12 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
     const { state, train, beats, now } = observed;
     const [limits, number] = [scalingLimits(state, slots), state.generation?.number ?? 0];
     if (beats.some(({ generation, ownSeconds }) => generation !== number || ownSeconds === 0)) return null;
-    if (trial.generation !== number) trial = { generation: number, since: now, seconds: [] };
-    trial.seconds = [...trial.seconds.slice(-4 * trialSeconds), sumOf(stepTimeParts(beats))];
+    trial = nextTrial(trial, observed);
     // The median ignores steps that a checkpoint has delayed.
     tried.set(beats.length, trial.seconds.toSorted((a, b) => a - b)[trial.seconds.length >> 1] as number);
     const stage = runningStage(observed, tried);
     slow = nextSlowPeriod(slow, { beats, now }, findSlowExchange(beats, limits, stage));
-    const isJudged = mayIdle(state) && now - trial.since >= 1000 * trialSeconds;
+    const isJudged = mayIdle(state) && now - trial.since >= 1000 * trialSeconds && trial.seconds.length >= trialSamples.min;
     const max = beats.length + (state.idle?.members.length ?? 0);
     const faster = isJudged ? fasterGroup(beats, { ...limits, max }, { ...stage, left: stage.expectedLeft }) : null;
     if (state.idle)
@@ -104,7 +104,7 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
       const currentSubject = `${work.kind} ${work.train.stage}`;
       if (currentSubject !== subject) {
         [subject, advice, tried, slow] = [currentSubject, null, new Map(), null];
-        trial = { generation: 0, since: 0, seconds: [] };
+        trial = null;
       }
       // While trainers join or leave, the throughput does not reflect their number.
       if (state.generation?.members.length !== beats.length || !isGeneration(state, wantedMembers(state))) return null;
@@ -129,6 +129,23 @@ interface Observed {
   readonly train: TrainWork;
   readonly beats: readonly Heartbeat__Output[];
   readonly now: number;
+}
+
+/** The measurements of one generation. */
+interface Trial {
+  readonly generation: number | undefined;
+  /** The wall time at its start. */
+  readonly since: number;
+  readonly step: number;
+  /** The latest step times, one for each heartbeat with a new step. */
+  readonly seconds: readonly number[];
+}
+
+function nextTrial(before: Trial | null, { state, beats, now }: Observed): Trial {
+  const [generation, step] = [state.generation?.number, beats[0]?.step ?? 0];
+  const trial = before && before.generation === generation ? before : { generation, since: now, step: -1, seconds: [] };
+  if (step === trial.step) return trial;
+  return { ...trial, step, seconds: [...trial.seconds, sumOf(stepTimeParts(beats))].slice(-trialSamples.max) };
 }
 
 /** An uninterrupted time in which one number of trainers has had a slow exchange. */

@@ -72,9 +72,9 @@ export function handleRequest(
   requests: CommsRequests,
   { id, name, given }: Extract<ToComms, { kind: 'request' }>,
   post: (message: FromComms, transfer?: ArrayBuffer[]) => void,
-): void {
+): Promise<void> {
   const work = requests[name] as (...given: readonly unknown[]) => Promise<unknown>;
-  work(...given).then(
+  return work(...given).then(
     (value) => post({ kind: 'answered', id, value }, transferListOf([value])),
     (thrown: unknown) => {
       const { code, message } = toThawError(thrown);

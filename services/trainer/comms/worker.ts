@@ -203,7 +203,9 @@ compute.on('message', (message: ToComms) => {
       startCollectives(message.ports, message.welcome);
       return;
     case 'request':
-      handleRequest(requests, message, post);
+      // The coordinator may itself be waiting for a bucket or a disk.
+      if (message.name.endsWith('Features')) void coordinatorCalls.during(handleRequest(requests, message, post));
+      else void handleRequest(requests, message, post);
       return;
     case 'download':
       invariant(downloads !== null, 'downloads are opened before samples are requested');

@@ -42,7 +42,8 @@ export async function openSamples(options: OpenSamplesOptions): Promise<OpenedSa
   log.info({ folder: dataRoot, sets }, 'samples that are not on this machine come from the coordinator');
   const sizes = fileSizes(manifest, sets);
   const totalBytes = sizes.reduce((sum, bytes) => sum + bytes, 0);
-  const cacheBytes = Math.min(totalBytes, Math.floor(diskBudget(options) * diskShare));
+  // A small part of a large dataset would hardly ever be read again.
+  const cacheBytes = totalBytes <= diskBudget(options) * diskShare ? totalBytes : 0;
   await link.openDownloads({
     manifest: writeManifest(manifest),
     sets,
