@@ -1,8 +1,8 @@
-import { downloadScratchBytes } from '@thaw/common/data/download-budget.ts';
 import assert from 'node:assert/strict';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
+import { downloadScratchBytes } from '@thaw/common/data/download-budget.ts';
 import { packBytes } from '@thaw/common/features/pack.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
@@ -138,7 +138,10 @@ test('a trainer keeps no more features and files than the job allows', async (co
   const [ofHead = 0, ofBlock = 0] = prepared.stages.map((stage) => stageBytes(prepared, stage).memoryBytes);
   assert.deepEqual([all.memoryBytes, ofBlock > ofHead], [ofBlock, true]);
   // The disk has room for four copies of the weights, as floats.
-  assert.equal(none.scratchBytes, 500e6 + downloadScratchBytes(prepared.manifest) + 4 * 4 * parametersOf(prepared.graph.layers));
+  assert.equal(
+    none.scratchBytes,
+    500e6 + downloadScratchBytes(prepared.manifest) + 4 * 4 * parametersOf(prepared.graph.layers),
+  );
   assert.equal(
     all.scratchBytes - none.scratchBytes,
     [

@@ -9,7 +9,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutNatsServer } from '../support/needed-parts.ts';
-import { ownCache } from '../support/own-cache.ts';
+import { forgetWriters, ownCache } from '../support/own-cache.ts';
 import { startS3Server } from '../support/s3/s3-server.ts';
 import { eventsOf, thawOutput } from '../support/thaw-process.ts';
 
@@ -47,6 +47,7 @@ describe('shared features', { skip: skipWithoutNatsServer() }, () => {
   it('are computed by the first job, and by no later one on any machine', async () => {
     const first = await onMachine('first');
     assert.deepEqual([first.computed, first.proved ?? 0], [samples, 0]);
+    await forgetWriters(path.join(folder, 'features'));
     const second = await onMachine('second');
     assert.deepEqual([second.computed, second.proved], [0, blockSize]);
     assert.equal(second.weightsDigest, first.weightsDigest);
@@ -76,7 +77,8 @@ describe('shared features', { skip: skipWithoutNatsServer() }, () => {
     await writeFile(path.join(folder, 'job.yaml'), job.replace('file:features', 's3://videos/of/thaw'));
     const first = await onMachine('writer', '--trainers', '2');
     const second = await onMachine('reader');
-    assert.deepEqual([first.computed, second.computed, second.proved], [samples, 0, blockSize]);
+    // Both runs have the same result in the determinism check, so no further block is verified.
+    assert.deepEqual([first.computed, second.computed, second.proved], [samples, 0, 0]);
     assert.equal(second.weightsDigest, first.weightsDigest);
   });
 });

@@ -81,7 +81,8 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
     tried.set(beats.length, trial.seconds.toSorted((a, b) => a - b)[trial.seconds.length >> 1] as number);
     const stage = runningStage(observed, tried);
     slow = nextSlowPeriod(slow, { beats, now }, findSlowExchange(beats, limits, stage));
-    const isJudged = mayIdle(state) && now - trial.since >= 1000 * trialSeconds && trial.seconds.length >= trialSamples.min;
+    const isJudged =
+      mayIdle(state) && now - trial.since >= 1000 * trialSeconds && trial.seconds.length >= trialSamples.min;
     const max = beats.length + (state.idle?.members.length ?? 0);
     const faster = isJudged ? fasterGroup(beats, { ...limits, max }, { ...stage, left: stage.expectedLeft }) : null;
     if (state.idle)
