@@ -48,7 +48,7 @@ function aTrainer(size?: 'small') {
   const halt = (number: number, revision: number): void => {
     syncPoint = { term: 1, number, change: 'halt', halt: { revision, nextShards: [] } };
   };
-  return { checkpoints, after, open, halt, finish, state, seen, sent, failures, observed, calls };
+  return { checkpoints, uploads, after, open, halt, finish, state, seen, sent, failures, observed, calls };
 }
 
 test('a plan runs once, after all members acknowledge it, and the chosen member stores the checkpoint', async () => {
@@ -134,6 +134,32 @@ test('store() shares the queued upload of a checkpoint, and repeats it only if t
   await Promise.all([checkpoints.store(), finish()]);
   assert.deepEqual(seen.started, [1, 2, 2]);
 });
+
+test('store() replaces a waiting checkpoint before it waits for room in the queue, but not the best epoch', async () => {
+  const { checkpoints, uploads, after, finish, state, seen } = aTrainer();
+  for (const step of [1, 2]) await after(step, { endStoredBy: 1 });
+  state.changes = 3;
+  void (await uploads.copy()).upload();
+  await after(4);
+  const stored = checkpoints.store();
+  for (const _ of [1, 2, 3, 4]) await finish();
+  assert.deepEqual([await stored, seen.started], [blobOf(4), [1, 3, 4]]);
+});
+
+for (const [size, started, disposed] of [
+  [undefined, [2], [1]],
+  ['small', [1, 2], []],
+] as const) {
+  test(`store() ${size ? 'keeps a small' : 'skips a large'} checkpoint that is still being read from the device`, async () => {
+    const { checkpoints, after, finish, state, seen } = aTrainer(size);
+    state.downloaded = turn();
+    await after(1, { endStoredBy: 1 });
+    await after(2);
+    const stored = checkpoints.store();
+    for (const _ of [1, 2]) await finish();
+    assert.deepEqual([await stored, seen.started, seen.disposed], [blobOf(2), started, disposed]);
+  });
+}
 
 test("a checkpoint's pause is measured, and its report follows that of the best epoch", async () => {
   const { after, observed, calls } = aTrainer();

@@ -82,6 +82,12 @@ export function createCheckpoints({ link, stages, uploads, best, now }: Checkpoi
     },
     isHaltAgreed: (done) => isHaltAgreed(link.syncPoint(), done),
     async store() {
+      // The job waits for this state, perhaps within a pod's grace period, so older checkpoints must not start before it.
+      if (newest && !newest.isCurrent()) {
+        newest.release();
+        newest = null;
+      }
+      uploads.hurry();
       const copy = await uploads.copy();
       newest?.release();
       newest = copy;

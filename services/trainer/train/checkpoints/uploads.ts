@@ -10,11 +10,15 @@ import type { StateSnapshot } from '../state/train-state.ts';
 export interface Uploads {
   /** Returns a copy of the current state. Copies of the same state share their memory and their upload. */
   copy(): Promise<StateCopy>;
+  /** Skips the running upload too, if its large copy is released and still being read from the device. */
+  hurry(): void;
 }
 
 export interface StateCopy {
   /** Resolves when the coordinator has stored the copy, and never if it is skipped. */
   upload(): Promise<Blob>;
+  /** Whether the state is unchanged since the copy. */
+  isCurrent(): boolean;
   /** Call it once, when the copy is no longer needed. */
   release(): void;
 }
@@ -47,29 +51,34 @@ interface WaitingUpload {
 export function createUploads({ link, stages, smallStateBytes = smallStateBytesDefault }: UploadOptions): Uploads {
   let waiting: WaitingUpload[] = [];
   /** `lag` counts the copies that were made since the upload started. */
-  let running: { readonly done: Promise<void>; lag: number } | null = null;
+  let running: { readonly done: Promise<void>; lag: number; isHurried: boolean } | null = null;
   let newest: SharedCopy | null = null;
 
   const startNext = (): void => {
     const done = waiting.shift()?.start().then(startNext, startNext);
-    running = done ? { done, lag: 0 } : null;
+    running = done ? { done, lag: 0, isHurried: false } : null;
   };
   const enqueue = (copy: SharedCopy): Promise<Blob> =>
     new Promise((resolve, reject) => {
-      const send = async (): Promise<Blob> => {
+      const send = async (): Promise<void> => {
         const snapshot = copy.snapshot as StateSnapshot;
         copy.snapshot = null;
-        copy.stored = await link.store(await snapshot.encode());
-        return copy.stored;
+        const encoded = await snapshot.encode();
+        if (running?.isHurried && copy.users === 0 && snapshot.bytes > smallStateBytes) return skip(copy, snapshot);
+        copy.stored = await link.store(encoded);
+        resolve(copy.stored);
       };
-      waiting.push({ copy, start: () => send().then(resolve, reject) });
+      waiting.push({ copy, start: () => send().catch(reject) });
       if (!running) startNext();
     });
   const release = (copy: SharedCopy): void => {
     copy.users -= 1;
     if (copy.users > 0 || !copy.snapshot || (copy.upload && copy.snapshot.bytes <= smallStateBytes)) return;
+    skip(copy, copy.snapshot);
+  };
+  const skip = (copy: SharedCopy, snapshot: StateSnapshot): void => {
     waiting = waiting.filter((one) => one.copy !== copy);
-    copy.snapshot.dispose();
+    snapshot.dispose();
     copy.snapshot = null;
     if (newest === copy) newest = null;
   };
@@ -92,8 +101,12 @@ export function createUploads({ link, stages, smallStateBytes = smallStateBytesD
           copy.upload ??= enqueue(copy);
           return copy.upload;
         },
+        isCurrent: () => copy.changes === stages.changes(),
         release: () => release(copy),
       };
+    },
+    hurry() {
+      if (running) running.isHurried = true;
     },
   };
 }

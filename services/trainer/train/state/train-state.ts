@@ -43,7 +43,7 @@ export interface TensorState {
 
 export type TrainState = Map<string, TensorState>;
 
-/** A state as it was at one step. Either method consumes it. */
+/** A state as it was at one step. encode() consumes it; dispose() frees it, with any result of encode(). */
 export interface StateSnapshot {
   /** Size of encode()'s result. */
   readonly bytes: number;

@@ -15,12 +15,13 @@ export function blobOf(changes: number): Blob {
 export function slowUploads(size: 'small' | 'large' = 'large') {
   /** The lists name each state by its number of changes. */
   const seen = { copied: [] as number[], started: [] as number[], disposed: [] as number[] };
-  const state = { changes: 0, isKept: true };
+  /** Encoding a snapshot waits for `downloaded`. */
+  const state = { changes: 0, isKept: true, downloaded: Promise.resolve() };
   const running: { finish(): void; fail(error: Error): void }[] = [];
   const snapshot = (): StateSnapshot => {
     const { changes } = state;
     seen.copied.push(changes);
-    const encode = async () => Uint8Array.of(changes, 0);
+    const encode = () => state.downloaded.then(() => Uint8Array.of(changes, 0));
     return { bytes: stateBytes, encode, dispose: () => void seen.disposed.push(changes) };
   };
   const store = ([changes = 0]: Uint8Array): Promise<Blob> =>
