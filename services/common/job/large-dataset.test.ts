@@ -5,14 +5,14 @@ import { parseJobFile } from './parse.ts';
 import { type JobFacts, type Overrides, resolveJob } from './resolve.ts';
 
 /** Resolves a job for V-JEPA 2 with this many training clips. `set` is as on the command line. */
-function resolved(samples: number, set: readonly string[] = [], overrides: Overrides = {}) {
+function resolved(samples: number, set: readonly string[] = [], overrides: Overrides = {}, usualRate = 1e-4) {
   const text = "task: videoClassification\nmodel: {source: 'hf:a/b'}\ndata: {source: 'file:clips'}";
   const facts: JobFacts = {
     labels: { names: ['a', 'b'], values: new Uint32Array(samples) },
     defaultCut: 'norm',
     features: [16, 1024],
     usualHead: [{ attentivePooling: { heads: 16 } }],
-    usualRate: 1e-4,
+    usualRate,
     samples: { settings: {}, augment: [], warnings: [] },
     adaptedLayers: ['**'],
     blocks: 24,
@@ -29,7 +29,7 @@ const adapters = 'model.adapters.rank=8';
 
 for (const [samples, shards, head, block] of [
   [19_999, 8, [8, 1e-4, undefined], [8, 1e-5, undefined]],
-  [20_000, 16, [16, 2e-4, undefined], [8, 1.4e-5, 16]],
+  [20_000, 16, [16, 2e-4, undefined], [8, 1.4e-5, 8]],
   [200_000, 32, [32, 4e-4, undefined], [8, 2e-5, 64]],
   [2_000_000, 64, [32, 5.7e-4, undefined], [8, 2e-5, 64]],
 ] as const) {
@@ -73,6 +73,11 @@ test('adapters keep their learning rate, and those of a language model take no l
     const { data, stages } = resolved(200_000, [adapters, `task=${task}`]);
     assert.deepEqual([data.shards, stages[0]?.learningRate, stages[0]?.localSteps], [32, 1e-4, localSteps]);
   }
+});
+
+test('a high learning rate falls with the square root of the shards that take local steps', () => {
+  const rateOf = (samples: number) => resolved(samples, [adapters], {}, 1e-3).stages[0]?.learningRate;
+  assert.deepEqual([19_999, 20_000, 320_000].map(rateOf), [1e-3, 6e-4, 3e-4]);
 });
 
 test('train.localSteps replaces only the default local steps, and earlier defaults do not normalize rounds', () => {

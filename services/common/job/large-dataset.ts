@@ -16,7 +16,9 @@ const doublingSamples = [20_000, 80_000, 320_000];
 const headMicroBatchMax = 32;
 /** Pretrained layers tolerate a higher learning rate only up to a point. */
 const backboneRateFactorMax = 2;
-const epochRoundsMin = 8;
+/** A shard's own steps are √shards times as long as the learning rate. Longer ones than this damage pretrained layers. */
+const localRateMax = 2.4e-3;
+const epochRoundsMin = 12;
 
 /**
  * The factor on the default number of shards. Micro-batches never shrink in return, because each costs the host a fixed
@@ -58,18 +60,23 @@ export function scaledStage(stage: ResolvedStage, { task }: JobSpec, scale: Data
   if (shardFactor === 1) return stage;
   const isHead = stage.select.every((pattern) => pattern.startsWith('head/'));
   const microBatch = isHead ? Math.min(headMicroBatchMax, shardFactor * stage.microBatch) : stage.microBatch;
-  const epochSteps = Math.ceil(trainSamples / (shardFactor * defaultShards * microBatch));
+  const shards = shardFactor * defaultShards;
+  const epochSteps = Math.ceil(trainSamples / (shards * microBatch));
   const rateFactor = Math.sqrt((shardFactor * microBatch) / stage.microBatch);
   const rateFactorMax = stage.select.includes(allAdapters) ? 1 : backboneRateFactorMax;
   const learningRate = stage.learningRate * (isHead ? rateFactor : Math.min(rateFactor, rateFactorMax));
   const scaled = {
     ...stage,
     microBatch,
-    learningRate: Number(learningRate.toPrecision(2)),
+    learningRate: rounded(learningRate),
     warmupSteps: Math.min(stage.warmupSteps, Math.ceil(epochSteps / 2)),
   };
   if (isHead || objectiveOf(task).predictions.isGenerative) return scaled;
   const longest = Math.min(advisedLocalStepsMax, 2 ** Math.floor(Math.log2(epochSteps / epochRoundsMin)));
   const localSteps = commonLocalSteps(task, [{ localSteps: longest, steps: stageStepsMax(stage, epochSteps) }]);
-  return { ...scaled, localSteps };
+  return { ...scaled, localSteps, learningRate: rounded(Math.min(learningRate, localRateMax / Math.sqrt(shards))) };
+}
+
+function rounded(learningRate: number): number {
+  return Number(learningRate.toPrecision(2));
 }
