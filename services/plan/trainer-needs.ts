@@ -20,6 +20,7 @@ import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
+import { podCacheBytesMax } from '@thaw/common/schedule/cost-constants.ts';
 import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { isStoredAsHalf } from '@thaw/common/tensors/large-tensor.ts';
@@ -52,9 +53,6 @@ const exchangeVectors = 5;
 export const featureBytesMax = 2 * 2 ** 30;
 /** Disk space for the files that the engine unpacks, and for logs. */
 const temporaryBytes = 500e6;
-
-/** A larger disk request would not fit on common nodes. A pod reads further features from the shared store in every epoch. */
-const podCacheBytesMax = 32 * 2 ** 30;
 
 export interface TrainerNeeds {
   /** Number of CPU cores. */
