@@ -102,6 +102,18 @@ tests:
               summary: 'a: only 20% of trainer time is spent computing'
               runbook_url: docs/runbook.md#trainer-utilization-is-low
 
+  - name: three of four trainers are idle
+    interval: 1m
+    input_series:
+      - {series: 'thaw_coordinator_phase{finetunejob="a"}', values: '1x60'}
+      - {series: 'thaw_coordinator_trainers_idle{finetunejob="a"}', values: '3x60'}
+      - {series: 'thaw_trainer_phase_seconds_total{finetunejob="a", trainer="t0", phase="compute"}', values: '0+60x60'}
+      - {series: 'thaw_trainer_phase_seconds_total{finetunejob="a", trainer="t1", phase="idle"}', values: '0+60x60'}
+      - {series: 'thaw_trainer_phase_seconds_total{finetunejob="a", trainer="t2", phase="idle"}', values: '0+60x60'}
+      - {series: 'thaw_trainer_phase_seconds_total{finetunejob="a", trainer="t3", phase="idle"}', values: '0+60x60'}
+    alert_rule_test:
+      - {alertname: ThawGoodputLow, eval_time: 30m, exp_alerts: []}
+
   - name: other faults
     interval: 1m
     input_series:

@@ -19,10 +19,11 @@ groups:
           summary: '{{ $labels.finetunejob }} is stalled: no trainer is making progress'
           runbook_url: docs/runbook.md#training-is-stalled
 
+      # Trainers that the coordinator has made idle do not count.
       - alert: ThawGoodputLow
         expr: |
           sum by (namespace, finetunejob) (rate(thaw_trainer_phase_seconds_total{phase=~"features|compute|apply|evaluate"}[5m]))
-            / sum by (namespace, finetunejob) (rate(thaw_trainer_phase_seconds_total[5m])) < 0.3
+            / sum by (namespace, finetunejob) (rate(thaw_trainer_phase_seconds_total[5m]) or -avg_over_time(thaw_coordinator_trainers_idle[5m])) < 0.3
             and on (namespace, finetunejob) thaw_coordinator_phase > 0 < 4
         for: 15m
         labels: {severity: warning}

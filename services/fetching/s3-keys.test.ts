@@ -132,8 +132,12 @@ it('looks again where keys could not be renewed at once', async (context) => {
   );
 });
 
-/** Reads from a bucket that accepts only the key ASIANEW, as a resumed run. `onPause` runs between the tries. */
 async function readPrivate(context: TestContext, onPause: () => Promise<unknown>): Promise<string> {
+  return String((await readRemote(await privateFile(context, onPause), 'data', { bytesMax: 9 })).bytes);
+}
+
+/** A file in a bucket that accepts only the key ASIANEW, in a resumed run. `onPause` runs between the tries. */
+async function privateFile(context: TestContext, onPause: () => Promise<unknown>) {
   const host = await serveHttp(context, ({ headers: { authorization } }, response) => {
     if (authorization?.includes('ASIANEW')) response.end('read');
     else if (authorization) response.writeHead(400).end('<Error><Code>ExpiredToken</Code></Error>');
@@ -144,7 +148,7 @@ async function readPrivate(context: TestContext, onPause: () => Promise<unknown>
   const pause = (milliseconds: number) => timing.pause(milliseconds).then(onPause);
   const outages = { patience, timing: { ...timing, pause }, isEndpointConfirmed: true };
   const root = bucketRoot('s3://data', 'data', { endpoint: `http://${host}`, variables: process.env, outages });
-  return String((await readRemote(root.fileAt('a'), 'data', { bytesMax: 9 })).bytes);
+  return root.fileAt('a');
 }
 
 it('a credential service that is down at first does not make a bucket anonymous for good', async (context) => {
@@ -153,6 +157,15 @@ it('a credential service that is down at first does not make a bucket anonymous 
   await withHome(context, {}, { AWS_EC2_METADATA_SERVICE_ENDPOINT: url, AWS_EC2_METADATA_DISABLED: 'false' });
   const recovered = { '/token': 'token', '/security-credentials/': 'role', '/role': expiring('ASIANEW') };
   assert.equal(await readPrivate(context, async () => Object.assign(answers, recovered)), 'read');
+});
+
+it('a URL of a private bucket is not handed out unsigned while the credential service is down', async (context) => {
+  const answers = {};
+  const { url } = await metadata(context, answers);
+  await withHome(context, {}, { AWS_EC2_METADATA_SERVICE_ENDPOINT: url, AWS_EC2_METADATA_DISABLED: 'false' });
+  const recovered = { '/token': 'token', '/security-credentials/': 'role', '/role': expiring('ASIANEW') };
+  const file = await privateFile(context, async () => Object.assign(answers, recovered));
+  assert.match((await file.server.readable(file.url, 60)).search, /Credential=ASIANEW/);
 });
 
 it('an expired token is replaced once the credentials file is renewed', async (context) => {

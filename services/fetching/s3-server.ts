@@ -6,7 +6,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import { requireSecret } from '@thaw/common/network/header-text.ts';
 import { readErrorResponse } from '@thaw/common/network/refusal.ts';
-import { retryRequest } from '@thaw/common/network/retry-request.ts';
+import { retryRequest, ServerBusy } from '@thaw/common/network/retry-request.ts';
 import { AwsV4Signer } from 'aws4fetch';
 import type { FileServer } from './file-server.ts';
 import { type FindKeys, type FoundKeys, keyFinder, type S3Keys } from './s3-keys.ts';
@@ -107,6 +107,7 @@ function serverOf(connection: BucketConnection): S3Server {
   let isStale = false;
   /** Responses to requests that were anonymous only because a credential service had failed. */
   const lackedKeys = new WeakSet<Response>();
+  let isPublic = false;
   const currentKeys = async (): Promise<FoundKeys> => {
     const finding = find(isStale);
     isStale = false;
@@ -122,6 +123,7 @@ function serverOf(connection: BucketConnection): S3Server {
     try {
       const response = await fetchExternal(there, { headers: { ...headers, ...signed }, signal, redirect: 'manual' });
       if (outages && response.ok) outages.isEndpointConfirmed = true;
+      if (!found.keys && response.ok) isPublic = true;
       if (!found.keys && found.isTransient) lackedKeys.add(response);
       return response;
     } catch (cause) {
@@ -132,8 +134,18 @@ function serverOf(connection: BucketConnection): S3Server {
   };
   const inRegion = (url: URL): URL =>
     new URL(bucketUrl(bucket, region, undefined).href + url.href.slice(firstUrl.href.length));
+  /** A trainer takes the refusal of an unsigned URL as final, so this waits for a credential service that is down. */
+  const signingKeys = async (url: URL): Promise<FoundKeys> => {
+    const found = await currentKeys();
+    if (found.keys || !found.isTransient || isPublic) return found;
+    const response = (await requestInRegion(url, { range: 'bytes=0-0' }, AbortSignal.timeout(60_000))) as Response;
+    await response.body?.cancel();
+    if (response.ok || response.status === 404) return found;
+    isStale = true;
+    throw new ServerBusy({ reason: found.reason, isRetryable: true });
+  };
   const urlFor = async (method: Signing['method'], url: URL, seconds: number): Promise<URL> => {
-    const { keys } = await retryRequest(currentKeys, { ...retryPolicy, shown: `s3://${bucket}` });
+    const { keys } = await retryRequest(() => signingKeys(url), { ...retryPolicy, shown: `s3://${bucket}` });
     const there = region === initialRegion ? url : inRegion(url);
     return keys ? presignedUrl(there, { method, region, keys, seconds }) : there;
   };

@@ -51,12 +51,7 @@ test('the plan and the coordinator name the workspace size that the features nee
 
 test('a pod requests disk for the features of its shards, up to a limit', async (context) => {
   const { sized } = await sizedJobs(context);
-  const jobs = [
-    sized(4, { replicas: 8 }),
-    sized(160, { replicas: 8 }),
-    sized(160, { replicas: 64 }),
-    sized(160, { replicas: 2 }),
-  ];
+  const jobs = [sized(4, { min: 8 }), sized(160, { min: 8 }), sized(160, { min: 64 }), sized(160, { min: 2 })];
   assert.deepEqual(
     jobs.map((job) => Math.round(trainerNeeds(job).cacheBytes / gibibyte)),
     [4, 20, 20, 32],

@@ -151,7 +151,7 @@ test('a trainer keeps no more features and files than the job allows', async (co
   );
   const withFile = (bytes: number): number => {
     const sets = { ...prepared.manifest.sets, test: { ...prepared.manifest.sets.test, byteLengths: [bytes] } };
-    return trainerNeeds({ ...prepared, manifest: { ...prepared.manifest, sets } }).scratchBytes;
+    return trainerNeeds({ ...prepared, manifest: { ...prepared.manifest, sets } }).cacheBytes;
   };
   assert.equal(withFile(0), withFile(2 ** 20), 'a file of unknown size counts as a mebibyte');
 });

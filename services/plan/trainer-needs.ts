@@ -95,11 +95,11 @@ export function trainerNeeds(prepared: PreparedJob, cores = loaderCoresMax): Tra
   };
 }
 
-/** A pod caches a small job whole. Of a large one, it caches the features of its shards, one stage at a time. */
+/** A pod caches a small job whole. Of a large one, it caches one stage's features for its share of the smallest group. */
 function diskCacheBytes(prepared: PreparedJob): number {
   const { data, trainers } = prepared.job;
   const levels = featureLevelBytes(prepared);
-  const ownBytes = (Math.max(0, ...levels) * Math.ceil(data.shards / trainers.replicas)) / data.shards;
+  const ownBytes = (Math.max(0, ...levels) * Math.ceil(data.shards / trainers.min)) / data.shards;
   const limit = trainers.cache?.diskBytes ?? Math.max(diskCacheBytesDefault, Math.min(podCacheBytesMax, ownBytes));
   return Math.ceil(Math.min(limit, sampleBytes(prepared) + sumOf(levels)));
 }

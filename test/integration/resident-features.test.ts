@@ -89,7 +89,7 @@ it('uses the memory that the allocator has taken and the stage does not need', {
   assert.deepEqual([fromHost(1, 2, 3), fromHost(1, 2, 3)], [[1, 2, 3], [3]]);
 });
 
-it('reads no rows of a batch that is on the device, and keeps them through an eviction', { skip }, async () => {
+it('reads no rows that are on the device, and keeps them through an eviction', { skip }, async () => {
   const { device, cache, fromHost, prepared, hits } = aCache();
   fromHost(1, 2, 3);
   await prepareBatches(cache, refsOf(3, 4), refsOf(1, 2));
@@ -97,11 +97,8 @@ it('reads no rows of a batch that is on the device, and keeps them through an ev
   assert.deepEqual(
     [prepared, hits],
     [
-      [
-        [3, 4],
-        [3, 5],
-      ],
-      [2],
+      [[4], [5]],
+      [1, 2],
     ],
   );
   assert.deepEqual([device.caches.evict(), device.caches.evict()], [true, false]);

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { afterEach, type TestContext, test } from 'node:test';
 import { type S3Environment, s3Environment } from '@thaw/common/environment/s3-environment.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { indexRange, rowRange } from '@thaw/common/features/pack.ts';
 import { packFolder } from '@thaw/common/features/pack-folder.ts';
 import { aLevel, aPack, packStoreContract } from '@thaw/common/features/testing/pack-store-contract.ts';
@@ -116,4 +117,11 @@ test('trainers write and read shared features through a proxy', async (context) 
     proxy.asked.some((one) => one.startsWith('PUT http://localhost.invalid/team/')),
     proxy.asked.join(),
   );
+});
+
+test("a transient error of the coordinator's disk reaches the trainer as one that it retries", async (context) => {
+  const failing = () => Promise.reject(new ThawError('StorageFailed', 'ESTALE'));
+  const [store, pack] = [await served(context, { read: failing, writePieces: failing } as never), aPack(level, 1)];
+  await assert.rejects(store.write(level, pack), { code: 'StorageFailed' });
+  await assert.rejects(store.read(level, [indexRange(level, pack.name)]), { code: 'StorageFailed' });
 });

@@ -49,7 +49,7 @@ function simulatedExtractor(trainer: TrainerProcess, chunks: number): ChunkExtra
   return {
     missingRows: Array.from({ length: chunks }, (_, chunk) => Number(!features.has(chunk))),
     lookaheadRows: 1,
-    fits: true,
+    room: () => 'job',
     async extract(chunk) {
       if (features.has(chunk)) return;
       world.checks.extracting(trainer, chunk);

@@ -20,7 +20,8 @@ export const errorCatalogue = {
   BucketUnavailable: {
     retryable: true,
     summary: 'A bucket or web server kept failing for longer than `bucket.retrySeconds`.',
-    remedy: 'Check the server and the network, then resume with `thaw run --resume OUT`.',
+    remedy:
+      'Check the server and the network, then resume with `thaw run --resume OUT`. On Kubernetes, delete the job and apply it again; it reuses the features and finished stages.',
   },
   NotUploaded: {
     retryable: true,

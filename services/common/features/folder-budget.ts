@@ -8,7 +8,7 @@ export interface FolderSpace {
   readonly usedBytes: number;
   /** Free bytes on the folder's volume. */
   readonly freeBytes: number;
-  /** Bytes of the job's features, including those that are cached already. */
+  /** Bytes of the job's features, including those that are cached already, and of recently used ones. */
   readonly neededBytes: number;
 }
 

@@ -93,3 +93,14 @@ for (const [what, budget, [used, free, needed], expected] of [
     );
   });
 }
+
+test('a budget that can grow keeps the features of a running job, but not those of an old one', async (context) => {
+  const { root, folder } = await aFolder(context, 1e6);
+  for (const level of [a, b]) await folder.write(level, aPack(level, 1));
+  utimesSync(path.join(root, b.key, 'level.json'), 0, 0);
+  assert.equal(await packFolder(root, ({ neededBytes }) => neededBytes).reserve([c.key], 5000), 5000);
+  assert.deepEqual(
+    storedLevels(root).map(({ key }) => key),
+    [a.key],
+  );
+});

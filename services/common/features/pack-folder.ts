@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { closeSync, ftruncateSync, openSync, read, renameSync, rmSync, statSync, utimesSync } from 'node:fs';
 import path from 'node:path';
 import { sumOf } from '../data/sum.ts';
+import { ThawError } from '../errors/thaw-error.ts';
 import { writeAt } from '../system/read-at.ts';
 import { type FolderBudget, freeBytesAt } from './folder-budget.ts';
 import { bytesOfPack, isPackName, type PackLevel, type PackRange } from './pack.ts';
@@ -21,6 +22,9 @@ export interface PackFolder extends PackStore {
 
 /** Measuring a large folder is slow, so a writer does so only after it has used this fraction of the room. */
 const unmeasuredShare = 1 / 64;
+/** A level that was used this recently may belong to a running job, so a default budget grows to keep it. */
+const recentMillisecondsMax = 6 * 3_600_000;
+const transientErrors = ['EIO', 'ESTALE', 'ETIMEDOUT', 'EAGAIN', 'EMFILE', 'ENFILE'];
 const partEnding = '.part';
 /** A temporary file of this age was left by a killed process. */
 const partMillisecondsMax = 3_600_000;
@@ -45,6 +49,7 @@ export function packFolder(root: string, budget: FolderBudget, now = (): Date =>
       await writePack(path.join(root, level.key, name), pieces, requireRoom);
       return null;
     } catch (thrown) {
+      throwIfTransient(thrown);
       return (thrown as Error).message;
     }
   };
@@ -64,7 +69,9 @@ export function packFolder(root: string, budget: FolderBudget, now = (): Date =>
     async reserve(inUse, bytes) {
       for (const key of inUse) unlessReadOnly(() => removeLeftovers(path.join(root, key), now()));
       const levels = storedLevels(root);
-      neededBytes = bytes + sumOf(levels.map((level) => (inUse.includes(level.key) ? level.bytes : 0)));
+      const isNeeded = ({ key, usedAt }: StoredLevel) =>
+        inUse.includes(key) || now().getTime() - usedAt < recentMillisecondsMax;
+      neededBytes = bytes + sumOf(levels.filter(isNeeded).map((level) => level.bytes));
       unmeasuredBytes = 0;
       let { budgetBytes, roomBytes } = measure(levels);
       // A budget of zero makes the folder read-only.
@@ -102,15 +109,23 @@ async function writePack(file: string, pieces: Pieces, requireRoom: (bytes: numb
 async function readRanges(directory: string, ranges: readonly PackRange[]): Promise<(Uint8Array | null)[]> {
   const descriptors = new Map<string, number>();
   const readRange = ({ name, offset, bytes }: PackRange) =>
-    new Promise<Uint8Array | null>((resolve) => {
+    new Promise<Uint8Array | null>((resolve, reject) => {
       const descriptor = descriptors.get(name) ?? openSync(path.join(directory, name), 'r');
       descriptors.set(name, descriptor);
       const target = new Uint8Array(Buffer.allocUnsafeSlow(bytes).buffer);
-      read(descriptor, target, 0, bytes, offset, (error, count) => resolve(!error && count === bytes ? target : null));
-    }).catch(() => null);
-  const found = await Promise.all(ranges.map(readRange));
+      read(descriptor, target, 0, bytes, offset, (error, count) =>
+        error ? reject(error) : resolve(count === bytes ? target : null),
+      );
+    });
+  const found = await Promise.allSettled(ranges.map(readRange));
   for (const descriptor of descriptors.values()) closeSync(descriptor);
-  return found;
+  for (const result of found) if (result.status === 'rejected') throwIfTransient(result.reason);
+  return found.map((result) => (result.status === 'fulfilled' ? result.value : null));
+}
+
+function throwIfTransient(thrown: unknown): void {
+  const { code = '', message } = thrown as NodeJS.ErrnoException;
+  if (transientErrors.includes(code)) throw new ThawError('StorageFailed', message);
 }
 
 /** Removes packs of a level until `bytes` are free, and returns the bytes removed. */

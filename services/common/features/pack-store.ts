@@ -6,7 +6,7 @@ import type { Pack, PackLevel, PackRange } from './pack.ts';
 /** The folder of the levels, below a cache folder or a bucket's prefix. */
 export const featureFolder = 'features/v1';
 
-/** Remote stores retry transient errors, so a method rejects only if the job cannot continue. */
+/** A method throws StorageFailed if a disk may recover. After any other error, the job cannot continue. */
 export interface PackStore {
   /** The names of the level's packs. */
   list(level: PackLevel): Promise<readonly string[]>;

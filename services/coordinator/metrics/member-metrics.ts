@@ -22,9 +22,10 @@ export function memberMetrics(registry: Registry, coordinator: Coordinator): voi
   gauge('thaw_coordinator_trainers_min', 'Minimum number of trainers needed to train.', () => state().plan.trainersMin);
   labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_trainer_shards',
-    help: 'Number of data shards assigned to each trainer.',
+    help: 'Number of data shards assigned to each trainer. Absent during the extraction pass.',
     labelNames: ['trainer'],
     read: () => {
+      if (state().directive?.work.kind === 'pass') return [];
       const { members, shardOwners } = state().generation ?? { members: [], shardOwners: [] };
       return members.map(({ name }, i) => [{ trainer: name }, shardOwners.filter((owner) => owner === i).length]);
     },

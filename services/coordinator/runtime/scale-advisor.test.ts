@@ -43,7 +43,7 @@ it('nothing is advised before all who are wanted have timed a step of their gene
 
 it('fewer are advised only if trainers share their features', () => {
   const slow = beats({ ownSeconds: 0.004, exchangeSeconds: 10 });
-  assert.equal(adviceOn({ state: { ...aJob().state, hasUnsharedFeatures: true } }, slow), null);
+  assert.equal(adviceOn({ state: { ...aJob().state, firstUnsharedStage: 0 } }, slow), null);
   assert.equal(adviceOn(aJob(), slow)?.trainers, 1);
 });
 
@@ -171,4 +171,16 @@ it('idle trainers are called back when the group has many features to compute', 
     sizes.map((size) => size?.trainers),
     [undefined, 8],
   );
+});
+
+it('more replicas are not advised if they would stay idle', () => {
+  const [advisor, { state }] = [scaleAdvisor(), aJob()];
+  const eight = new JobDriver({ ...state.plan, replicas: 8 }).gather(8).state;
+  advisor.observe(eight, new Array(4).fill(beats({ ownSeconds: 6 })).flat(), 0);
+  const shrunk = {
+    ...formGeneration(state, state.members, 1),
+    groupSize: { stage: 0, trainers: 2, reason: 'measured' },
+  };
+  advisor.observe(shrunk, beats({ generation: 2 }), 0);
+  assert.equal(advisor.advice, null);
 });

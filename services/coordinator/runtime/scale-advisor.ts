@@ -10,7 +10,7 @@ import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
 import { isGeneration, wantedMembers, wantedNow } from '../core/membership/choose-members.ts';
 import { fasterGroup } from '../core/membership/fastest-group.ts';
-import { mayIdle, usableTrainers } from '../core/membership/group-size.ts';
+import { hasUnsharedFeatures, limitedGroup, mayIdle, usableTrainers } from '../core/membership/group-size.ts';
 import {
   adviseOnPass,
   adviseOnSteps,
@@ -87,9 +87,7 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
     const faster = isJudged ? fasterGroup(beats, { ...limits, max }, { ...stage, left: stage.expectedLeft }) : null;
     if (state.idle)
       advice = isJudged && !faster ? { trainers: beats.length, savedSeconds: 0, limit: 'exchange' } : null;
-    else advice = adviseOnSteps(beats, limits, stage);
-    // Fewer trainers would have to recompute the features that are not shared.
-    if (advice && advice.trainers < beats.length && state.hasUnsharedFeatures) advice = null;
+    else advice = adviseOnReplicas(observed, limits, stage);
     return faster && { stage: train.stage, ...faster };
   };
 
@@ -130,6 +128,14 @@ interface Observed {
   readonly train: TrainWork;
   readonly beats: readonly Heartbeat__Output[];
   readonly now: number;
+}
+
+/** Omits advice that would make trainers recompute unshared features, or that would only add idle trainers. */
+function adviseOnReplicas({ state, beats }: Observed, limits: ScalingLimits, stage: RunningStage): ScaleAdvice | null {
+  const advice = adviseOnSteps(beats, limits, stage);
+  if (!advice || advice.trainers < beats.length) return hasUnsharedFeatures(state) ? null : advice;
+  const grown = fasterGroup(beats, { ...limits, max: advice.trainers }, { ...stage, left: stage.expectedLeft });
+  return limitedGroup(state, advice.trainers) && grown?.trainers !== advice.trainers ? null : advice;
 }
 
 /** The measurements of one generation. */

@@ -93,9 +93,9 @@ export interface CoordinatorStatus {
   /** The recommended number of trainers, or null if the current number is best. */
   readonly advice: ScaleAdvice__Output | null;
   /** Null unless the exchange takes most of a step. */
+  readonly slowExchange: SlowExchange__Output | null;
   readonly cacheWarning?: string | undefined;
   readonly idle?: IdleTrainers__Output | null | undefined;
-  readonly slowExchange: SlowExchange__Output | null;
   readonly progress: CoordinatorProgress | null;
   readonly weightsDigest: string;
   /** Resources that each trainer needs, or null if the coordinator does not report them. */

@@ -77,10 +77,12 @@ export function blockPipeline(options: FeatureSourceOptions): BlockPipeline {
 
 /** Plans the blocks of each sample's best route, in the order of routes and samples. */
 function planBlocks(refs: readonly SampleRef[], options: FeatureSourceOptions): PlannedBlock[] {
-  const { routes, store } = options;
+  const { level, routes, store } = options;
   const groups = new Map<Route, SampleRef[]>(routes.map((route) => [route, []]));
   for (const ref of refs) {
-    const route = routes.find(({ from }) => from === null || store.tierOf(from, ref) !== null);
+    // A row that is cached already is computed for the sake of later stages, all of whose levels the last route passes.
+    const isForLater = level !== null && store.tierOf(level, ref) !== null;
+    const route = routes.find(({ from }) => from === null || (!isForLater && store.tierOf(from, ref) !== null));
     invariant(route !== undefined, 'the last route to the features starts from the samples');
     groups.get(route)?.push(ref);
   }

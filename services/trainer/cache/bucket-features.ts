@@ -83,10 +83,7 @@ export function featuresOfBuckets(options: BucketFeatureOptions): FeatureSource 
     },
     async beginSharing(all) {
       budget.begin();
-      let fits = true;
-      // Each reservation includes the earlier ones.
-      for (const { source, refs } of inBuckets(all)) fits = await source.beginSharing(refs);
-      return fits;
+      for (const { source, refs } of inBuckets(all)) await source.beginSharing(refs);
     },
     countUnshared: (all) => sumOf(inBuckets(all).map(({ source, refs }) => source.countUnshared(refs))),
     async share(...lists) {

@@ -18,7 +18,7 @@ async function aCluster(context: TestContext, sharedBytes = 1e6) {
 test('the pass writes only to the shared store, from which another host copies what it trains on', async (context) => {
   const onHost = await aCluster(context);
   const [first, second] = [await onHost(), await onHost({ memoryBytes: 0 })];
-  assert.equal(await first.atLate.source.beginSharing(range(0, 8)), true);
+  await first.atLate.source.beginSharing(range(0, 8));
   await first.atLate.source.share(range(0, 8), []);
   await first.store.flush();
   assert.deepEqual([first.store.memory.bytes, first.disk.bytesWritten], [0, 0]);
@@ -64,7 +64,7 @@ test("the pass uploads the rows on a trainer's own disk instead of computing the
 
 test('the pass skips rows that the shared store has no room for', async (context) => {
   const { atEarly, loaded } = await (await aCluster(context, roomFor(3)))();
-  assert.equal(await atEarly.source.beginSharing(range(0, 8)), false);
+  await atEarly.source.beginSharing(range(0, 8));
   await atEarly.source.share(range(0, 8), []);
   assert.deepEqual(loaded, ['0,1,2']);
 });
@@ -94,4 +94,37 @@ test('a fill skips the rows that another trainer stores in the meantime', async 
   const { atEarly, loaded } = await onHost({ checkCanceled: () => other.atEarly.source.fill(range(8, 16)) });
   await atEarly.source.fill(range(0, 16), 'training');
   assert.deepEqual(loaded, ['0,1,2,3', '4,5,6,7']);
+});
+
+test("the pass computes a later stage's level although an earlier job has stored the first stage's", async (context) => {
+  const onHost = await aCluster(context);
+  await (await onHost()).atLateOnly.fill(0, 1, 2);
+  const { atLate, store } = await onHost();
+  await atLate.source.beginSharing(range(0, 3));
+  assert.equal(atLate.source.countUnshared(range(0, 3)), 3);
+  await atLate.source.share(range(0, 3), []);
+  assert.deepEqual(new Set(range(0, 3).map((ref) => store.tierOf(early, ref))), new Set(['shared']));
+});
+
+for (const [rows, room] of [
+  [8, 'job'],
+  [7, 'stage'],
+  [3, 'none'],
+] as const) {
+  test(`a shared store for ${rows} rows of two stages with 4 each has room for: ${room}`, async (context) => {
+    const { atLate, store } = await (await aCluster(context, roomFor(rows)))();
+    await atLate.source.beginSharing(range(0, 4));
+    assert.equal(store.sharedRoom, room);
+  });
+}
+
+test("an evaluation's fill keeps the disk space that training has reserved", async (context) => {
+  const { atEarly, store } = await (await aCluster(context))({ memoryBytes: 0 });
+  await store.reserve([{ level: early, refs: refs(0) }], [], 'training');
+  await atEarly.fill(1);
+  await atEarly.source.prepare(refs(0));
+  assert.deepEqual(
+    refs(0, 1).map((ref) => store.tierOf(early, ref)),
+    ['disk', 'disk'],
+  );
 });

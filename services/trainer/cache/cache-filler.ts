@@ -17,9 +17,9 @@ export type FillPurpose = 'reading' | 'training' | 'joining';
 export interface CacheFiller {
   /** Computes and caches the missing rows of `refs`, as a progress phase of its own. The first ones have priority. */
   fill(refs: readonly SampleRef[], purpose?: FillPurpose): Promise<void>;
-  /** Reserves the shared store for all samples of the extraction pass. Returns whether their rows fit. */
-  beginSharing(refs: readonly SampleRef[]): Promise<boolean>;
-  /** The number of rows that share() would store. */
+  /** Reserves the shared store for all samples of the extraction pass. */
+  beginSharing(refs: readonly SampleRef[]): Promise<void>;
+  /** The number of samples that share() would store a row of. */
   countUnshared(refs: readonly SampleRef[]): number;
   /** Adds the rows of `refs` to the shared store, which has them after its next flush. `upcoming` follow. */
   share(refs: readonly SampleRef[], upcoming: readonly SampleRef[]): Promise<void>;
@@ -31,6 +31,7 @@ const copyRowsMax = 4096;
 const streamedRowBytesMin = 256 * 1024;
 /** Looking for the rows of other processes takes at most this fraction of the time. */
 const discoveryShareMax = 0.02;
+const discoveryPauseMillisecondsMax = 60_000;
 
 /** `target` is the level that the stage reads: its boundary, or the decoded samples. */
 export function cacheFiller(target: Level, pipeline: BlockPipeline, options: FeatureSourceOptions): CacheFiller {
@@ -39,7 +40,7 @@ export function cacheFiller(target: Level, pipeline: BlockPipeline, options: Fea
   const isMissing = (ref: SampleRef): boolean => store.tierOf(target, ref) === null;
   let [nextDiscovery, hasReportedFull] = [0, false];
 
-  const reserveFor = (refs: readonly SampleRef[], purpose: Purpose): Promise<boolean> =>
+  const reserveFor = (refs: readonly SampleRef[], purpose: Purpose): Promise<void> =>
     wait(
       reserve(
         [{ level: target, refs }],
@@ -54,8 +55,15 @@ export function cacheFiller(target: Level, pipeline: BlockPipeline, options: Fea
     if (started < nextDiscovery) return;
     await discoverRows(refs, options);
     if (options.counts.verified === verified)
-      nextDiscovery = started + (performance.now() - started) / discoveryShareMax;
+      nextDiscovery =
+        performance.now() + Math.min(discoveryPauseMillisecondsMax, (performance.now() - started) / discoveryShareMax);
   };
+
+  const sharedLevels = [target, ...(routes.at(-1)?.passes ?? [])];
+  /** The refs that the shared store lacks at this stage's level or a later one, and that meet a condition there. */
+  const unshared = (refs: readonly SampleRef[], condition = (_level: Level, _ref: SampleRef) => true): SampleRef[] =>
+    refs.filter((ref) => sharedLevels.some((level) => store.isSharable(level, ref) && condition(level, ref)));
+  const isUncached = (level: Level, ref: SampleRef): boolean => store.tierOf(level, ref) === null;
 
   const computeMissing = async (refs: readonly SampleRef[]): Promise<void> => {
     // In the manifest's order, the views and clips of a file are adjacent, so the file is downloaded once.
@@ -95,15 +103,17 @@ export function cacheFiller(target: Level, pipeline: BlockPipeline, options: Fea
       await discoverRows(refs, options);
       return reserveFor(refs, 'sharing');
     },
-    countUnshared: (refs) => store.sharable(target, refs).length,
+    countUnshared: (refs) => unshared(refs).length,
     async share(refs, upcoming) {
       await discoverAgain(refs);
-      await copyRows(
-        target,
-        store.sharable(target, refs).filter((ref) => !isMissing(ref)),
-        options,
-      );
-      await pipeline.cache(store.sharable(target, refs), store.sharable(target, upcoming).filter(isMissing));
+      for (const level of sharedLevels) {
+        await copyRows(
+          level,
+          refs.filter((ref) => store.isSharable(level, ref) && !isUncached(level, ref)),
+          options,
+        );
+      }
+      await pipeline.cache(unshared(refs), unshared(upcoming, isUncached));
     },
   };
 }
@@ -111,7 +121,7 @@ export function cacheFiller(target: Level, pipeline: BlockPipeline, options: Fea
 /** The filler of a source that caches nothing. */
 export const noFiller: CacheFiller = {
   fill: async () => {},
-  beginSharing: async () => true,
+  beginSharing: async () => {},
   countUnshared: () => 0,
   share: async () => {},
 };

@@ -26,11 +26,15 @@ export interface StoreTiers {
  */
 export type Purpose = 'sharing' | 'training' | 'reading';
 
+/** The features that the shared store has room for: those of all stages, of the current stage only, or not even those. */
+export type SharedRoom = 'job' | 'stage' | 'none';
+
 export class FeatureStore {
   readonly memory: MemoryRows;
   /** The persistent tiers, nearest first. */
   readonly tiers: readonly PackTier[];
   readonly #parts: StoreTiers;
+  #demanded: Record<'current' | 'later', readonly Level[]> = { current: [], later: [] };
   #retained: readonly Level[] = [];
 
   constructor(parts: StoreTiers) {
@@ -81,21 +85,28 @@ export class FeatureStore {
 
   /**
    * Allocates the tiers' room. `current` are the rows that this stage reads, and `later` those for later stages, highest
-   * priority first. Returns whether the shared store has room for all of them.
+   * priority first.
    */
-  async reserve(current: readonly Demand[], later: readonly Demand[], purpose: Purpose): Promise<boolean> {
+  async reserve(current: readonly Demand[], later: readonly Demand[], purpose: Purpose): Promise<void> {
+    this.#demanded = { current: current.map(({ level }) => level), later: later.map(({ level }) => level) };
     const { shared, isSharedLocal, duplicateBytesMax = Number.POSITIVE_INFINITY } = this.#parts;
     const demands = [...current, ...later];
     const keyed = demands.map(({ level, refs }) => ({
       level,
       samples: refs.map((ref) => this.keyOf(ref)).filter(Boolean),
+      isAdditional: purpose === 'reading',
     }));
     const fitsShared = (await shared?.reserve(keyed, this.#retained)) ?? false;
-    if (purpose === 'sharing') return fitsShared;
+    if (purpose === 'sharing') return;
     const fitsDisk = isSharedLocal ? fitsShared : await this.#reserveLocal(keyed, current.length, purpose);
     const rowsMax = ({ rowBytes }: Level): number | undefined => (fitsDisk ? duplicateBytesMax / rowBytes : undefined);
     this.memory.reserveLevels(demands.map(({ level, refs }) => ({ level, refs: refs.slice(0, rowsMax(level)) })));
-    return fitsShared;
+  }
+
+  get sharedRoom(): SharedRoom {
+    const fits = (level: Level) => this.#parts.shared?.fits(level);
+    if (!this.#demanded.current.every(fits)) return 'none';
+    return this.#demanded.later.every(fits) ? 'job' : 'stage';
   }
 
   /** The `refs` that no tier has, and that some tier has room for. */
@@ -106,10 +117,9 @@ export class FeatureStore {
       .filter((ref, i) => i < memoryRows || this.tiers.some((tier) => tier.admits(level, this.keyOf(ref))));
   }
 
-  /** The `refs` that the shared store lacks and has room for, except samples that are known to be unreadable. */
-  sharable(level: Level, refs: readonly SampleRef[]): SampleRef[] {
-    const { shared } = this.#parts;
-    return refs.filter((ref) => shared?.admits(level, this.keyOf(ref)) && this.memory.get(level, ref) !== 'bad');
+  /** Whether the shared store lacks a row and has room for it, unless the sample is known to be unreadable. */
+  isSharable(level: Level, ref: SampleRef): boolean {
+    return this.#parts.shared?.admits(level, this.keyOf(ref)) === true && this.memory.get(level, ref) !== 'bad';
   }
 
   /** The `refs` that a nearer tier has room for, in the order in which they are read fastest. */
@@ -146,10 +156,10 @@ export class FeatureStore {
   async #reserveLocal(demands: readonly SampleDemand[], currentLevels: number, purpose: Purpose): Promise<boolean> {
     const { local, shared } = this.#parts;
     if (!local) return false;
-    const ordered = demands.map(({ level, samples }, i) => {
+    const ordered = demands.map(({ level, samples, ...demand }, i) => {
       const isShared = (sample: string) => shared?.has(level, sample) || shared?.admits(level, sample);
       const copies = i < currentLevels ? samples.filter(isShared) : [];
-      return { level, samples: [...samples.filter((sample) => !isShared(sample)), ...copies] };
+      return { ...demand, level, samples: [...samples.filter((sample) => !isShared(sample)), ...copies] };
     });
     const fits = await local.reserve(ordered, this.#retained);
     if (fits || purpose !== 'training') return fits;

@@ -91,10 +91,10 @@ test('without a disk cache, a sample without a digest must match its first downl
   assert.match(`${await downloadedTexts(opened, positions)}`, /^DataInvalid: .*,train 1,train 2$/);
 });
 
-test('cached samples reserve their size on disk, up to a quarter of the disk budget', async (context) => {
+test('cached samples reserve their size on disk, if all fit in a quarter of the disk budget', async (context) => {
   for (const [disk, expected] of [
-    [1e6, 6 * 4096],
-    [403, 100],
+    [24 * 4096, 6 * 4096],
+    [24 * 4096 - 1, 0],
   ] as const)
     assert.equal((await (await aHost(context, { disk })).open()).cacheBytes, expected);
 });

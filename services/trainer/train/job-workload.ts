@@ -22,7 +22,7 @@ import type { JobContext } from './stage/job-context.ts';
 import { previousTaskOf, type StageRuntime, type Stages } from './stage/stage-runtime.ts';
 import type { BaselineCache } from './step/baseline-cache.ts';
 import { beginStage } from './step/begin-stage.ts';
-import { epochData, fillFeatures } from './step/epoch-data.ts';
+import { epochData, fillFeatures, forgetFill } from './step/epoch-data.ts';
 import { type Assignment, type Membership, ownedShards } from './step/epoch-work.ts';
 import { evaluateParts, requestedBy } from './step/evaluation.ts';
 import { measureBlocks } from './step/rank-blocks.ts';
@@ -57,7 +57,10 @@ export function jobWorkload(parts: JobParts): Workload {
     openPass: (assignment, chunks) => jobExtractor(inStage(assignment), chunks),
     evaluate: (work, membership) => evaluate(parts, work, membership),
     rankBlocks: (membership, open) => measureBlocks({ ...parts, ...membership, owned: ownedShards(membership), open }),
-    featureWork: () => featureWork(parts, written),
+    featureWork() {
+      if (parts.counts.misses > 0) forgetFill(stages.entered());
+      return featureWork(parts, written);
+    },
   };
 }
 

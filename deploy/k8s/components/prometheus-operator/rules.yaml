@@ -24,7 +24,7 @@ spec:
         - alert: ThawGoodputLow
           expr: |
             sum by (namespace, finetunejob) (rate(thaw_trainer_phase_seconds_total{phase=~"features|compute|apply|evaluate"}[5m]))
-              / sum by (namespace, finetunejob) (rate(thaw_trainer_phase_seconds_total[5m])) < 0.3
+              / sum by (namespace, finetunejob) (rate(thaw_trainer_phase_seconds_total[5m]) or -avg_over_time(thaw_coordinator_trainers_idle[5m])) < 0.3
               and on (namespace, finetunejob) thaw_coordinator_phase > 0 < 4
           for: 15m
           labels:

@@ -7,7 +7,7 @@ export interface Extracted {
   'revision'?: (number | string | Long);
   'finished'?: (number)[];
   'capacity'?: (number);
-  'fits'?: (boolean);
+  'room'?: (string);
   'features'?: (_thaw_v1_FeatureWork | null);
 }
 
@@ -15,6 +15,6 @@ export interface Extracted__Output {
   'revision': (number);
   'finished': (number)[];
   'capacity': (number);
-  'fits': (boolean);
+  'room': (string);
   'features': (_thaw_v1_FeatureWork__Output | null);
 }

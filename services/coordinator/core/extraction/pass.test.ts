@@ -16,7 +16,7 @@ function gathered(replicas: number, changes: Partial<JobPlan> = {}): JobDriver {
 
 function report(play: JobDriver, trainer: number, finished: number[] = [], changes: object = {}): JobDriver {
   const revision = play.state.directive?.revision ?? 0;
-  const extracted = { revision, finished, capacity: 2, fits: true, features: null, ...changes };
+  const extracted = { revision, finished, capacity: 2, room: 'job', features: null, ...changes };
   play.dispatch({ kind: 'extracted', from: incarnationOf(trainer), extracted });
   return play;
 }
@@ -124,9 +124,9 @@ describe('the extraction pass', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['rankBlocks', [0]]);
   });
 
-  it('keeps all trainers training if some features are not shared', () => {
-    const membersAfter = (fits: boolean) =>
-      membersOf(report(gathered(2, { shards: 2, stageSeconds: [[10, 50]] }), 0, allChunks, { fits }));
-    assert.deepEqual([membersAfter(true), membersAfter(false)], [[0], [0, 1]]);
+  it("keeps all trainers training only if the current stage's features are not all shared", () => {
+    const membersAfter = (room: string) =>
+      membersOf(report(gathered(2, { shards: 2, stageSeconds: [[10, 50]] }), 0, allChunks, { room }));
+    assert.deepEqual(['job', 'stage', 'none'].map(membersAfter), [[0], [0], [0, 1]]);
   });
 });

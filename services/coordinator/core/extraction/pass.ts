@@ -22,7 +22,11 @@ export function onExtracted(given: JobState, now: number, from: string, report: 
   const isCurrent = directive?.revision === report.revision && isTraining(state, { incarnation: from });
   if (!isCurrent || directive.work.kind !== 'pass' || !chunks) return { state, effects: [] };
   const left = withFinished(chunks, from, report);
-  const noted: JobState = { ...state, chunks: left, ...(!report.fits && { hasUnsharedFeatures: true }) };
+  const unshared = Math.min(
+    state.firstUnsharedStage ?? Number.POSITIVE_INFINITY,
+    state.cursor.stage + Number(report.room === 'stage'),
+  );
+  const noted: JobState = { ...state, chunks: left, ...(report.room !== 'job' && { firstUnsharedStage: unshared }) };
   return countUnfinished(left) > 0 ? reassign(noted) : endPass(noted, now, directive.work.train);
 }
 

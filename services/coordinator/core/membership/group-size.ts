@@ -5,7 +5,7 @@ import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { GroupSize, JobState } from '../state/state.ts';
 
-export interface SizedState extends Pick<JobState, 'isPassOver' | 'hasUnsharedFeatures' | 'groupSize' | 'cursor'> {
+export interface SizedState extends Pick<JobState, 'isPassOver' | 'firstUnsharedStage' | 'groupSize' | 'cursor'> {
   readonly plan: Pick<
     JobPlan,
     'trainersMin' | 'trainersMax' | 'shards' | 'chunks' | 'usesAllTrainers' | 'stageSeconds'
@@ -27,7 +27,11 @@ export function usableTrainers(state: Pick<SizedState, 'plan' | 'isPassOver'>): 
 
 /** Whether trainers may be idle. Features that only a trainer's own disk has would be lost with its shards. */
 export function mayIdle(state: SizedState): boolean {
-  return !isPassDue(state) && !state.plan.usesAllTrainers && !state.hasUnsharedFeatures;
+  return !isPassDue(state) && !state.plan.usesAllTrainers && !hasUnsharedFeatures(state);
+}
+
+export function hasUnsharedFeatures({ firstUnsharedStage, cursor }: SizedState): boolean {
+  return firstUnsharedStage !== undefined && cursor.stage >= firstUnsharedStage;
 }
 
 /** The size of the current stage's group, or null if all `available` trainers train. Measurements replace estimates. */

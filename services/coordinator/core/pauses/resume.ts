@@ -73,11 +73,11 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
 }
 
 /** A new process repeats the extraction pass instead, because the store may have lost features while the run was stopped. */
-function passProgress({ isPassOver, chunks, hasUnsharedFeatures }: JobState): Partial<JobState> {
+function passProgress({ isPassOver, chunks, firstUnsharedStage }: JobState): Partial<JobState> {
   return {
     ...(isPassOver && { isPassOver }),
     ...(chunks && { chunks: assignChunks(chunks, new Set()) }),
-    ...(hasUnsharedFeatures && { hasUnsharedFeatures }),
+    ...(firstUnsharedStage !== undefined && { firstUnsharedStage }),
   };
 }
 

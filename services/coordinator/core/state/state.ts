@@ -75,8 +75,8 @@ export interface JobState {
   readonly isPassOver?: true;
   /** The duration of the extraction pass, and the epoch whose time includes it. */
   readonly passTime?: { readonly epoch: number; readonly seconds: number };
-  /** Set if the shared store has no room for some features. */
-  readonly hasUnsharedFeatures?: true;
+  /** The first stage for whose features the shared store may lack room; absent if all of them fit. */
+  readonly firstUnsharedStage?: number;
   /** Highest directive revision so far; it keeps growing when the job is resumed. */
   readonly directivesIssued: number;
   readonly cursor: Cursor;

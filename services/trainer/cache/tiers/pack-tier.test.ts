@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { setImmediate as turn } from 'node:timers/promises';
+import timers, { setImmediate as turn } from 'node:timers/promises';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { packBytes } from '@thaw/common/features/pack.ts';
 import { packFolder } from '@thaw/common/features/pack-folder.ts';
 import { aLevel } from '@thaw/common/features/testing/pack-store-contract.ts';
@@ -145,4 +146,16 @@ test('rows are written without a flush once they have waited a minute', async (c
   await add(2);
   await turn();
   assert.deepEqual(await (await open()).read(1, 2), [1, 2]);
+});
+
+test('transient disk errors are retried, and packs that stayed unreadable return with the next scan', async (context) => {
+  const { tier, level, store, read, warnings } = await (await aJob(context))();
+  const failing = () => Promise.reject(new ThawError('StorageFailed', 'ESTALE'));
+  context.mock.method(timers, 'setTimeout', async () => {});
+  context.mock.method(tier.store, 'write', failing, { times: 5 });
+  context.mock.method(tier.store, 'read', failing, { times: 8 });
+  await store(1);
+  assert.deepEqual([tier.fits(level), await read(1), warnings.length], [true, [undefined], 1]);
+  await tier.scan(level);
+  assert.deepEqual(await read(1), [1]);
 });

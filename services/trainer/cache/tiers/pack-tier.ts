@@ -18,6 +18,7 @@ import type { Level } from '../level.ts';
 import { addTiming, costsOf, rowSeconds } from '../level-costs.ts';
 import { LevelIndex } from './level-index.ts';
 import { readRows } from './read-rows.ts';
+import { retryStorage } from './retry-storage.ts';
 
 export interface PackTierOptions<Store> {
   readonly store: Store;
@@ -30,13 +31,17 @@ export interface SampleDemand {
   readonly level: Level;
   /** The samples' keys, highest priority first. */
   readonly samples: readonly string[];
+  /** Whether the samples that were admitted earlier stay admitted. */
+  readonly isAdditional?: boolean;
 }
 
 interface OpenLevel {
   readonly level: Level;
   readonly index: LevelIndex;
   /** The missing samples that have room in the store. */
-  admitted: Set<string>;
+  readonly admitted: Set<string>;
+  /** Whether the latest demand had room, and no write has been refused since. */
+  fits: boolean;
   /** The rows of the next pack, and those of the packs that are being written. */
   buffered: Map<string, Uint8Array>;
   readonly writing: Set<ReadonlyMap<string, Uint8Array>>;
@@ -80,6 +85,10 @@ export class PackTier<Store extends PackStore = PackStore> {
     return this.#open(level).admitted.has(sample) && !this.has(level, sample);
   }
 
+  fits(level: Level): boolean {
+    return this.#open(level).fits;
+  }
+
   /** Indexes the packs that other processes have added, and forgets those that were evicted. */
   async scan(level: Level): Promise<void> {
     const { index } = this.#open(level);
@@ -90,7 +99,8 @@ export class PackTier<Store extends PackStore = PackStore> {
     const unknown = [...listed].filter((name) => !index.packs.has(name)).map((name) => indexRange(level, name));
     while (unknown.length > 0) {
       const ranges = unknown.splice(0, indexesPerRead);
-      const found = await this.store.read(level, ranges);
+      const found = await retryStorage(() => this.store.read(level, ranges));
+      if (typeof found === 'string') return this.#reportUnreadable(level, found);
       for (const [i, { name }] of ranges.entries()) {
         const bytes = found[i];
         if (!bytes) continue;
@@ -108,11 +118,14 @@ export class PackTier<Store extends PackStore = PackStore> {
     const { index } = opened;
     const unwritten = samples.map((sample) => (check === undefined ? unwrittenRow(opened, sample) : undefined));
     const locations = samples.map((sample) => index.find(sample, check));
-    const found = await readRows(
-      this.store,
-      level,
-      locations.filter((location) => location !== undefined),
-    );
+    const stored = locations.filter((location) => location !== undefined);
+    const found = await retryStorage(() => readRows(this.store, level, stored));
+    if (typeof found === 'string') {
+      this.#reportUnreadable(level, found);
+      // The next scan finds these packs again.
+      for (const { name } of stored) index.dropPack(name);
+      return unwritten;
+    }
     return samples.map((sample, i) => {
       const location = locations[i];
       if (!location) return unwritten[i];
@@ -132,18 +145,22 @@ export class PackTier<Store extends PackStore = PackStore> {
    * samples fit.
    */
   async reserve(demands: readonly SampleDemand[], spared: readonly Level[] = []): Promise<boolean> {
-    const missing = demands.map(({ level, samples }) => ({
+    const missing = demands.map(({ level, samples, isAdditional }) => ({
       level,
+      isAdditional,
       samples: [...new Set(samples.filter((sample) => !this.has(level, sample)))],
     }));
     const wantedBytes = sumOf(missing.map(({ level, samples }) => samples.length * packBytes(level, 1)));
     const inUse = [...demands.map(({ level }) => level), ...spared].map(({ key }) => key);
     const roomBytes = wantedBytes > 0 ? await this.store.reserve(inUse, wantedBytes) : 0;
     let leftBytes = roomBytes;
-    for (const { level, samples } of missing) {
+    for (const { level, samples, isAdditional } of missing) {
       const admitted = samples.slice(0, Math.floor(leftBytes / packBytes(level, 1)));
       leftBytes -= admitted.length * packBytes(level, 1);
-      this.#open(level).admitted = new Set(admitted);
+      const opened = this.#open(level);
+      if (!isAdditional) opened.admitted.clear();
+      for (const sample of admitted) opened.admitted.add(sample);
+      opened.fits = admitted.length === samples.length;
     }
     return roomBytes >= wantedBytes;
   }
@@ -204,19 +221,29 @@ export class PackTier<Store extends PackStore = PackStore> {
   async #write(opened: OpenLevel, rows: ReadonlyMap<string, Uint8Array>): Promise<void> {
     const { origin, counts, log } = this.#options;
     const { level } = opened;
-    const pack = encodePack(level, { origin, rowSeconds: rowSeconds(costsOf(counts.costs, level).fromInput) }, rows);
+    const writer = { origin, rowSeconds: rowSeconds(costsOf(counts.costs, level).fromInput) };
+    let name = '';
     opened.writing.add(rows);
-    const refusal = await this.store.write(level, pack);
+    const refusal = await retryStorage(() => {
+      const pack = encodePack(level, writer, rows);
+      name = pack.name;
+      return this.store.write(level, pack);
+    });
     opened.writing.delete(rows);
     if (refusal === null) {
-      opened.index.add(pack.name, { origin, samples: [...rows.keys()] });
-      opened.written.set(pack.name, rows.size);
+      opened.index.add(name, { origin, samples: [...rows.keys()] });
+      opened.written.set(name, rows.size);
       this.bytesWritten += packBytes(level, rows.size);
       return;
     }
     // The next reserve() tries again.
     opened.admitted.clear();
+    opened.fits = false;
     log.warn({ level: level.name }, `features could not be cached: ${refusal}; the job continues`);
+  }
+
+  #reportUnreadable({ name }: Level, reason: string): void {
+    this.#options.log.warn({ level: name }, `cached features could not be read: ${reason}; the job continues`);
   }
 
   #reportCorrupt({ key }: Level, name: string, problem: string): void {
@@ -236,6 +263,7 @@ export class PackTier<Store extends PackStore = PackStore> {
       level,
       index,
       admitted: new Set(),
+      fits: false,
       buffered: new Map(),
       writing: new Set(),
       bufferedSince: 0,

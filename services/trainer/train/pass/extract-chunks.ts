@@ -4,6 +4,7 @@
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { FeatureWork } from '@thaw/proto/gen/thaw/v1/FeatureWork.ts';
+import type { SharedRoom } from '../../cache/feature-store.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 
 export interface ChunkExtractor {
@@ -11,8 +12,7 @@ export interface ChunkExtractor {
   readonly missingRows: readonly number[];
   /** The rows that must be assigned beyond the current chunk, so that loading never pauses. */
   readonly lookaheadRows: number;
-  /** Whether the store has room for all features. */
-  readonly fits: boolean;
+  room(): SharedRoom;
   /** Computes a chunk, and starts to load the `upcoming` ones. */
   extract(chunk: number, upcoming: readonly number[]): Promise<void>;
   /** Resolves when the store has all chunks extracted so far. */
@@ -32,14 +32,14 @@ const activeChunks = 2;
 
 /** Throws Superseded when the pass is over. */
 export async function extractChunks({ link, revision, extractor, featureWork }: PassWork): Promise<never> {
-  const { missingRows, lookaheadRows, fits } = extractor;
+  const { missingRows, lookaheadRows } = extractor;
   const { board } = link;
   const finished = [...missingRows.keys()].filter((chunk) => missingRows[chunk] === 0);
   const started = new Set(finished);
   const chunkRows = Math.max(1, sumOf(missingRows)) / Math.max(1, missingRows.length - finished.length);
   const capacity = activeChunks + Math.ceil(lookaheadRows / chunkRows);
-  const report = (features: FeatureWork): void =>
-    link.send({ extracted: { revision, finished: [...finished], capacity, fits, features } });
+  const report = (features: FeatureWork | null): void =>
+    link.send({ extracted: { revision, finished: [...finished], capacity, room: extractor.room(), features } });
   board.enter('features');
   report(featureWork());
   for (;;) {
@@ -50,6 +50,8 @@ export async function extractChunks({ link, revision, extractor, featureWork }: 
       await link.interruptible(link.nextChunks());
       // The assignment is repeated every second, so a trainer that waits for the others does not appear to hang.
       board.tick(0);
+      // A lost trainer may have stored a chunk without reporting it.
+      if (link.chunks()?.chunks.some((one) => missingRows[one] === 0)) report(null);
       continue;
     }
     started.add(chunk);

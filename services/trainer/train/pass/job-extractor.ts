@@ -39,7 +39,7 @@ export async function jobExtractor(work: ExtractorWork, chunks: number): Promise
     fileOf: ({ set, index }) => fileNameOf(columnsOf(manifest, set), index),
     fileSamplesMax: /^(s3|https?):/.test(job.data.source) ? refs.length : localFileShareMax * refs.length,
   });
-  const fits = await runtime.features.beginSharing(layout.flat());
+  await runtime.features.beginSharing(layout.flat());
   // Each run has its own order, so that concurrent runs on the same data find each other's chunks in the store.
   const ordered = Array.from(
     hashOrder(chunks, (chunk) => `${runToken} ${chunk}`),
@@ -52,7 +52,7 @@ export async function jobExtractor(work: ExtractorWork, chunks: number): Promise
   return {
     missingRows,
     lookaheadRows: blockSize * (blocksAhead + (isRagged ? openBlocksMax : 0)),
-    fits,
+    room: () => store.sharedRoom,
     extract: (chunk, upcoming) => runtime.features.share(refsOf(chunk), upcoming.flatMap(refsOf)),
     flush: () => store.flush(),
   };

@@ -24,6 +24,11 @@ export function epochData(work: FillWork): EpochData {
 /** The generation for which a stage has cached all that it will read. Checking a large cache again takes seconds. */
 const filledFor = new WeakMap<StageRuntime, number>();
 
+/** Makes the next epoch fill the cache again, because rows have been missing. */
+export function forgetFill(runtime: StageRuntime): void {
+  filledFor.delete(runtime);
+}
+
 /** Caches the features that this member will read in the stage, up to the cache's budget. */
 export async function fillFeatures(work: FillWork, purpose: FillPurpose = 'training'): Promise<void> {
   const { context, runtime, generation } = work;

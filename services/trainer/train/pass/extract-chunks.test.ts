@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { createInbox, Superseded } from '../../comms/inbox.ts';
+import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
+import { extractChunks } from './extract-chunks.ts';
+
+/** A pass of three chunks, the first of which is already in the store. */
+function aPass() {
+  const inbox = createInbox();
+  const [reports, extracted, uploads] = [[] as unknown[], [] as number[][], [] as (() => void)[]];
+  const ended = extractChunks({
+    link: {
+      ...inbox,
+      board: progressBoard(newBoardBuffer()),
+      send: (message) => reports.push(message.extracted?.finished),
+    },
+    revision: 1,
+    featureWork: () => ({}),
+    extractor: {
+      missingRows: [0, 8, 8],
+      lookaheadRows: 8,
+      room: () => 'job',
+      extract: async (chunk, upcoming) => void extracted.push([chunk, ...upcoming]),
+      flush: () => new Promise((resolve) => uploads.push(resolve)),
+    },
+  });
+  const assign = (chunks: number[], revision = 1) => {
+    inbox.receive({ kind: 'chunks', chunks: { term: 1, revision, chunks, laterChunks: 0 } });
+    return turn();
+  };
+  return { inbox, reports, extracted, uploads, ended, assign };
+}
+
+test('a chunk is computed once, and is reported only after its upload, which the next chunk does not wait for', async () => {
+  const { reports, extracted, uploads, assign } = aPass();
+  await assign([2, 1]);
+  await assign([2, 1]);
+  assert.deepEqual([extracted, reports], [[[2, 1], [1]], [[0]]]);
+  uploads[0]?.();
+  await turn();
+  assert.deepEqual(reports.at(-1), [0, 2]);
+});
+
+test('a chunk that a lost trainer stored without reporting it is reported again when it is reassigned', async () => {
+  const { reports, extracted, assign } = aPass();
+  await assign([0]);
+  assert.deepEqual([reports, extracted], [[[0], [0]], []]);
+});
+
+test('the chunks of another pass are ignored, and the next directive ends the loop', async () => {
+  const { inbox, extracted, ended, assign } = aPass();
+  await assign([1], 7);
+  inbox.receive({ kind: 'directive', directive: { revision: 8 } as never });
+  await assert.rejects(ended, Superseded);
+  assert.deepEqual(extracted, []);
+});
