@@ -14,6 +14,13 @@ import {
   streamedFeatures,
 } from './scenarios.ts';
 
+export type LargeVideoResult = Run['measured'] & {
+  readonly name: string;
+  /** Absent on CPUs. */
+  readonly gpuSlowdown: number | undefined;
+  readonly plannedSeconds: number | undefined;
+};
+
 /** Runs a job, and records it under a name. */
 type Measure = (name: string, setup: Setup, options: RunOptions, planned?: number) => Promise<Run>;
 type Case = (measure: Measure, setup: Setup, options: BenchmarkOptions) => Promise<void>;
@@ -30,7 +37,7 @@ const simulatedGpu = (slowdown: number): NodeJS.ProcessEnv => ({
 
 const cases: Readonly<Record<string, Case>> = {
   async speedup(measure, setup, { members = [1, 4, 8] }) {
-    const slowed = { ...setup, gpu: simulatedGpu(1000) };
+    const slowed = { ...setup, gpu: simulatedGpu(1500) };
     const planned = await plannedSeconds(slowed);
     for (const replicas of members) await measure('speedup', slowed, { replicas }, planned.get(replicas));
   },
@@ -64,7 +71,7 @@ export function benchLargeVideo(options: BenchmarkOptions, print: Print): Promis
   const measure: Measure = async (name, setup, given, planned) => {
     const run = await runJob(setup, given);
     const gpuSlowdown = setup.gpu && Math.round(a100Tflops / Number(setup.gpu.NULL_GPU_TFLOPS));
-    const result = { name, gpuSlowdown, ...run.measured, plannedSeconds: planned };
+    const result: LargeVideoResult = { name, gpuSlowdown, ...run.measured, plannedSeconds: planned };
     print(JSON.stringify(result));
     await saveResult('large-video', result, ['name', 'clips', 'hosts']);
     return run;

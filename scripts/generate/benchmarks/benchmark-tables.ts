@@ -16,6 +16,7 @@ import type { AccuracyResult } from '../../../bench/text/text-accuracy.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
 import { caseName, percent, rowsByGroup, seconds, twoDecimals } from './cells.ts';
 import { gpuJobTable, gpuStepTable } from './gpu-tables.ts';
+import { largeVideoTable } from './large-video-table.ts';
 import { localStepsTable, multiGpuTable } from './local-steps-tables.ts';
 import { qualityTable, unfreezingTable } from './quality-tables.ts';
 import { type Summary, summaries } from './summary-tables.ts';
@@ -51,6 +52,7 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
   unfreezing: unfreezingTable,
   'gpu-jobs': gpuJobTable,
   gpu: gpuStepTable,
+  'large-video': largeVideoTable,
   'multi-gpu': multiGpuTable,
   'local-steps': localStepsTable,
   start: each<Start>(
