@@ -135,7 +135,7 @@ test('the pass decodes all splits at the measured cost, and downloads each file 
 });
 
 test('a large dataset keeps its default batches on any number of GPUs', async () => {
-  const scaled = await aLargeGpuJob(folder, { shards: 32, train: { localSteps: 64 } });
+  const scaled = await aLargeGpuJob(folder, { shards: 32, train: { localSteps: 4 } });
   const prepared = { ...scaled, hasScaledBatch: true, hasPreset: true } as const;
   for (const { advised, configured } of gpuScaling(prepared, hardware).estimates)
     assert.deepEqual([advised.shards, advised.seconds], [32, configured.seconds]);

@@ -10,7 +10,8 @@ import {
 } from '@thaw/common/schedule/local-steps-advice.ts';
 import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
 import { exchangeSeconds, trainersToCompare } from '@thaw/common/schedule/scale-estimate.ts';
-import { fitsGpu, withAdvisedShards, withLocalSteps } from './gpu-batches.ts';
+import { objectiveOf } from '@thaw/common/tasks.ts';
+import { fitsGpu, keepsDefaultBatch, withAdvisedShards, withLocalSteps } from './gpu-batches.ts';
 import { fastest, type GpuGroup, type GpuJobTime, type GpuStageTime, gpuJobTime, stageTimes } from './gpu-job-time.ts';
 import { sampleWork } from './gpu-pass-time.ts';
 import { type GpuLayout, type Hardware, type Placement, topologyOf } from './gpu-step-time.ts';
@@ -74,11 +75,14 @@ export function worthwhile<Choice extends { readonly seconds: number }>(choices:
 }
 
 export function gpuEstimate(prepared: PreparedJob, group: GpuGroup): GpuEstimate {
-  const { gpus, placement } = group;
+  const { gpus, placement, gpu } = group;
   const configured = gpuJobTime(prepared, group);
-  const advised = advisedJobTime(withAdvisedShards(prepared, gpus, group.gpu) ?? prepared, group);
-  const keepsDefaults = prepared.hasScaledBatch && advised.seconds > (1 - savedShareMin) * configured.seconds;
-  return { gpus, placement, configured, advised: keepsDefaults ? withLimits(configured, advised.stages) : advised };
+  // The defaults of a large dataset include local steps, except for a language model.
+  const keepsDefaults = keepsDefaultBatch(prepared, gpu) && !objectiveOf(prepared.job.task).predictions.isGenerative;
+  const advised = keepsDefaults
+    ? withLimits(configured, [])
+    : advisedJobTime(withAdvisedShards(prepared, gpus, gpu) ?? prepared, group);
+  return { gpus, placement, configured, advised };
 }
 
 /** The job's time with the advised local steps: one value for each stage, or one for all stages of a preset. */

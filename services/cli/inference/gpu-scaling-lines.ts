@@ -1,5 +1,7 @@
 // Formats the part of `thaw plan` that estimates a GPU job's time by number of GPUs, and advises its settings.
 
+import { defaultShards } from '@thaw/common/job/schema/data.ts';
+import { localLearningRateMax } from '@thaw/common/schedule/local-steps-advice.ts';
 import type { Topology } from '@thaw/common/schedule/scale-estimate.ts';
 import { linkSpeedText, plural, roughTimeText, shortText } from '@thaw/common/text/number-text.ts';
 import type { GpuStageTime } from '@thaw/plan/gpu-job-time.ts';
@@ -88,8 +90,15 @@ function adviceLines({ estimates, advisedGpus }: GpuScaling, hasPreset: boolean)
     const note = best.advised.stages.every(({ localSteps }) => localSteps === 1) ? ', without local steps' : '';
     const settings = changedSettings(best, hasPreset).map((setting) => elideEnd(`  ${setting}`, defaultColumns));
     const text = `${where}, ${gpus} GPUs are ${speedup} times as fast as one${note}`;
-    return [settings.length > 0 ? `${text}; set` : text, ...settings];
+    return [settings.length > 0 ? `${text}; set` : text, ...settings, ...(settings.length > 0 ? rateLines(best) : [])];
   });
+}
+
+function rateLines({ advised: { shards, stages } }: GpuEstimate): string[] {
+  if (shards <= defaultShards || stages.every(({ localSteps }) => localSteps === 1)) return [];
+  return [
+    `  with Adam, a learningRate of at most ${shortText(localLearningRateMax(shards))} in stages with local steps`,
+  ];
 }
 
 function noGainReason({ advised: { stages, seconds, passSeconds } }: GpuEstimate): string {

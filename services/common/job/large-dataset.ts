@@ -2,7 +2,7 @@
 // steps that go with them. They depend on the job file and the number of samples, never on the trainers (ADR 28).
 
 import { allAdapters } from '../model/stages/select.ts';
-import { advisedLocalStepsMax, commonLocalSteps } from '../schedule/local-steps-advice.ts';
+import { advisedLocalStepsMax, commonLocalSteps, localLearningRateMax } from '../schedule/local-steps-advice.ts';
 import type { ResolvedStage } from '../schedule/resolved-stage.ts';
 import { stageStepsMax } from '../schedule/steps.ts';
 import { objectiveOf } from '../tasks.ts';
@@ -16,8 +16,6 @@ const doublingSamples = [20_000, 80_000, 320_000];
 const headMicroBatchMax = 32;
 /** Pretrained layers tolerate a higher learning rate only up to a point. */
 const backboneRateFactorMax = 2;
-/** A shard's own steps are √shards times as long as the learning rate. Longer ones than this damage pretrained layers. */
-const localRateMax = 2.4e-3;
 const epochRoundsMin = 12;
 
 /**
@@ -68,15 +66,11 @@ export function scaledStage(stage: ResolvedStage, { task }: JobSpec, scale: Data
   const scaled = {
     ...stage,
     microBatch,
-    learningRate: rounded(learningRate),
+    learningRate: Number(learningRate.toPrecision(2)),
     warmupSteps: Math.min(stage.warmupSteps, Math.ceil(epochSteps / 2)),
   };
   if (isHead || objectiveOf(task).predictions.isGenerative) return scaled;
   const longest = Math.min(advisedLocalStepsMax, 2 ** Math.floor(Math.log2(epochSteps / epochRoundsMin)));
   const localSteps = commonLocalSteps(task, [{ localSteps: longest, steps: stageStepsMax(stage, epochSteps) }]);
-  return { ...scaled, localSteps, learningRate: rounded(Math.min(learningRate, localRateMax / Math.sqrt(shards))) };
-}
-
-function rounded(learningRate: number): number {
-  return Number(learningRate.toPrecision(2));
+  return { ...scaled, localSteps, learningRate: Math.min(scaled.learningRate, localLearningRateMax(shards)) };
 }

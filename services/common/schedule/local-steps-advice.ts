@@ -1,4 +1,5 @@
 // Advises train.localSteps for a stage, from estimated times in `thaw plan` and from measured times during a run.
+// The defaults for large datasets use the same limits, so changing one needs a new version of `spec.defaults`.
 
 import type { TaskName } from '../task-names.ts';
 import { localStepsShardsMax } from './rounds.ts';
@@ -19,6 +20,11 @@ export const savedShareMin = 0.2;
 function accurateLocalStepsMax(task: TaskName, stageSteps: number): number {
   const roundsMin = task === 'languageModeling' || task === 'chat' ? 100 : 16;
   return stageSteps / roundsMin;
+}
+
+/** With Adam, a shard's own steps are √shards times as long as the learning rate. Long ones damage pretrained layers. */
+export function localLearningRateMax(shards: number): number {
+  return Number((2.4e-3 / Math.sqrt(shards)).toPrecision(2));
 }
 
 export interface RoundCosts {
