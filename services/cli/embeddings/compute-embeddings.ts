@@ -1,6 +1,7 @@
 // Computes embeddings in several processes. Each process takes the next chunk of samples when it is free, and chunks
 // are delivered in order, so memory use does not grow with the number of samples.
 
+import { uniqueOrigin } from '@thaw/common/features/pack.ts';
 import type { Layer } from '@thaw/common/layers/layer.ts';
 import { prefetchCapacity } from '@thaw/common/modalities/loader-layout.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
@@ -50,7 +51,18 @@ export async function computeEmbeddings(
   ending.throwIfAborted();
   const { task, graph, weights, preprocessing, loss, embedding } = network;
   const cacheDirectory = isUnbatched ? null : world.cacheDirectory;
-  const model = { task, graph, weights, preprocessing, loss, embedding, engine, gpus, cacheDirectory };
+  const model = {
+    task,
+    graph,
+    weights,
+    preprocessing,
+    loss,
+    embedding,
+    engine,
+    gpus,
+    cacheDirectory,
+    origin: uniqueOrigin(),
+  };
   const blockSize = blockSizeOf(graph);
   const chunkSize = Math.max(
     modalityOf(task).canBeInline ? textsPerChunk : blockSize,

@@ -4,7 +4,7 @@
 // Numbers are little-endian. A pack's name is BYTES-DIGEST.pack. The size gives the number of rows, and the digest covers
 // the format version, the level, the origin and the keys. Whoever reads a torn, foreign or corrupt file detects that.
 
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 
 /** One cached representation of samples, such as their features at one boundary of a model. */
@@ -22,6 +22,11 @@ export interface PackOrigin {
   readonly check: string;
   /** The machine and the build of Thaw. */
   readonly machine: string;
+}
+
+/** An origin that equals no other, for a writer without a determinism check. */
+export function uniqueOrigin(): PackOrigin {
+  return { check: randomBytes(16).toString('hex'), machine: randomBytes(16).toString('hex') };
 }
 
 export interface PackIndex {

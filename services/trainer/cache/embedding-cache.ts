@@ -5,11 +5,11 @@
 import path from 'node:path';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { machineBudget } from '@thaw/common/features/folder-budget.ts';
+import { uniqueOrigin } from '@thaw/common/features/pack.ts';
 import { packFolder } from '@thaw/common/features/pack-folder.ts';
 import { featureFolder } from '@thaw/common/features/pack-store.ts';
 import { noFeatureCounts } from './feature-counts.ts';
 import type { Level } from './level.ts';
-import { uniqueOrigin } from './open-store.ts';
 import { PackTier } from './tiers/pack-tier.ts';
 
 export interface EmbeddingCache {
@@ -21,11 +21,15 @@ export interface EmbeddingCache {
   keep(vectors: ReadonlyMap<string, Float32Array>): Promise<void>;
 }
 
-export async function embeddingCache(cacheDirectory: string, level: Level): Promise<EmbeddingCache> {
+export async function embeddingCache(
+  cacheDirectory: string,
+  level: Level,
+  origin = uniqueOrigin(),
+): Promise<EmbeddingCache> {
   const store = packFolder(path.join(cacheDirectory, featureFolder), machineBudget());
   const tier = new PackTier({
     store,
-    origin: uniqueOrigin(),
+    origin,
     counts: noFeatureCounts(),
     log: { warn: () => undefined },
   });

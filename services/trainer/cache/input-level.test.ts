@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { uniqueOrigin } from '@thaw/common/features/pack.ts';
 import { packFolder } from '@thaw/common/features/pack-folder.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -10,7 +11,6 @@ import { featureSource } from './feature-source.ts';
 import { FeatureStore } from './feature-store.ts';
 import { cachedInput, type LoadBlock } from './input-level.ts';
 import type { Level, SampleRef } from './level.ts';
-import { uniqueOrigin } from './open-store.ts';
 import { memoryRows } from './tiers/memory-rows.ts';
 import { PackTier } from './tiers/pack-tier.ts';
 

@@ -1,6 +1,6 @@
 // Opens a process's feature cache, and chooses its tiers and their budgets. Job settings take precedence.
 
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import type { DigestCache } from '@thaw/common/data/digest-cache.ts';
@@ -10,7 +10,7 @@ import {
   machineBudget,
   sharedFolderBudget,
 } from '@thaw/common/features/folder-budget.ts';
-import type { PackOrigin } from '@thaw/common/features/pack.ts';
+import { type PackOrigin, uniqueOrigin } from '@thaw/common/features/pack.ts';
 import { packFolder } from '@thaw/common/features/pack-folder.ts';
 import { featureFolder, type PackStore } from '@thaw/common/features/pack-store.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
@@ -56,11 +56,6 @@ export function openFeatureStore(options: StoreOptions): FeatureStore {
 export function originOf(digests: readonly string[], checks: Pick<DigestCache, 'keyOf'> | null): PackOrigin {
   const check = createHash('sha256').update(digests.join()).digest('hex').slice(0, 32);
   return { check, machine: checks?.keyOf({ of: 'features' }).slice(0, 32) ?? check };
-}
-
-/** An origin that equals no other. */
-export function uniqueOrigin(): PackOrigin {
-  return { check: randomBytes(16).toString('hex'), machine: randomBytes(16).toString('hex') };
 }
 
 function persistentTiers(options: StoreOptions): Pick<StoreTiers, 'local' | 'shared' | 'isSharedLocal'> {

@@ -73,7 +73,9 @@ export async function openEmbedder(model: EmbeddingModel, openEngine = createEng
     width: embeddingDimension(graph, embedding),
     areTexts: modality.canBeInline === true,
     cache:
-      cacheDirectory === null ? null : await embeddingCache(cacheDirectory, levelOf(model, engineClass, blockSize)),
+      cacheDirectory === null
+        ? null
+        : await embeddingCache(cacheDirectory, levelOf(model, engineClass, blockSize), model.origin),
     hasFixedPositions: hasFixedPositions(engineClass),
     withFile: semaphore(loaderCoresMax),
     programs: new Map(),

@@ -4,6 +4,7 @@
 
 import type { ChunkedVideo } from '@thaw/common/data/manifest.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
+import type { PackOrigin } from '@thaw/common/features/pack.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { CutText } from '@thaw/common/modalities/modality.ts';
 import type { TestViews } from '@thaw/common/modalities/test-views.ts';
@@ -74,6 +75,8 @@ export interface EmbeddingModel
    * but changes the last digits.
    */
   readonly cacheDirectory: string | null;
+  /** The same for all processes of a command, so that a later command verifies their cached embeddings only once. */
+  readonly origin?: PackOrigin;
 }
 
 /** One sample's embedding, or why it could not be read. `isKept` marks a feature cache hit. */

@@ -4,12 +4,11 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import timers, { setImmediate as turn } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { packBytes } from '@thaw/common/features/pack.ts';
+import { packBytes, uniqueOrigin } from '@thaw/common/features/pack.ts';
 import { packFolder } from '@thaw/common/features/pack-folder.ts';
 import { aLevel } from '@thaw/common/features/testing/pack-store-contract.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { noFeatureCounts } from '../feature-counts.ts';
-import { uniqueOrigin } from '../open-store.ts';
 import { PackTier } from './pack-tier.ts';
 
 const keyOf = (n: number): string => String(n).padStart(32, '0');
