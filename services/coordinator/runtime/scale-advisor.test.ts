@@ -144,14 +144,31 @@ it("the advice on local steps starts from the stage's own", () => {
   assert.deepEqual([advised(1), advised(2)], [32, 64]);
 });
 
-it('a slow group shrinks after its trial, and autoscaling is then advised to release the idle trainer', () => {
-  const [play, advisor] = [aJob(), scaleAdvisor()];
-  /** Observes one step per second, and returns the last proposal. */
+/** `train` observes one step per second, and returns the last proposal. */
+function observing(play: JobDriver) {
+  const advisor = scaleAdvisor();
   const train = (from: number, to: number, changes: Partial<Heartbeat__Output>) =>
     Array.from({ length: to - from + 1 }, (_, i) => {
       const observed = beats({ ...changes, step: from + i }).slice(0, play.state.generation?.members.length);
       return advisor.observe(play.state, observed, 1000 * (from + i));
     }).at(-1);
+  return { play, advisor, train };
+}
+
+it('idle trainers are tried only after two minutes, and are not released before', () => {
+  const { play, advisor, train } = observing(aJob({ stageSeconds: [[10, 100]] }).reportAll());
+  const generation = play.state.generation?.number ?? 0;
+  assert.deepEqual([train(1, 120, { generation }), advisor.advice], [null, null]);
+  assert.equal(train(121, 121, { generation })?.trainers, 2);
+});
+
+it('one unusually fast step does not shrink a group', () => {
+  const { train } = observing(aJob());
+  assert.deepEqual([train(1, 20, {}), train(21, 21, { ownSeconds: 1 })], [null, null]);
+});
+
+it('a slow group shrinks after its trial, and autoscaling is then advised to release the idle trainer', () => {
+  const { play, advisor, train } = observing(aJob());
   const slow = { ownSeconds: 0.4, exchangeSeconds: 10 };
   const [early, size] = [train(1, 12, slow), train(13, 13, slow)];
   assert.deepEqual([early, size?.trainers], [null, 1]);

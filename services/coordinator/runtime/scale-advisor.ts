@@ -16,6 +16,7 @@ import {
   adviseOnSteps,
   type ScaleAdvice,
   type ScalingLimits,
+  type StepBeat,
   stepTimeParts,
 } from '../core/membership/scale-advice.ts';
 import { exchangeShare, findSlowExchange, type RunningStage } from '../core/membership/slow-exchange.ts';
@@ -46,6 +47,8 @@ const recoveredShare = 0.4;
 
 /** A group trains this long before its size is judged. By then, a slow exchange and its remedies have been logged. */
 const trialSeconds = slowSecondsMin + 2;
+/** A group trains this long before an untried larger one, so that a failed trial costs at most a tenth of the stage. */
+const growthSeconds = 10 * trialSeconds;
 /** The step times that a trial needs to outweigh its first steps, which compile programs, and the most that it keeps. */
 const trialSamples = { min: 10, max: 30 };
 /** Idle trainers help with features that would take longer than this. */
@@ -77,18 +80,20 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
     const [limits, number] = [scalingLimits(state, slots), state.generation?.number ?? 0];
     if (beats.some(({ generation, ownSeconds }) => generation !== number || ownSeconds === 0)) return null;
     trial = nextTrial(trial, observed);
-    // The median ignores steps that a checkpoint has delayed.
-    tried.set(beats.length, trial.seconds.toSorted((a, b) => a - b)[trial.seconds.length >> 1] as number);
+    tried.set(beats.length, sumOf(stepTimeParts(medianStep(trial))));
     const stage = runningStage(observed, tried);
     slow = nextSlowPeriod(slow, { beats, now }, findSlowExchange(beats, limits, stage));
-    const isJudged =
-      mayIdle(state) && now - trial.since >= 1000 * trialSeconds && trial.seconds.length >= trialSamples.min;
+    const seconds = (now - trial.since) / 1000;
+    const isJudged = mayIdle(state) && seconds >= trialSeconds && trial.steps.length >= trialSamples.min;
     const max = beats.length + (state.idle?.members.length ?? 0);
-    const faster = isJudged ? fasterGroup(beats, { ...limits, max }, { ...stage, left: stage.expectedLeft }) : null;
+    const faster =
+      isJudged && fasterGroup(medianStep(trial), { ...limits, max }, { ...stage, left: stage.expectedLeft });
     if (state.idle)
       advice = isJudged && !faster ? { trainers: beats.length, savedSeconds: 0, limit: 'exchange' } : null;
     else advice = adviseOnReplicas(observed, limits, stage);
-    return faster && { stage: train.stage, ...faster };
+    if (!faster) return null;
+    const isUntriedGrowth = faster.trainers > beats.length && !tried.has(faster.trainers);
+    return isUntriedGrowth && seconds < growthSeconds ? null : { stage: train.stage, ...faster };
   };
 
   return {
@@ -144,15 +149,20 @@ interface Trial {
   /** The wall time at its start. */
   readonly since: number;
   readonly step: number;
-  /** The latest step times, one for each heartbeat with a new step. */
-  readonly seconds: readonly number[];
+  /** The members' heartbeats of the latest steps. */
+  readonly steps: readonly (readonly StepBeat[])[];
 }
 
 function nextTrial(before: Trial | null, { state, beats, now }: Observed): Trial {
   const [generation, step] = [state.generation?.number, beats[0]?.step ?? 0];
-  const trial = before && before.generation === generation ? before : { generation, since: now, step: -1, seconds: [] };
+  const trial = before && before.generation === generation ? before : { generation, since: now, step: -1, steps: [] };
   if (step === trial.step) return trial;
-  return { ...trial, step, seconds: [...trial.seconds, sumOf(stepTimeParts(beats))].slice(-trialSamples.max) };
+  return { ...trial, step, steps: [...trial.steps, beats].slice(-trialSamples.max) };
+}
+
+/** The median ignores steps that a checkpoint has delayed. */
+function medianStep({ steps }: Trial): readonly StepBeat[] {
+  return steps.toSorted((a, b) => sumOf(stepTimeParts(a)) - sumOf(stepTimeParts(b)))[steps.length >> 1] ?? [];
 }
 
 /** An uninterrupted time in which one number of trainers has had a slow exchange. */

@@ -29,8 +29,10 @@ export function fasterGroup(
       saved * steps.left >= savedSecondsMin[steps.tried.has(trainers) ? 'measured' : 'modeled']
     );
   };
-  // The model is wrong about growth if a larger group has measured no faster, so no other large one is tried.
-  const hasFailedToGrow = [...steps.tried].some(([trainers, seconds]) => trainers > beats.length && seconds >= current);
+  // The model is wrong about growth if a group has measured no faster than a smaller one, so no other large one is tried.
+  const hasFailedToGrow = [...steps.tried].some(([size, seconds]) =>
+    size > beats.length ? seconds >= current : size < beats.length && seconds <= current,
+  );
   const [trainers] = Array.from({ length: max - min + 1 }, (_, i) => min + i)
     .filter((size) => pays(size) && (steps.tried.has(size) || size < beats.length || !hasFailedToGrow))
     .sort((a, b) => secondsWith(a) - secondsWith(b));

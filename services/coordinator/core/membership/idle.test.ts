@@ -69,6 +69,7 @@ for (const [what, { trainers, own, exchange = 0, left = 10_000, tried = [] }, ex
   ['does not try another size near the end of a stage', { trainers: 1, own: 1, left: 20 }, undefined],
   ['returns to a size that measured faster', { trainers: 4, own: 1, left: 20, tried: [[1, 0.5]] }, 1],
   ['stays after a larger group measured slower', { trainers: 1, own: 1, tried: [[4, 1.2]] }, undefined],
+  ['stops growing after growth did not help', { trainers: 2, own: 1, tried: [[1, 0.8]] }, 1],
   ['stays if the gain is within the noise', { trainers: 4, own: 1, tried: [[1, 0.95]] }, undefined],
 ] as [
   string,
