@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
+import { packBytes } from '@thaw/common/features/pack.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import type { PlanSummary } from '@thaw/coordinator/plan-summary.ts';
 import { writeVideo } from '../support/fixtures/small-video.ts';
@@ -107,9 +108,11 @@ it('plans the views, and rejects crops if the input is not cropped', async () =>
   const planOf = async (...args: string[]) => JSON.parse(await thaw('plan', 'job.yaml', '--json', ...args));
   const [plain, viewed]: PlanSummary[] = [await planOf(), await planOf(...views)];
   const rows = 6 * (splits.validation + splits.test);
-  const cacheBytes = rows * (plain?.stages[0]?.boundaryBytesPerSample as number);
-  assert.deepEqual([viewed?.testViews?.rows, viewed?.testViews?.cacheBytes], [rows, cacheBytes]);
-  assert.equal(viewed?.trainer.scratchBytes, (plain?.trainer.scratchBytes as number) + cacheBytes);
+  const rowBytes = plain?.stages[0]?.boundaryBytesPerSample as number;
+  assert.deepEqual([viewed?.testViews?.rows, viewed?.testViews?.cacheBytes], [rows, rows * rowBytes]);
+  // The views replace the plain test samples.
+  const addedBytes = (rows - splits.test) * packBytes({ rowBytes }, 1);
+  assert.equal(viewed?.trainer.scratchBytes, (plain?.trainer.scratchBytes as number) + addedBytes);
   assert.ok((viewed?.seconds as number) > (plain?.seconds as number));
   const { said } = await runThaw(['plan', 'job.yaml', ...views, '--set', 'model.input.resize=pad'], { cwd: folder });
   assert.match(said, /data\.testViews\.crops: found 3, .*model\.input\.resize: crop/);
