@@ -106,6 +106,19 @@ def cifar():
         shutil.copy(file, target(split, file.parent.name, file.name))
 
 
+def eurosat():
+    for split, file in divide(shuffled(sorted(source.glob('data/EuroSAT_RGB/*/*.jpg'))), train=20500, valid=1500, test=5000):
+        shutil.copy(file, target(split, file.parent.name, file.name))
+
+
+def emojis():
+    # The published training set has only 45,000 tweets, so all splits are divided again.
+    lines = lambda name, part: (source / f'datasets/emoji/{name}_{part}.txt').read_text().split('\n')
+    labels = {text.strip(): f'emoji-{label}' for name in ('train', 'val', 'test')
+              for text, label in zip(lines(name, 'text'), lines(name, 'labels')) if label and text.strip()}
+    write_texts((*row, split) for split, row in divide(shuffled(labels.items()), train=81000, valid=3000, test=15000))
+
+
 def wikigold():
     articles = shuffled((source / 'data/wikigold/CONLL-format/data/wikigold.conll.txt').read_text().split('-DOCSTART- O'))
     with open(out / 'data.jsonl', 'w') as file:

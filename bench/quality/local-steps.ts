@@ -17,6 +17,7 @@ import { requirePython } from '../harness/peer.ts';
 import { readResults, saveResult } from '../harness/result-file.ts';
 import { runCommand } from '../harness/thaw-run.ts';
 import { type DatasetSource, fetchDataset, largerDatasets } from './datasets.ts';
+import { compareDefaults, type LargeCase, type LargeDefaultsResult, largeCases } from './large-defaults.ts';
 
 interface Scores {
   readonly loss: number;
@@ -79,15 +80,24 @@ const cases: Readonly<Record<string, Case>> = {
   },
 };
 
-export async function benchLocalSteps(options: BenchmarkOptions, print: Print): Promise<LocalStepsResult[]> {
+export async function benchLocalSteps(
+  options: BenchmarkOptions,
+  print: Print,
+): Promise<(LocalStepsResult | LargeDefaultsResult)[]> {
   const { passes = 3, members: shardCounts = [4, 8] } = options;
   const python = await requirePython(visionPython());
   await inFolder(async (cwd) => {
     const cache = path.join(cwd, 'cache');
     const env = { THAW_CACHE: existsSync(cache) ? cache : await ownCache(cache) };
-    for (const [dataset, one] of namedCases(cases, options.datasets)) {
+    for (const [dataset, one] of namedCases<Case | LargeCase>({ ...cases, ...largeCases }, options.datasets)) {
       const source = path.join(await fetchDataset(one, python), one.data);
-      const train = (shards: number, fields: Fields) => run({ ...one, source, shards, fields }, { cwd, env });
+      if ('job' in one) {
+        const compared = await compareDefaults(one, passes, (job) => run({ ...job, data: { source } }, { cwd, env }));
+        print(JSON.stringify(compared));
+        await saveResult('local-steps', { dataset, ...compared }, ['dataset']);
+        continue;
+      }
+      const train = (shards: number, fields: Fields) => run(jobOf(one, { source, shards }, fields), { cwd, env });
       const stages = [{ name: 'only', curve: 'linear', ...one.stage }];
       const probe = one.task === 'chat' ? null : await train(8, { schedule: { preset: 'linear-probe' } });
       for (const shards of shardCounts) {
@@ -112,13 +122,13 @@ export async function benchLocalSteps(options: BenchmarkOptions, print: Print): 
   return readResults('local-steps');
 }
 
-async function run(
-  { task, model, source, shards, fields }: Case & { source: string; shards: number; fields: Fields },
-  where: { readonly cwd: string; readonly env: NodeJS.ProcessEnv },
-): Promise<Report> {
+function jobOf({ task, model }: Case, data: Fields, fields: Fields): Fields {
   // The best of several epochs would add the noise of a small validation set. A probe needs its early stopping.
   const output = { formats: ['safetensors'], weights: 'seed' in fields ? 'last' : 'best' };
-  const job = { task, model, data: { source, shards }, train: fields, output };
+  return { task, defaults: 3, model, data, train: fields, output };
+}
+
+async function run(job: Fields, where: { readonly cwd: string; readonly env: NodeJS.ProcessEnv }): Promise<Report> {
   await writeFile(path.join(where.cwd, 'job.yaml'), JSON.stringify(job));
   await runCommand(['run', 'job.yaml', '--trainers', '1', '--out', 'out', '--overwrite'], where);
   return reportIn(path.join(where.cwd, 'out'));

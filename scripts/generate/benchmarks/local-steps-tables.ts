@@ -2,6 +2,7 @@
 
 import type { MultiGpuResult } from '../../../bench/gpus/multi-gpu.ts';
 import { meanOf } from '../../../bench/harness/statistics.ts';
+import type { LargeDefaultsResult } from '../../../bench/quality/large-defaults.ts';
 import type { LocalStepsResult } from '../../../bench/quality/local-steps.ts';
 import { tableOf } from '../markdown-table.ts';
 
@@ -29,13 +30,14 @@ export function multiGpuTable(results: readonly MultiGpuResult[]): string {
   return tableOf(header, rows);
 }
 
-export function localStepsTable(results: readonly LocalStepsResult[]): string {
+export function localStepsTable(results: readonly (LocalStepsResult | LargeDefaultsResult)[]): string {
   const cell = (seeds: LocalStepsResult['local']): string => {
     const accuracies = seeds.flatMap(({ accuracy }) => accuracy ?? []);
     const loss = meanOf(seeds.map((seed) => seed.loss)).toFixed(3);
     return accuracies.length > 0 ? `${(100 * meanOf(accuracies)).toFixed(1)}%, ${loss}` : loss;
   };
   const rows = results
+    .filter((result) => 'local' in result)
     .toSorted((a, b) => a.dataset.localeCompare(b.dataset) || a.shards - b.shards)
     .map(({ title, shards, steps, localSteps, frozen, everyStep, local }) => [
       title,
@@ -46,5 +48,14 @@ export function localStepsTable(results: readonly LocalStepsResult[]): string {
       cell(everyStep),
       cell(local),
     ]);
-  return tableOf(['dataset, model', 'shards', 'steps', '`localSteps`', 'frozen', 'without', 'with local steps'], rows);
+  const outcome = (seeds: LargeDefaultsResult['base']): string =>
+    `${cell(seeds)} (${meanOf(seeds.map(({ epochs }) => epochs)).toFixed(0)} epochs)`;
+  const largeRows = results
+    .filter((result) => 'scaled' in result)
+    .toSorted((a, b) => a.title.localeCompare(b.title))
+    .map(({ title, base, scaled }) => [title, scaled.length, scaled[0]?.shards ?? 0, outcome(scaled), outcome(base)]);
+  return [
+    tableOf(['dataset, model', 'shards', 'steps', '`localSteps`', 'frozen', 'without', 'with local steps'], rows),
+    tableOf(['large dataset, job', 'seeds', 'shards', 'default settings', '8 shards, no local steps'], largeRows),
+  ].join('\n');
 }
