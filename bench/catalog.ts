@@ -43,9 +43,9 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     'local-steps': {
       summary: 'Test metrics with local steps vs. without',
-      note: 'Takes three hours of CPU time. Results accumulate.',
+      note: 'Takes four hours of CPU time. Results accumulate.',
       options: {
-        datasets: 'cifar,emotions,intents',
+        datasets: 'all (such as cifar, eurosat-head or emojis-unfrozen)',
         members: '4,8 (shards)',
         passes: '3 (seeds)',
         steps: 'N (local steps; default: as advised)',
@@ -277,7 +277,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     'large-video': {
       summary: 'A whole video job from a bucket, on simulated hosts and GPUs',
       options: {
-        cases: 'speedup,full-speed,elastic,faults,large',
+        cases: 'speedup,full-speed,elastic,faults,size',
         images: 'the clips of each case',
         members: '1,4,8 (hosts)',
         seconds: '300 (of each outage)',

@@ -37,7 +37,7 @@ const simulatedGpu = (slowdown: number): NodeJS.ProcessEnv => ({
 
 const cases: Readonly<Record<string, Case>> = {
   async speedup(measure, setup, { members = [1, 4, 8] }) {
-    const slowed = { ...setup, gpu: simulatedGpu(1500) };
+    const slowed = { ...setup, gpu: simulatedGpu(2500) };
     const planned = await plannedSeconds(slowed);
     for (const replicas of members) await measure('speedup', slowed, { replicas }, planned.get(replicas));
   },
@@ -62,8 +62,10 @@ const cases: Readonly<Record<string, Case>> = {
     if (disturbed.measured.weightsDigest !== calm.measured.weightsDigest)
       reportFailure('the faults changed the weights');
   },
-  async large(measure, setup, { images: clips = 100_000 }) {
-    await measure('full speed', { ...setup, clips }, { replicas: 1 });
+  async size(measure, setup, { images: most = 100_000 }) {
+    const model = { ...setup.model, input: { frames: 2, size: 64, framesPerSecond: 4 } };
+    for (const clips of [Math.ceil(most / 10), most])
+      await measure('size', { ...setup, model, clips, clipBytes: 2e5 }, { replicas: 1 });
   },
 };
 

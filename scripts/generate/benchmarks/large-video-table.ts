@@ -4,7 +4,7 @@ import type { LargeVideoResult } from '../../../bench/large-video/large-video.ts
 import { tableOf } from '../markdown-table.ts';
 import { grouped, seconds, twoDecimals } from './cells.ts';
 
-const names = ['speedup', 'full speed', 'scaled', 'second job', 'CPUs', 'CPUs with faults'];
+const names = ['speedup', 'full speed', 'size', 'scaled', 'second job', 'CPUs', 'CPUs with faults'];
 
 export function largeVideoTable(results: readonly LargeVideoResult[]): string {
   const sorted = results.toSorted(
@@ -22,7 +22,7 @@ export function largeVideoTable(results: readonly LargeVideoResult[]): string {
       seconds(run.seconds),
       alone ? twoDecimals(alone.seconds / run.seconds) : '',
       run.plannedSeconds ? twoDecimals(run.plannedSeconds / run.seconds) : '',
-      seconds(run.headSeconds),
+      run.name === 'full speed' ? seconds(run.headSeconds) : '',
       run.downloadsPerClip.toFixed(3),
       run.decodesPerClip.toFixed(3),
       `${twoDecimals(run.trainerPeakBytes / 1e9)} GB`,
