@@ -51,7 +51,11 @@ const cases: Readonly<Record<string, Case>> = {
       { replicas: 1, disturb: scaleAndKill },
     );
     // Another learning rate keeps the job from reusing the first one's trained stage.
-    await measure('second job', setup, { replicas: 2, workspace, fields: { train: { learningRate: 0.002 } } });
+    await measure('second job', setup, {
+      replicas: 2,
+      workspace,
+      fields: { train: { optimizer: { adamw: { learningRate: 0.002 } } } },
+    });
   },
   async faults(measure, { gpu: _, ...setup }, { images: clips = 1200, seconds = 300 }) {
     const model = { source: 'hf:timm/resnet18.a1_in1k', input: { frames: 4, size: 64, framesPerSecond: 4 } };
