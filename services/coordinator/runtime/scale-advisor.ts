@@ -47,7 +47,7 @@ const recoveredShare = 0.4;
 
 /** A group trains this long before its size is judged. By then, a slow exchange and its remedies have been logged. */
 const trialSeconds = slowSecondsMin + 2;
-/** A group trains this long before an untried larger one, so that a failed trial costs at most a tenth of the stage. */
+/** A group trains this long before a larger one is tried, so that a failed trial is a small part of the stage. */
 const growthSeconds = 10 * trialSeconds;
 /** The step times that a trial needs to outweigh its first steps, which compile programs, and the most that it keeps. */
 const trialSamples = { min: 10, max: 30 };
@@ -80,14 +80,14 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
     const [limits, number] = [scalingLimits(state, slots), state.generation?.number ?? 0];
     if (beats.some(({ generation, ownSeconds }) => generation !== number || ownSeconds === 0)) return null;
     trial = nextTrial(trial, observed);
-    tried.set(beats.length, sumOf(stepTimeParts(medianStep(trial))));
+    const median = medianStep(trial);
+    tried.set(beats.length, sumOf(stepTimeParts(median)));
     const stage = runningStage(observed, tried);
     slow = nextSlowPeriod(slow, { beats, now }, findSlowExchange(beats, limits, stage));
     const seconds = (now - trial.since) / 1000;
     const isJudged = mayIdle(state) && seconds >= trialSeconds && trial.steps.length >= trialSamples.min;
     const max = beats.length + (state.idle?.members.length ?? 0);
-    const faster =
-      isJudged && fasterGroup(medianStep(trial), { ...limits, max }, { ...stage, left: stage.expectedLeft });
+    const faster = isJudged && fasterGroup(median, { ...limits, max }, { ...stage, left: stage.expectedLeft });
     if (state.idle)
       advice = isJudged && !faster ? { trainers: beats.length, savedSeconds: 0, limit: 'exchange' } : null;
     else advice = adviseOnReplicas(observed, limits, stage);
