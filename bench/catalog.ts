@@ -33,7 +33,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     unfreezing: {
       summary: 'Schedule presets vs. full fine-tuning in PyTorch',
-      note: 'Takes four hours of CPU time. Results accumulate.',
+      note: 'Takes over three hours of CPU time. Results accumulate.',
       options: {
         datasets: 'solar,brains,characters,emotions,banking',
         methods: 'linear-probe,default,lp-ft,pytorch (also: any preset)',
