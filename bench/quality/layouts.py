@@ -197,6 +197,35 @@ def fights():
     write_table(('path', 'label', 'group'), rows)
 
 
+def workouts():
+    # The repository's own splits share groups of clips. Groups 1 to 7 are UCF101's first test set.
+    for (label, group), clips in by_label((clip, re.match(r'v_(\w+)_g(\d+)_', clip.name).groups())
+                                          for clip in sorted(source.rglob('*.avi'), key=lambda clip: clip.name)):
+        split = 'test' if int(group) <= 7 else 'valid' if int(group) <= 9 else 'train'
+        for clip in clips[:2 if split == 'test' else 1]:
+            shutil.copy(clip, target(split, label, clip.name))
+
+
+def dark():
+    # The clips of a class come from only two to four recordings, so the validation set shares them with the training set.
+    folder = source / 'Ass2_HAR/data'
+    rows = lambda name: [line.split('\t') for line in (folder / name).read_text().splitlines()]
+    names = dict(rows('mapping_table_23.txt'))
+    for label in names.values():
+        for split, clip in divide(shuffled(sorted(folder.glob(f'train/{label}/*.mp4'))), train=22, valid=3):
+            shutil.copy(clip, target(split, label, clip.name))
+    for _, label, name in rows('validate.txt'):
+        shutil.copy(folder / 'validate' / name, target('test', names[label], name))
+
+
+def tennis():
+    # Clips with neighboring numbers share scenes, so the test set is taken from the other end.
+    for stroke in sorted(source.glob('tennis_dataset/*/')):
+        clips = sorted(stroke.glob('*.mp4'), key=lambda clip: int(re.search(r'\d+', clip.stem)[0]))
+        for split, clip in [*divide(clips, train=20, valid=3), *divide(clips[-14:], test=14)]:
+            shutil.copy(clip, target(split, stroke.name, clip.name))
+
+
 def raccoons():
     write_voc(divide(distinct_photos(), test=50, valid=20, train=126), 'annotations')
 
@@ -226,12 +255,11 @@ def crops():
 
 
 def streets():
-    size = (384, 288)
-    for part, counts in (('train', dict(train=32)), ('val', dict(valid=8)), ('test', dict(test=24))):
-        for split, image in divide(shuffled(sorted(source.glob(f'CamVid/{part}/*.png'))), **counts):
-            Image.open(image).resize(size, Image.BICUBIC).save(target(split, 'images', image.name))
-            mask = Image.open(source / f'CamVid/{part}annot' / image.name)
-            mask.resize(size, Image.NEAREST).save(target(split, 'masks', image.name))
+    for part, split, count in (('train', 'train', 100), ('val', 'valid', 20), ('test', 'test', 60)):
+        images = sorted(source.glob(f'CamVid/{part}/*.png'))
+        for image in (images[i * len(images) // count] for i in range(count)):
+            shutil.copy(image, target(split, 'images', image.name))
+            shutil.copy(source / f'CamVid/{part}annot' / image.name, target(split, 'masks', image.name))
     names = 'sky building pole road pavement tree sign fence car pedestrian bicyclist other'
     target('classes.txt').write_text(names.replace(' ', '\n') + '\n')
 

@@ -22,6 +22,7 @@ export async function prepareAgain(given: ResumeOptions, saved: SavedJob): Promi
     overrides: {
       ...given.overrides,
       views: resolved.data.views,
+      preprocessing: resolved.model.preprocessing,
       microBatch: resolved.train.microBatch,
       layerDecays: resolved.stages.map(({ layerDecay }) => layerDecay),
     },

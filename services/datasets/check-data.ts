@@ -13,7 +13,10 @@ import {
 import { fileLocation, readSampleFile, requireOpenable, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { hasFourthDefaults } from '@thaw/common/job/defaults-version.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { defaultSampling } from '@thaw/common/modalities/clips/default-sampling.ts';
 import type { Chunker, SampleCheck } from '@thaw/common/modalities/modality.ts';
 import { readConcurrency } from '@thaw/common/modalities/read-concurrency.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
@@ -117,7 +120,7 @@ export async function checkData(
   const modality = modalityOf(spec.task);
   const chunker =
     model && (await openChunkerFor({ data, samples: model.samples }, { modality, spec, source: model.source }));
-  const reader = await modality.openCheck(spec.model.input ?? {}, {
+  const reader = await modality.openCheck(checkedInput(spec), {
     encoding: spec.data.encoding,
     arePairs: data.arePairs,
   });
@@ -229,4 +232,11 @@ function findDuplicates({ sets, classes }: DataManifest, bad: ReadonlySet<string
       return [{ set, id, reason: `is an exact duplicate of ${first.name}${labelConflict}` }];
     }),
   );
+}
+
+/** Clips are checked with the sampling of a job whose model has no preference. */
+function checkedInput(spec: Pick<JobSpec, 'task' | 'model' | 'defaults'>): object {
+  const { input = {} } = spec.model;
+  const isSampled = modalityOf(spec.task) === clipModality && hasFourthDefaults(spec);
+  return isSampled ? { ...input, ...defaultSampling(input, {}) } : input;
 }

@@ -24,6 +24,7 @@ import { roberta } from './transformers/families/roberta.ts';
 import { videomae } from './transformers/families/videomae.ts';
 import { vit as transformersVit } from './transformers/families/vit.ts';
 import { vjepa2 } from './transformers/families/vjepa2.ts';
+import { xclip } from './transformers/families/xclip.ts';
 import { xlmRoberta } from './transformers/families/xlm-roberta.ts';
 import type { Family } from './transformers/family.ts';
 
@@ -54,6 +55,7 @@ export const modelFamilies: readonly (TorchFamily | Family)[] = [
   dinov2,
   vjepa2,
   videomae,
+  xclip,
 ];
 
 /** Image families that are built layer by layer: timm's, and the transformers classes for some of them. */

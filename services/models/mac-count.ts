@@ -1,6 +1,7 @@
 // Counts a model's multiply-accumulate operations (MACs), to estimate run time before anything runs. Pure.
 
 import type { Layer } from '@thaw/common/layers/layer.ts';
+import { sequencesOf } from '@thaw/common/layers/layer-config.ts';
 import { kindOf } from '@thaw/common/layers/layers.ts';
 import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import { elementsOf, type Weights } from '@thaw/common/tensors/tensor.ts';
@@ -38,7 +39,7 @@ export function forwardMacs(
     const table = layers.find((layer) => layer.path === config.of)?.weights[0]?.shape ?? [];
     return positions * elementsOf(table);
   }
-  if (kind === 'Attention') return 2 * positions * elementsOf(outputShape);
+  if (kind === 'Attention') return (2 * positions * elementsOf(outputShape)) / sequencesOf({ path, kind, config });
   if (kind === 'WindowAttention') return 2 * (outputShape[1] as number) * elementsOf(outputShape);
   const { affine } = kindOf({ path, kind, config });
   const [kernel] = weights;

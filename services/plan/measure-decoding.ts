@@ -5,7 +5,6 @@ import { timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { fileLocation, readSampleFile, sampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import type { Sample } from '@thaw/common/modalities/modality.ts';
-import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { PreparedJob } from './prepared-job.ts';
 
@@ -31,12 +30,8 @@ export async function measureDecoding(prepared: PreparedJob, now: () => number):
   };
   const samples = (await Promise.all(chosenRows(prepared).map(ifReadable))).flat();
   if (samples.length === 0) return undefined;
-  // Every core decodes all samples, so that small videos share ffmpeg runs as they do in a trainer.
-  const cores = Math.min(reader.atOnce ?? 1, usableCpuCores());
   const started = now();
-  const read = (sample: Sample) => reader.read(sample, null);
-  if (reader.opensFiles) await Promise.all(Array.from({ length: cores }, () => samples.map(read)).flat());
-  else for (const sample of samples) await read(sample);
+  for (const sample of samples) await reader.read(sample, null);
   return (now() - started) / 1000 / samples.length;
 }
 

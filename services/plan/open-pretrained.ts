@@ -12,10 +12,11 @@ import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { timeLine, withTimeLine } from '@thaw/common/model/windows.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import { inflateForClips } from '@thaw/models/sources/inflate-for-clips.ts';
+import { inflateForClips, inSegments } from '@thaw/models/sources/inflate-for-clips.ts';
 import type { ModelSource, OpenOptions } from '@thaw/models/sources/model-source.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { withGrid } from '@thaw/models/sources/with-grid.ts';
+import { type SamplingOptions, withSampling } from './clip-sampling.ts';
 import { keepsDetector } from './detection-defaults.ts';
 import { locateModelField, withJobLocation } from './error-locations.ts';
 
@@ -31,6 +32,7 @@ export interface Pretrained {
 }
 
 export interface PretrainedOptions extends Omit<OpenOptions, 'commit'> {
+  readonly sampling?: SamplingOptions;
   /** The model commit that a resumed run started with. */
   readonly begunWith?: { readonly source: string; readonly commit: string } | undefined;
 }
@@ -38,7 +40,7 @@ export interface PretrainedOptions extends Omit<OpenOptions, 'commit'> {
 /** Loads the job's model. Errors include their location in the job file. */
 export async function openPretrained(
   { parsed, spec }: { readonly parsed: ParsedJob; readonly spec: JobSpec },
-  { begunWith, dataRules, arePairs, ...options }: PretrainedOptions,
+  { begunWith, dataRules, arePairs, sampling, ...options }: PretrainedOptions,
 ): Promise<Pretrained> {
   const modality = modalityOf(spec.task);
   const { grid, labels } = objectiveOf(spec.task);
@@ -60,7 +62,7 @@ export async function openPretrained(
   const opened = isDetector ? { ...loaded, usualHead: [] } : { ...loaded, detectorClasses: undefined };
   const isGrid = grid && !modality.windows && !isDetector;
   const taskModel = isGrid ? await withJobLocation(parsed, () => withGrid(opened, grid), locateModelField) : opened;
-  const samples = modality.resolve(sampleSettingsOf(spec), {
+  const samples = modality.resolve(sampleSettingsOf(await withSampling(spec, taskModel, sampling)), {
     source: name,
     graph: taskModel.graph,
     name: taskModel.modelName,
@@ -70,7 +72,7 @@ export async function openPretrained(
   const sampleShape = modality.inputShape(samples.settings);
   const inflated = await withJobLocation(
     parsed,
-    () => inflateForClips(taskModel, { cut: requestedCut, sampleShape }),
+    () => inflateForClips(inSegments(taskModel, samples.settings), { cut: requestedCut, sampleShape }),
     locateModelField,
   );
   const windows = modality.windows?.(samples.settings).count;

@@ -37,6 +37,7 @@ import { withAdapterWeights } from '@thaw/models/adapted-model.ts';
 import { defaultFormats } from '@thaw/models/require-formats.ts';
 import { pretrainedOutputs } from '@thaw/models/sources/pretrained-head.ts';
 import { buildTrainableModel, type TrainableModel } from './build-model.ts';
+import { type SamplingOptions, samplingWarnings, typicalSeconds } from './clip-sampling.ts';
 import { withDetectionDefaults } from './detection-defaults.ts';
 import { locateDataField, locateRetentionField, withJobLocation } from './error-locations.ts';
 import { jobWarnings } from './job-warnings.ts';
@@ -104,11 +105,19 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   const needsDataFirst = grid || (modalityOf(parsed.job.spec.task).canBeInline && !labelRules(labels).isUnlabeled);
   const earlyDataset = needsDataFirst ? (stored?.data ?? (await index())) : null;
   const spec = earlyDataset ? withGridInput(parsed.job.spec, earlyDataset.manifest) : parsed.job.spec;
+  // The durations of the videos determine a video model's input, after the model is known to exist.
+  let [dataset, seconds]: [IndexedDataset | undefined, Promise<number | undefined>?] = [earlyDataset ?? stored?.data];
+  const measure = async (): Promise<number | undefined> => {
+    dataset ??= await index();
+    return typicalSeconds(dataset);
+  };
+  const sampling: SamplingOptions = { startedWith: overrides.preprocessing, seconds: () => (seconds ??= measure()) };
   const pretrained = await openPretrained(
     { parsed, spec },
-    { ...sourceOptions, hub, begunWith, arePairs: earlyDataset?.arePairs },
+    { ...sourceOptions, hub, begunWith, sampling, arePairs: earlyDataset?.arePairs },
   );
-  const data = earlyDataset ?? stored?.data ?? (await index(await eosTokenFor(spec.task, pretrained.source.tokenizer)));
+  dataset ??= await index(await eosTokenFor(spec.task, pretrained.source.tokenizer));
+  const data = dataset;
   requireOneSplit(spec, data);
   const { source, samples } = pretrained;
   const chunking = { modality: modalityOf(spec.task), spec, source, cacheDirectory, dataRules, cutting };
@@ -129,7 +138,7 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
     () => openPreviousTask(job, original, sourceOptions),
     locateRetentionField,
   );
-  const prepared = await assemble(parsed, { job, model, cut, previousTask }, options);
+  const prepared = await assemble(parsed, { job, model, cut, previousTask, sampling }, options);
   return { ...prepared, ...(await withJobLocation(parsed, () => sharedCacheLocation(job, options))) };
 }
 
@@ -183,11 +192,12 @@ interface Parts {
   /** The dataset after tokenization or windowing. */
   readonly cut: ChunkedData;
   readonly previousTask: PreviousTask | null;
+  readonly sampling: SamplingOptions;
 }
 
 async function assemble(
   parsed: ParsedJob,
-  { job, model, cut, previousTask }: Parts,
+  { job, model, cut, previousTask, sampling }: Parts,
   options: PrepareOptions,
 ): Promise<PreparedJob> {
   const { graph, source, learned } = model;
@@ -200,6 +210,7 @@ async function assemble(
     ...cut.samples.warnings,
     ...data.warnings,
     ...(await inspectSamples(job, data, options)),
+    ...(await samplingWarnings(job, sampling)),
     ...jobWarnings(parsed, job, { graph, trainSamples: sampleCounts(manifest).train }),
     ...learningRateWarnings(parsed.job.spec, graph, stages),
     ...stages.flatMap((stage) => stage.warnings),

@@ -13,10 +13,11 @@ import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { sourceOfPage } from '@thaw/fetching/hub/hub-name.ts';
-import { inflateForClips } from '@thaw/models/sources/inflate-for-clips.ts';
+import { inflateForClips, inSegments } from '@thaw/models/sources/inflate-for-clips.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { type SentenceOptions, sentenceModules } from '@thaw/models/transformers/sentence-modules.ts';
+import { withSampling } from '@thaw/plan/clip-sampling.ts';
 import type { EmbeddingModel } from '@thaw/trainer/inference/messages.ts';
 import { downloadReporter } from '../view/download-progress.ts';
 import { writeText } from '../view/write-text.ts';
@@ -82,7 +83,7 @@ async function openBackbone(world: World, name: string, request: EmbedderOptions
   const axes = inputShapeOf(source.graph).length;
   const areClips = axes === 4 || (axes === 3 && (await request.areClips()));
   const task = axes === 1 ? 'textClassification' : areClips ? 'videoClassification' : 'imageClassification';
-  const spec = specOf(name, task, set);
+  const spec = await withSampling(specOf(name, task, set), source);
   const { warnings, ...backbone } = axes === 1 ? await forTexts(source, spec, options) : forImages(source, spec);
   for (const warning of [...(source.warnings ?? []), ...warnings]) writeText(world.stderr, `warning: ${warning}\n`);
   return { ...backbone, task, loss: plainCrossEntropy, commit: source.pretrained?.commit };
@@ -92,12 +93,15 @@ async function openBackbone(world: World, name: string, request: EmbedderOptions
 function likelyTask(set: readonly string[]): SampleTask {
   const fields = set.map(setField).map(({ path, value }) => JSON.stringify([path, value]));
   if (fields.some((field) => field.includes('"tokens"'))) return 'textClassification';
-  return fields.some((field) => /"frames(PerSecond)?"/.test(field)) ? 'videoClassification' : 'imageClassification';
+  return fields.some((field) => /"(frames(PerSecond)?|sampling|segments)"/.test(field))
+    ? 'videoClassification'
+    : 'imageClassification';
 }
 
 /** Builds a job spec from the model and the `--set` fields, validated like any job. */
 function specOf(source: string, task: SampleTask, set: readonly string[]): JobSpec {
   for (const { path, text } of set.map(setField)) {
+    if (path.join('.') === 'spec.defaults') continue;
     if (['input', 'cut', 'weights'].some((field) => isWithin(path, ['spec', 'model', field]))) continue;
     const expected = 'expected one of model.input, model.cut or model.weights, such as model.input.size=128';
     throw new ThawError('JobInvalid', `${text}: this field does not affect embeddings; ${expected}`);
@@ -120,7 +124,7 @@ function forImages(opened: ModelSource, spec: JobSpec): Cut {
   const { settings, warnings } = modality.resolve(sampleSettingsOf(spec), facts);
   const cut = spec.model.cut ?? opened.defaultCut;
   const inputShape = modality.inputShape(settings);
-  const source = inflateForClips(opened, { cut, sampleShape: inputShape });
+  const source = inflateForClips(inSegments(opened, settings), { cut, sampleShape: inputShape });
   const backbone = replaceHead(source.graph, { cut, head: [], inputShape });
   // The flatten layer takes the head's output name, so that the pooling layer has the same name as in a job.
   const head = [{ kind: 'globalAveragePooling' }, { kind: 'flatten' }] as const;

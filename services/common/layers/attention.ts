@@ -6,7 +6,7 @@ import { ThawError } from '../errors/thaw-error.ts';
 import { plural } from '../text/number-text.ts';
 import { softCap } from './activation.ts';
 import type { Layer } from './layer.ts';
-import { badConfig, type ConfiguredLayer, countOf, numberOf } from './layer-config.ts';
+import { badConfig, type ConfiguredLayer, countOf, numberOf, sequencesOf } from './layer-config.ts';
 import type { LayerKind, Ops, Shape, SharedConstant } from './layer-kind.ts';
 import { patchGridOf, rope3d } from './rope-3d.ts';
 
@@ -16,6 +16,7 @@ import { patchGridOf, rope3d } from './rope-3d.ts';
  * - `apart`: padding separates packed sequences, which cannot attend to each other.
  * - `key_heads`: grouped-query attention (GQA). Adjacent query heads share a key/value head (Ainslie et al., 2023).
  * - `grid`: the positions are patches of a clip, with full attention and 3D RoPE.
+ * - `sequences`: a sample consists of this many sequences of equal length, which cannot attend to each other.
  * - `causal`: causal mask. `window` restricts it to a sliding window of that many positions.
  * - `scale`: factor on the scores; the default is 1 / sqrt(head dimension). `cap` soft-caps the scores.
  * During generation, the fourth input may have the shape [samples, queries, keys]. It then defines the whole mask.
@@ -31,13 +32,26 @@ export const attention: LayerKind = {
         'ModelInvalid',
         `${layer.path}: hidden size ${queries[1]} is not divisible by ${layer.config.heads} heads`,
       );
+    if ((queries[0] as number) % sequencesOf(layer) !== 0 || (sequencesOf(layer) > 1 && inputs.length > 3))
+      throw badConfig(layer, 'sequences', `a divisor of ${queries[0]}, and no padding mask`);
     checkGridOptions(layer, inputs);
     windowOf(layer);
     return [queries[0] as number, (values[1] as number) * queryGroupSize(layer)];
   },
   dropsItself: true,
   run(ops, { layer, inputs, mask, shared = (_key, make) => make() }) {
-    const [queries, keys, values, tokenIds] = inputs as [tf.Tensor3D, tf.Tensor3D, tf.Tensor3D, tf.Tensor?];
+    const separated = (x: tf.Tensor): tf.Tensor => {
+      const [batch = 0, length = 0, size = 0] = x.shape;
+      return ops.reshape(x, [batch * sequences, length / sequences, size]);
+    };
+    const sequences = sequencesOf(layer);
+    const outputShape = [inputs[0]?.shape[0] as number, inputs[0]?.shape[1] as number];
+    const [queries, keys, values, tokenIds] = (sequences === 1 ? inputs : inputs.map(separated)) as [
+      tf.Tensor3D,
+      tf.Tensor3D,
+      tf.Tensor3D,
+      tf.Tensor?,
+    ];
     const heads = countOf(layer, 'heads');
     const keyHeads = heads / queryGroupSize(layer);
     const [samples, positions, width] = queries.shape;
@@ -56,7 +70,7 @@ export const attention: LayerKind = {
     const drops = mask !== null && layer.dropout;
     if (grid && !drops) {
       const attended = chunkedAttention(ops, { scaled, keys: rotate(splitHeads(keys)), values: splitHeads(values) });
-      return ops.reshape(ops.transpose(attended, [0, 2, 1, 3]), [samples, positions, values.shape[2]]);
+      return ops.reshape(ops.transpose(attended, [0, 2, 1, 3]), [...outputShape, values.shape[2]]);
     }
     let scores = softCap(
       ops,
@@ -81,8 +95,7 @@ export const attention: LayerKind = {
     const afterDropout = drops ? ops.mul(probabilities, mask(layer, probabilities.shape)) : probabilities;
     const attended = unfoldGroups(ops.matMul(foldGroups(afterDropout), splitHeads(values)));
     return ops.reshape(ops.transpose(attended, [0, 2, 1, 3]), [
-      samples,
-      positions,
+      ...outputShape,
       values.shape[2] * queryGroupSize(layer),
     ]);
   },
@@ -91,15 +104,16 @@ export const attention: LayerKind = {
     causal: config.causal === true,
     ...(config.key_heads !== undefined && { key_heads: config.key_heads }),
     ...(config.grid !== undefined && { grid: config.grid }),
+    ...(config.sequences !== undefined && { sequences: config.sequences }),
     ...(config.window !== undefined && { window: config.window }),
     ...(config.scale !== undefined && { scale: config.scale }),
     ...(config.cap !== undefined && { cap: config.cap }),
   }),
 };
 
-/** Returns the number of attention scores of one sample: one per head and pair of positions. */
+/** Returns the number of attention scores of one sample: one per head and pair of positions in a sequence. */
 export function attentionScores(layer: Layer): number {
-  return countOf(layer, 'heads') * (layer.outputShape[0] as number) ** 2;
+  return (countOf(layer, 'heads') * (layer.outputShape[0] as number) ** 2) / sequencesOf(layer);
 }
 
 /** Returns the sliding-window size, including the query's own position, or infinity if there is no window. */
@@ -120,7 +134,7 @@ function queryGroupSize(layer: ConfiguredLayer): number {
 /** Rejects text-only options on a patch grid, which supports only unmasked multi-head attention. */
 function checkGridOptions(layer: ConfiguredLayer, inputs: readonly Shape[]): void {
   const [[positions = 0] = []] = inputs;
-  if (patchGridOf(layer, positions) === null) return;
+  if (patchGridOf(layer, positions / sequencesOf(layer)) === null) return;
   if (numberOf(layer, 'cap', 0) !== 0) throw badConfig(layer, 'cap', 'no cap when grid is set');
   if (queryGroupSize(layer) === 1 && layer.config.causal !== true && inputs.length === 3) return;
   throw badConfig(layer, 'grid', 'no grid together with key_heads, causal or a padding mask');

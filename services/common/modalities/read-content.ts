@@ -13,6 +13,11 @@ export async function lengthOf(content: Content): Promise<number> {
   return content instanceof Uint8Array ? content.length : content.bytes;
 }
 
+/** Returns a value that is identical for requests that read the same file, byte range or buffer. */
+export function contentKey(content: Content): string | Uint8Array {
+  return typeof content === 'string' || content instanceof Uint8Array ? content : `${content.file}\0${content.offset}`;
+}
+
 /** Runs `work` with a reader for the sample, and closes the file afterward. */
 export async function withReader<T>(content: Content, work: (read: FileReader) => Promise<T>): Promise<T> {
   if (content instanceof Uint8Array) {

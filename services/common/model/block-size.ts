@@ -47,5 +47,6 @@ export function microBatchMaxOf(graph: Pick<Graph, 'layers'>): number | undefine
  */
 function patchesOf(layers: Graph['layers']): number {
   const isVideoModel = layers.some(({ path }) => path === clipInput);
-  return (isVideoModel && layers.find(({ kind }) => kind === 'Attention')?.outputShape[0]) || 0;
+  const lengths = layers.map(({ kind, outputShape: [length = 0] }) => (kind === 'Attention' ? length : 0));
+  return isVideoModel ? Math.max(...lengths) : 0;
 }

@@ -1,10 +1,12 @@
-// Inflates a 2D image model to 3D if the task's samples are clips.
+// Adapts a model to the task's clips: inflates a 2D image model to 3D, or repeats a video transformer for each segment.
 
 import { digestOfJson } from '@thaw/common/data/digest.ts';
+import type { StatedSampling } from '@thaw/common/modalities/clips/settings.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { inflate } from '@thaw/common/model/inflate.ts';
+import { withSegments } from '@thaw/common/model/segments.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { ModelSource } from './model-source.ts';
 
@@ -16,6 +18,7 @@ interface InflateOptions {
 
 /** Version of the inflation method. It is part of the digest, so changing it invalidates cached outputs. */
 const inflationRule = 'inflated 1';
+const segmentRule = 'segments 1';
 
 /**
  * Inflates an image model up to the cut if the samples are clips; otherwise returns the source unchanged. Throws
@@ -25,6 +28,13 @@ export function inflateForClips(source: ModelSource, options: InflateOptions): M
   const inflated = inflatedModel(source, options);
   if (!inflated) return source;
   return { ...source, ...inflated, isInflated: true, digest: digestOfJson([inflationRule, source.digest]) };
+}
+
+/** Adapts a video transformer to the segments in the job's preprocessing settings. Other models are unchanged. */
+export function inSegments(source: ModelSource, { segments: to = 1 }: StatedSampling): ModelSource {
+  const { segments: from = 1 }: StatedSampling = source.preprocessing ?? {};
+  const graph = withSegments(source.graph, { from, to });
+  return graph === source.graph ? source : { ...source, graph, digest: digestOfJson([segmentRule, to, source.digest]) };
 }
 
 /** Returns the inflated model, or null if the samples need no inflation. Weights are optional. */

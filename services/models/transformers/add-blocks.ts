@@ -39,44 +39,52 @@ export interface BlockStyle {
 /** Adds all blocks after the layer `first`. Returns the path of their last layer. */
 export function addBlocks(add: Add, first: string, sizes: BlockSizes, style: BlockStyle): string {
   let x = first;
-  for (let index = 0; index < sizes.blocks; index++) x = addBlock(add, `block_${index}_`, { x, sizes, style });
+  for (let index = 0; index < sizes.blocks; index++)
+    x = addBlock((part, ...rest) => add(`block_${index}_${part}`, ...rest), x, sizes, style);
   return x;
 }
 
-interface Block {
-  readonly x: string;
-  readonly sizes: BlockSizes;
-  readonly style: BlockStyle;
+function addBlock(add: Add, x: string, sizes: BlockSizes, style: BlockStyle): string {
+  const { epsilon } = sizes;
+  const norm = (when: BlockStyle['norms'], part: string, input: string): string =>
+    style.norms === when ? add(part, 'LayerNormalization', [input], { epsilon }) : input;
+  const scaled = (part: string, input: string): string => (style.isScaled ? add(part, 'Scale', [input]) : input);
+  const config = { ...(style.causal && { causal: true }), ...(style.grid && { grid: style.grid }) };
+  const attention = addAttention(add, norm('before', 'norm1', x), sizes, { config, text: style.text });
+  const attended = norm('after', 'norm1', add('add1', 'Add', [x, scaled('scale1', attention)]));
+  const mixed = addMlp(add, norm('before', 'norm2', attended), sizes, style.activation);
+  return norm('after', 'norm2', add('add2', 'Add', [attended, scaled('scale2', mixed)]));
 }
 
-function addBlock(add: Add, name: string, { x, sizes, style }: Block): string {
-  const { width, inner, heads, epsilon } = sizes;
-  const norm = (when: BlockStyle['norms'], part: string, input: string): string =>
-    style.norms === when ? add(name + part, 'LayerNormalization', [input], { epsilon }) : input;
-  const dense = (part: string, input: string, units: number, activation = 'linear'): string =>
-    add(name + part, 'Dense', [input], { units, activation });
-  const scaled = (part: string, input: string): string => (style.isScaled ? add(name + part, 'Scale', [input]) : input);
-  const attentionInput = norm('before', 'norm1', x);
-  const parts = ['query', 'key', 'value'].map((part) => dense(part, attentionInput, width));
-  const attentionOutput = add(
-    `${name}attention`,
-    'Attention',
-    style.text === undefined ? parts : [...parts, style.text],
-    {
-      heads,
-      ...(style.causal && { causal: true }),
-      ...(style.grid && { grid: style.grid }),
-    },
+interface AttentionOptions {
+  /** Further options of the Attention layer. */
+  readonly config?: object;
+  readonly text?: string | undefined;
+}
+
+/** Adds self-attention with its four projections. */
+export function addAttention(
+  add: Add,
+  x: string,
+  { width, heads }: BlockSizes,
+  options: AttentionOptions = {},
+): string {
+  const { config, text } = options;
+  const project = (part: string, input: string): string =>
+    add(part, 'Dense', [input], { units: width, activation: 'linear' });
+  const parts = ['query', 'key', 'value'].map((part) => project(part, x));
+  return project(
+    'output',
+    add('attention', 'Attention', text === undefined ? parts : [...parts, text], { heads, ...config }),
   );
-  const attended = norm(
-    'after',
-    'norm1',
-    add(`${name}add1`, 'Add', [x, scaled('scale1', dense('output', attentionOutput, width))]),
-  );
-  const mlpHidden = dense('mlp1', norm('before', 'norm2', attended), inner, style.activation);
-  return norm(
-    'after',
-    'norm2',
-    add(`${name}add2`, 'Add', [attended, scaled('scale2', dense('mlp2', mlpHidden, width))]),
-  );
+}
+
+export function addMlp(
+  add: Add,
+  x: string,
+  { width, inner }: BlockSizes,
+  activation: BlockStyle['activation'],
+): string {
+  const hidden = add('mlp1', 'Dense', [x], { units: inner, activation });
+  return add('mlp2', 'Dense', [hidden], { units: width, activation: 'linear' });
 }

@@ -24,24 +24,36 @@ export function clipPatchesOf({ patch, tubelet }: ClipFacts, { frames, height, w
   return [Math.floor(frames / tubelet), Math.floor(height / patch), Math.floor(width / patch)];
 }
 
+/** The output of a video encoder. */
+export interface ClipEncoding {
+  /** Path of the last layer, [positions, width]. */
+  readonly tokens: string;
+  /** The feature map that these positions form. */
+  readonly grid: PatchGrid;
+}
+
 export function clipGraph(facts: ClipFacts, size: ClipSize): Graph {
   const layers = new Map<string, Layer>();
   const add = addingTo(layers);
-  const { width, patch, tubelet, epsilon, labels } = facts;
-  const grid = clipPatchesOf(facts, size);
-  const positions = grid[0] * grid[1] * grid[2];
+  const { width, labels, family } = facts;
   const input = add('clip', 'InputLayer', [], { batch_input_shape: [null, size.frames, size.height, size.width, 3] });
+  const { tokens, grid } = (family.encode ?? encodeTubelets)(add, input, facts, clipPatchesOf(facts, size));
+  const features = add(clipFeatures, 'Reshape', [tokens], { target_shape: [...grid, width] });
+  const output = labels.length === 0 ? features : addClassifier(add, features, labels.length);
+  return { version: graphVersion, layers: [...layers.values()], input, output };
+}
+
+function encodeTubelets(add: Add, clip: string, facts: ClipFacts, grid: PatchGrid): ClipEncoding {
+  const { width, patch, tubelet, epsilon } = facts;
+  const positions = grid[0] * grid[1] * grid[2];
   const window = [tubelet, patch, patch];
-  const patches = add('patches', 'Conv3D', [input], { filters: width, kernel_size: window, strides: window });
+  const patches = add('patches', 'Conv3D', [clip], { filters: width, kernel_size: window, strides: window });
   const tokens = add('patches_row', 'Reshape', [patches], { target_shape: [positions, width] });
   const style = { norms: 'before', activation: 'gelu' } as const;
   const encoded = facts.hasAbsolutePositions
     ? addBlocks(add, add('places', 'Positions', [tokens], { input_dim: positions }), facts, style)
     : addBlocks(add, tokens, facts, { ...style, grid });
-  const normed = facts.isNormed ? add('norm', 'LayerNormalization', [encoded], { epsilon }) : encoded;
-  const features = add(clipFeatures, 'Reshape', [normed], { target_shape: [...grid, width] });
-  const output = labels.length === 0 ? features : addClassifier(add, features, labels.length);
-  return { version: graphVersion, layers: [...layers.values()], input, output };
+  return { tokens: facts.isNormed ? add('norm', 'LayerNormalization', [encoded], { epsilon }) : encoded, grid };
 }
 
 function addClassifier(add: Add, features: string, units: number): string {

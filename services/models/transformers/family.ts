@@ -1,6 +1,7 @@
 // Types that describe a transformers model family, and one model's properties from its config.json. All family-specific
 // logic is in that family's file in families/. Other code uses this interface and never branches on the family.
 
+import type { PatchGrid } from '@thaw/common/layers/rope-3d.ts';
 import type { DropoutRates } from '@thaw/common/model/dropout.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
@@ -9,6 +10,7 @@ import type { GgufLayout } from '../gguf/gguf-layout.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';
 import type { ModelSource } from '../sources/model-source.ts';
 import type { Add, BlockSizes } from './add-blocks.ts';
+import type { ClipEncoding } from './clip-graph.ts';
 
 export type Family = TextFamily | ImageFamily | ClipFamily;
 
@@ -90,6 +92,8 @@ export interface ImageFamily extends FamilyOf<ImageFacts> {
 export interface ClipFamily extends FamilyOf<ClipFacts> {
   /** Defaults for settings that the job omits. */
   readonly usual?: Pick<ModelSource, 'preprocessing' | 'usualRate' | 'usualFeatures' | 'usualHead'>;
+  /** Adds the layers after the input, unless they are standard blocks that attend over all patches. */
+  readonly encode?: (add: Add, clip: string, facts: ClipFacts, patches: PatchGrid) => ClipEncoding;
 }
 
 export type TransformerFacts = TextFacts | ImageFacts | ClipFacts;

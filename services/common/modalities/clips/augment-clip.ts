@@ -6,6 +6,7 @@ import { applyAugmentations } from '../images/augmentation/augment.ts';
 import type { Augmentation } from '../images/augmentation/augmentation.ts';
 import { sampleView, uniformBetween } from '../images/augmentation/sample-view.ts';
 import type { ClipPart } from './clip-frames.ts';
+import { totalFrames } from './sampling.ts';
 import type { ClipSettings } from './settings.ts';
 
 export type ClipAugmentation =
@@ -36,7 +37,7 @@ export function augmentedClip(
   clip: Uint8Array,
   { settings, augment, stream }: AugmentOptions & { readonly settings: ClipSettings },
 ): Uint8Array {
-  const frameBytes = clip.length / settings.frames;
+  const frameBytes = clip.length / totalFrames(settings);
   const frameAugmentations = augment.filter((one) => one.kind !== 'moment' && one.kind !== 'crop');
   const { steps } = sampleView(frameAugmentations, stream, null);
   const frames = new Uint8Array(clip.length);

@@ -8,18 +8,40 @@ import { type DecodingShells, decodeConcurrency, decodingShells } from '../ffmpe
 import { inputPlaceholder, logOptions, videoSeconds, videoStreamsOf, videosMax } from '../ffmpeg/ffmpeg-cli.ts';
 import { RequestBatcher } from '../ffmpeg/request-batcher.ts';
 import type { Content } from '../modality.ts';
-import { type ClipPixels, decodeClipBatch } from './decode-batch.ts';
-import type { ClipRequest } from './seek.ts';
+import { contentKey, withReader } from '../read-content.ts';
+import { type BatchedSpan, type ClipPixels, decodeClipBatch, nextClipBatch } from './decode-batch.ts';
+import { findMoovBox, trackSeconds } from './mp4-index.ts';
 
 export class ClipDecoding {
   readonly shells: DecodingShells;
   readonly headers: RequestBatcher<Content, FileSeconds>;
-  readonly clips: RequestBatcher<ClipRequest, ClipPixels>;
+  readonly clips: RequestBatcher<BatchedSpan, ClipPixels>;
+  readonly #measuring = new Map<string | Uint8Array, Promise<FileSeconds | null>>();
 
   constructor(shells: DecodingShells) {
     this.shells = shells;
     this.headers = new RequestBatcher(shells, readHeaderBatch);
-    this.clips = new RequestBatcher(shells, decodeClipBatch);
+    this.clips = new RequestBatcher(shells, decodeClipBatch, nextClipBatch);
+  }
+
+  /**
+   * Returns a video's duration from its MP4 index, which needs no ffmpeg run, or else from its header; null if that is
+   * unreadable. Concurrent calls share the lookup, so the views of a video reach the decoder together.
+   */
+  videoSeconds(video: Content): Promise<FileSeconds | null> {
+    const key = contentKey(video);
+    const measuring = this.#measuring.get(key) ?? this.#measure(video).finally(() => this.#measuring.delete(key));
+    this.#measuring.set(key, measuring);
+    return measuring;
+  }
+
+  async #measure(video: Content): Promise<FileSeconds | null> {
+    if (isFrameFolder(video)) return videoFileSeconds(video, this);
+    const indexed = await withReader(video, findMoovBox)
+      .then((movie) => movie && trackSeconds(movie))
+      // Any other format fails to parse.
+      .catch(() => null);
+    return indexed ?? this.headers.submit(video);
   }
 }
 

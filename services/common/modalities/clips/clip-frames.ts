@@ -2,13 +2,14 @@
 
 import type { ImageSettings } from '../images/settings.ts';
 import type { Framing } from '../test-views.ts';
+import type { ClipSampling } from './sampling.ts';
 
-export interface ClipFrames extends Pick<ImageSettings, 'height' | 'width' | 'resize' | 'cropFraction'>, ClipPart {
-  readonly frames: number;
-  readonly framesPerSecond: number;
-}
+export type ClipFrames = FrameGeometry & ClipSampling;
 
-/** The temporal and spatial crop of a clip. The default is whole frames from the middle of the video. */
+/** The size and crop of the decoded frames. */
+export interface FrameGeometry extends Pick<ImageSettings, 'height' | 'width' | 'resize' | 'cropFraction'>, ClipPart {}
+
+/** The temporal and spatial crop of a clip. The default is whole frames, centered in time. */
 export interface ClipPart extends Framing {
   readonly window?: ClipWindow;
 }

@@ -1,6 +1,7 @@
 // The clip modality. A clip is a video, a folder of its frames, or a time range of either.
 
 import { z } from 'zod';
+import type { Problem } from '../../schema/problem.ts';
 import { augmentationOf } from '../images/augmentation/augmentation.ts';
 import { flipOutcomes } from '../images/augmentation/flips.ts';
 import { imageProblems } from '../images/input-problems.ts';
@@ -10,17 +11,30 @@ import { storedSettingsSchema } from '../images/stored-settings.ts';
 import { pixelInput } from '../images/to-input.ts';
 import type { Modality, ToInput } from '../modality.ts';
 import type { ClipAugmentation } from './augment-clip.ts';
+import { frameResizing } from './frame-size.ts';
 import { type ChosenClipAugmentation, type ClipInput, clipAugmentations, clipInputSchema } from './input-fields.ts';
-import { type ClipSettings, clipDefaults, clipRules, clipSettings, clipSettingsText, clipSizeOf } from './settings.ts';
+import { samplingSentences, totalFrames } from './sampling.ts';
+import {
+  type ClipSettings,
+  clipDefaults,
+  clipRules,
+  clipSettings,
+  clipSettingsText,
+  clipSizeOf,
+  type StatedSampling,
+} from './settings.ts';
 import { videoOfClip } from './video-of-clip.ts';
 
 export interface ClipTypes {
   readonly input: ClipInput;
   readonly augment: ChosenClipAugmentation;
   readonly settings: ClipSettings;
-  readonly stated: DeclaredSettings & Partial<ClipSettings>;
+  readonly stated: DeclaredSettings & StatedSampling;
   readonly augmentation: ClipAugmentation;
 }
+
+const [count, rate] = [z.int().positive(), z.number().positive()];
+const storedClip = storedSettingsSchema.extend({ frames: count });
 
 export const clipModality = {
   noun: 'clip',
@@ -34,7 +48,7 @@ export const clipModality = {
   },
   sourceOf: videoOfClip,
   fields: { input: clipInputSchema, augment: clipAugmentations },
-  problems: imageProblems,
+  problems: (spec) => [...imageProblems(spec), ...samplingProblems(spec.input)],
   wantedShape({ frames = clipDefaults.frames, size, height = size, width = size }) {
     return height === undefined || width === undefined ? undefined : [frames, height, width, 3];
   },
@@ -48,10 +62,14 @@ export const clipModality = {
     };
   },
   likely: (model) => (clipSizeOf(model.graph)?.frames === undefined ? null : likelySettings(model)),
-  stored: storedSettingsSchema.extend({ frames: z.int().positive(), framesPerSecond: z.number().positive() }),
+  stored: z.union([
+    storedClip.extend({ framesPerSecond: rate }),
+    storedClip.extend({ framesPerSecond: rate, sampling: z.literal('dense'), segments: count }),
+    storedClip.extend({ sampling: z.literal('uniform'), segments: count }),
+  ]),
   describe: clipSettingsText,
-  resizing: () => 'Frames are resized with antialiased bicubic interpolation (ffmpeg `scale` with `flags=bicubic`).',
-  inputShape: ({ frames, height, width }) => [frames, height, width, 3],
+  resizing: (settings) => `${samplingSentences(settings)} ${frameResizing}`,
+  inputShape: clipShape,
   rules: clipRules,
   isCropped: ({ resize }) => resize === 'crop',
   toInput: clipInput,
@@ -64,7 +82,17 @@ export const clipModality = {
   openFingerprints: async () => (await import('./previews.ts')).clipFingerprints,
 } satisfies Modality<ClipTypes>;
 
+function clipShape(settings: ClipSettings): number[] {
+  return [totalFrames(settings), settings.height, settings.width, 3];
+}
+
+function samplingProblems({ sampling, framesPerSecond }: ClipInput): Problem[] {
+  if (sampling !== 'uniform' || framesPerSecond === undefined) return [];
+  const message = `found ${framesPerSecond}, but uniform sampling has no fixed rate; remove this field, or set sampling: dense`;
+  return [{ path: ['spec', 'model', 'input', 'framesPerSecond'], message }];
+}
+
 /** Builds the model's input from samples of [frames, height, width, 3] RGB bytes, treating each frame as an image. */
 function clipInput(settings: ClipSettings): ToInput {
-  return pixelInput(settings, [settings.frames, settings.height, settings.width, 3]);
+  return pixelInput(settings, clipShape(settings));
 }

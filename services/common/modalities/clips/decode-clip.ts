@@ -16,12 +16,13 @@ import { type ClipDecoding, clipDecoding, probeVideo } from './clip-decoding.ts'
 import type { ClipFrames } from './clip-frames.ts';
 import type { ClipPixels } from './decode-batch.ts';
 import { hdrToSrgb, hdrTransferOf } from './hdr-to-srgb.ts';
+import { type ClipSampling, sampleTimes, spansOf } from './sampling.ts';
 import { type ClipSpan, decodeFramesAt, lastFrame } from './seek.ts';
 
 /** The decoder version. Together with the options in this folder, it determines the decoded frames. */
 export const clipDecoder = `ffmpeg ${ffmpegVersion}`;
 
-/** Minimum fraction of the requested frames. A clip with fewer is rejected; any other short clip is looped. */
+/** Center sampling rejects a clip with less than this fraction of its frames, and loops any other short clip. */
 const frameFractionMin = 0.5;
 
 /** Thrown if the requested range has too few frames. Another range or stream of the file may have enough. */
@@ -34,7 +35,7 @@ export interface ClipTimeRange extends Partial<TimeRange> {
 }
 
 /**
- * Decodes a video, or a time range of it, to [frames, height, width, 3] RGB bytes. Throws BadSample, or SetupMissing
+ * Decodes a video, or a time range of it, to [segments x frames, height, width, 3] RGB bytes. Throws BadSample, or SetupMissing
  * without ffmpeg.
  */
 export async function decodeClip(
@@ -48,21 +49,39 @@ export async function decodeClip(
     : content;
   const bytes = await lengthOf(video);
   if (bytes === 0) throw new BadSample('the file is empty');
-  const { end } = timeRange;
-  const fileSeconds =
-    timeRange.fileSeconds ?? (end === undefined ? await decoding.headers.submit(video) : null) ?? undefined;
-  const last = end ?? fileSeconds;
-  if (typeof last === 'number' && isSmall(bytes, fileSeconds)) {
-    const span = framesToDecode(timeRange, last, { ...wanted, stream: 0 });
-    const found = await decoding.clips.submit({ video, wanted, span });
-    const clip = found && (await catchTooFewFrames(async () => clipOfPixels(found, wanted)));
-    if (clip !== null && !(clip instanceof TooFewFrames)) return clip;
+  const fileSeconds = await fileSecondsFor(video, { timeRange, wanted, decoding });
+  const last = timeRange.end ?? fileSeconds;
+  if (typeof last === 'number') {
+    const isLarge = !isSmall(bytes, fileSeconds);
+    const found = await Promise.all(
+      spansOf(timeRange, last, wanted).map((span) =>
+        decoding.clips.submit({ video, wanted, span: { ...span, stream: 0 }, isLarge }),
+      ),
+    );
+    const clip = found.every((one) => one !== null) && (await catchTooFewFrames(async () => joined(found, wanted)));
+    if (clip instanceof Uint8Array) return clip;
   }
   return decoding.shells
     .use((shell) => decodeSingle(shell, video, { ...timeRange, fileSeconds }, wanted))
     .catch(async (thrown: unknown) => {
       throw thrown instanceof BadSample ? ((await wrongFileTypeError(video)) ?? thrown) : thrown;
     });
+}
+
+interface Lookup {
+  readonly timeRange: ClipTimeRange;
+  readonly wanted: ClipSampling;
+  readonly decoding: ClipDecoding;
+}
+
+/** Center sampling uses the header's rounded duration, which includes the audio. */
+async function fileSecondsFor(
+  video: Content,
+  { timeRange, wanted, decoding }: Lookup,
+): Promise<FileSeconds | undefined> {
+  if (timeRange.end !== undefined) return timeRange.fileSeconds;
+  if (wanted.sampling) return (await decoding.videoSeconds(video)) ?? undefined;
+  return timeRange.fileSeconds ?? (await decoding.headers.submit(video)) ?? undefined;
 }
 
 /** Identifies a file that is not a video, such as a web page saved instead of it. Returns null for an unknown type. */
@@ -72,7 +91,7 @@ async function wrongFileTypeError(video: Content): Promise<BadSample | null> {
   return new BadSample(`found ${found.what}; ${found.remedy ?? 'expected a video'}`);
 }
 
-/** Limits on file size or bytes per second for batched decoding, whose videos are all in memory at once. */
+/** Limits on file size or bytes per second for a video that shares a run with others. */
 const smallBytes = 2 * 2 ** 20;
 const smallBytesPerSecond = 2 ** 18;
 
@@ -110,10 +129,8 @@ async function catchTooFewFrames<T>(decode: () => Promise<T>): Promise<T | TooFe
   }
 }
 
-interface StreamFrames extends ClipFrames {
-  /** Index of the video stream in the file. */
-  readonly stream: number;
-}
+/** `stream` is the index of the video stream in the file. */
+type StreamFrames = ClipFrames & { readonly stream: number };
 
 async function clipOf(
   shell: DecodingShell,
@@ -121,49 +138,48 @@ async function clipOf(
   timeRange: ClipTimeRange,
   wanted: StreamFrames,
 ): Promise<Uint8Array> {
-  const { end, fileSeconds } = timeRange;
-  const clipUntil = async (last: number): Promise<Uint8Array> => {
-    const span = framesToDecode(timeRange, last, wanted);
-    return clipFrom(await decodeFramesAt(shell, { video, wanted, span }), wanted, span);
+  const { start = 0, end, fileSeconds } = timeRange;
+  const clipIn = async (range: Partial<TimeRange>, seconds: number): Promise<Uint8Array> => {
+    const parts: ClipPixels[] = [];
+    for (const frameSpan of spansOf(range, seconds, wanted)) {
+      const span = { ...frameSpan, stream: wanted.stream };
+      parts.push(pixelsOf(await decodeFramesAt(shell, { video, wanted, span }), wanted, span));
+    }
+    return joined(parts, wanted);
   };
-  if (end !== undefined) return clipUntil(end);
+  if (end !== undefined && !wanted.sampling) return clipIn(timeRange, end);
   const isKnown = fileSeconds !== undefined && fileSeconds !== 'unreadable';
-  const seconds = isKnown ? fileSeconds : ((await probeVideo(shell)).seconds ?? 'unsaid');
-  const found = seconds === 'unsaid' ? null : await catchTooFewFrames(() => clipUntil(seconds));
-  if (found !== null && !(found instanceof TooFewFrames)) return found;
-  // The audio may outlast the video, and an interrupted recording has no duration in its header.
+  const seconds = end ?? (isKnown ? fileSeconds : ((await probeVideo(shell)).seconds ?? 'unsaid'));
+  const found = seconds === 'unsaid' ? null : await catchTooFewFrames(() => clipIn(timeRange, seconds));
+  if (found instanceof Uint8Array) return found;
+  // The audio or a time range may outlast the video, and an interrupted recording has no duration in its header.
   const last = await lastFrame(shell, wanted.stream);
   if (seconds !== 'unsaid' && !last.succeeded)
     throw new BadSample(`the file is truncated: copy it again (${firstErrorOf(last.stderr)})`);
   if (last.frames < 2) throw new TooFewFrames('the video has a single frame');
-  return clipUntil(last.seconds);
+  if (wanted.sampling && last.seconds <= start) throw noFrameAt(start);
+  return clipIn({ start }, Math.min(last.seconds, end ?? last.seconds));
 }
 
-/** Locates a clip in its video stream. `last` is the end of the time range, or of the file, in seconds. */
-function framesToDecode({ start = 0, end }: ClipTimeRange, last: number, wanted: StreamFrames): ClipSpan {
-  const first = firstSecond({ start, end: last }, wanted);
-  // Only an explicit time range may end before the clip does.
-  const available = end === undefined ? wanted.frames : Math.ceil((end - first) * wanted.framesPerSecond);
-  return { stream: wanted.stream, first, frames: Math.max(1, Math.min(wanted.frames, available)) };
+function noFrameAt(second: number): TooFewFrames {
+  return new TooFewFrames(`the video has no frame at ${Number(second.toFixed(2))} s`);
 }
 
-/** Returns the clip's start time in seconds. The clip is centered in the time range unless `moment` offsets it. */
-function firstSecond({ start, end }: Required<TimeRange>, { frames, framesPerSecond, moment }: ClipFrames): number {
-  const seconds = frames / framesPerSecond;
-  if (moment === undefined) return Math.max(start, (start + end - seconds) / 2);
-  return start + moment * Math.max(0, end - seconds - start);
+/** Checks the decoder's output for a span. Throws BadSample. */
+function pixelsOf({ output, succeeded, stderr }: Decoded, { height, width }: ClipFrames, span: ClipSpan): ClipPixels {
+  const second = Math.max(0, span.first);
+  if (!succeeded) throw new BadSample(explainFailure(stderr, second) || 'the decoder exited without an error message');
+  if (output.length === 0) throw noFrameAt(second);
+  const frames = output.length / (height * width * 3);
+  if (!span.isTrimmed && frames < span.frames) throw noFrameAt(sampleTimes(span)[Math.floor(frames)] as number);
+  return { pixels: output, transfer: hdrTransferOf(stderr) };
 }
 
-/** Builds a clip from the decoder's output. Throws BadSample. */
-function clipFrom({ output, succeeded, stderr }: Decoded, wanted: ClipFrames, { first }: ClipSpan): Uint8Array {
-  if (!succeeded) throw new BadSample(explainFailure(stderr, first) || 'the decoder exited without an error message');
-  if (output.length === 0) throw new TooFewFrames(`the video has no frame at ${Number(first.toFixed(2))} s`);
-  return clipOfPixels({ pixels: output, transfer: hdrTransferOf(stderr) }, wanted);
-}
-
-function clipOfPixels({ pixels, transfer }: ClipPixels, wanted: ClipFrames): Uint8Array {
-  if (transfer !== null) hdrToSrgb(pixels, transfer);
-  return loopToLength(pixels, wanted);
+/** Builds a clip from the frames of its spans. Throws BadSample. */
+function joined(parts: readonly ClipPixels[], wanted: ClipFrames): Uint8Array {
+  for (const { pixels, transfer } of parts) if (transfer !== null) hdrToSrgb(pixels, transfer);
+  const frames = Buffer.concat(parts.map(({ pixels }) => pixels));
+  return wanted.sampling ? frames : loopToLength(frames, wanted);
 }
 
 /** Loops a short clip to the requested length. Throws BadSample if it has too few frames. */

@@ -1,19 +1,15 @@
 // ffmpeg filters that resize video frames to the model's input size, matching how images are resized. Video pixels need
 // not be square, so the filters use the display aspect ratio.
 
-import type { ClipFrames, ClipWindow } from './clip-frames.ts';
+import type { ClipWindow, FrameGeometry } from './clip-frames.ts';
 
 /** Scaler flags that give bitwise identical output on every CPU. */
 const scaling = 'flags=bicubic+accurate_rnd+bitexact';
 
-export function resizeFilters({
-  height,
-  width,
-  resize,
-  cropFraction = 1,
-  window,
-  crop,
-}: Omit<ClipFrames, 'frames' | 'framesPerSecond'>): string[] {
+export const frameResizing =
+  'Frames are resized with antialiased bicubic interpolation (ffmpeg `scale` with `flags=bicubic`).';
+
+export function resizeFilters({ height, width, resize, cropFraction = 1, window, crop }: FrameGeometry): string[] {
   if (window) return [cropFilter(window), `scale=${width}:${height}:${scaling}`];
   switch (resize) {
     case 'squash':

@@ -1,10 +1,11 @@
-// Job file fields for clips: the image fields, plus the frame count and frame rate.
+// Job file fields for clips: the image fields, plus the temporal sampling.
 
 import { z } from 'zod';
 import type { oneOf } from '../../schema/fields.ts';
 import { imageAugmentations, imageInputSchema } from '../images/input-fields.ts';
+import { samplingNames } from './sampling.ts';
 
-const framesMax = 512;
+const [framesMax, segmentsMax] = [512, 16];
 
 export type ClipInput = z.infer<typeof clipInputSchema>;
 
@@ -17,7 +18,24 @@ export const clipInputSchema = z
       .max(framesMax)
       .optional()
       .describe(
-        "Video only: number of frames per clip. Default: 8 for V-JEPA 2, otherwise the model's own count, or 16.",
+        "Video only: number of frames per segment. Default: 8 for V-JEPA 2, otherwise the model's own count, or 16.",
+      ),
+    sampling: z
+      .enum(samplingNames)
+      .optional()
+      .describe(
+        'Video only: `uniform` spreads the frames evenly over each segment. `dense` takes them from its middle at ' +
+          '`framesPerSecond`, or at a higher rate if the segment is too short. Default: `dense` if `framesPerSecond` ' +
+          'is set; otherwise chosen from the model and the durations of the training videos.',
+      ),
+    segments: z
+      .int()
+      .min(1)
+      .max(segmentsMax)
+      .optional()
+      .describe(
+        'Video only: number of equal parts into which a video or its time range is divided. The backbone encodes ' +
+          'each, and the head pools their features. Default: 1 to 4, from the durations of the training videos.',
       ),
     framesPerSecond: z
       .number()
@@ -25,8 +43,8 @@ export const clipInputSchema = z
       .max(240)
       .optional()
       .describe(
-        "Video only: frame sampling rate (fps), independent of the video's own frame rate. " +
-          'Frames are sampled from the middle of the clip. Default: 4 for V-JEPA 2, otherwise 12.5.',
+        "Video only: frame rate (fps) of dense sampling and action detection, independent of the video's own. " +
+          'Default: 4 for V-JEPA 2, otherwise 12.5.',
       ),
   })
   .describe('For video, the image settings apply to each frame.');
@@ -36,8 +54,7 @@ export const clipAugmentations = {
   moment: z
     .strictObject({})
     .describe(
-      'Video only: random temporal crop. Samples frames at a random offset in the video or its time range, ' +
-        'instead of the middle.',
+      'Video only: random temporal crop. Samples frames at a random offset in each segment, instead of its middle.',
     ),
 };
 

@@ -1,21 +1,22 @@
-// Locates the coded frames of an MP4 file from its sample tables (ISO/IEC 14496-12). Only H.264 tracks are supported.
+// Reads the index of an MP4 file (ISO/IEC 14496-12): the duration of its video, and the coded frames of an H.264 track.
 // A malformed index throws a RangeError.
 
+import { sumOf } from '../../data/sum.ts';
 import type { FileReader } from '../read-content.ts';
 
 export interface CodedFrame {
   readonly position: number;
   readonly bytes: number;
+  /** The presentation timestamp. */
+  readonly seconds: number;
+  readonly isKey: boolean;
 }
 
 export interface Track {
   /** Size in bytes of each NAL unit's length prefix. */
   readonly lengthBytes: number;
-  /**
-   * Returns the frames from the last keyframe before `second` up to that time, in decoding order. `second` is
-   * compared with decoding timestamps, which may differ slightly from presentation timestamps.
-   */
-  framesBefore(second: number): CodedFrame[];
+  /** In decoding order, which is also the order in the file. */
+  readonly frames: readonly CodedFrame[];
 }
 
 const indexBytesMax = 2 ** 24;
@@ -73,65 +74,109 @@ function boxIn(parent: Buffer, ...types: string[]): Buffer {
 const descriptionStart = 78;
 const handlerStart = 8;
 
-/** Returns the file's video track, or null if there are several or the codec is not H.264. */
+/** Returns the `trak` box of the file's video, or null unless there is exactly one. */
+function onlyVideo(movie: Buffer): Buffer | null {
+  const [track, ...others] = boxesIn(movie, 'trak').filter(
+    (one) => boxIn(one, 'mdia', 'hdlr').toString('latin1', handlerStart, handlerStart + 4) === 'vide',
+  );
+  return track && others.length === 0 ? track : null;
+}
+
+/** Returns the video's duration in seconds without that of the audio, or null if the index does not determine it. */
+export function trackSeconds(movie: Buffer): number | null {
+  const track = onlyVideo(movie);
+  // The index of a fragmented file covers at most its first fragment.
+  if (!track || boxesIn(movie, 'mvex').length > 0) return null;
+  const edits = editsOf(movie, track);
+  const durations = parseTable(boxIn(track, 'mdia', 'minf', 'stbl', 'stts'), 2);
+  const ticks = durations.reduce((sum, [count = 0, step = 0]) => sum + count * step, 0);
+  const seconds =
+    edits.length > 0 ? sumOf(edits.map((edit) => edit.seconds)) : ticks / ticksPerSecond(boxIn(track, 'mdia', 'mdhd'));
+  return seconds > 0 && Number.isFinite(seconds) ? seconds : null;
+}
+
+/** Reads the time scale of an `mvhd` or `mdhd` box. */
+function ticksPerSecond(header: Buffer): number {
+  return header.readUInt32BE(header[0] === 1 ? 20 : 12);
+}
+
+interface Edit {
+  readonly seconds: number;
+  /** The first media time that the edit shows, in the track's ticks; negative for a delay. */
+  readonly start: number;
+}
+
+function editsOf(movie: Buffer, track: Buffer): Edit[] {
+  const [list] = boxesIn(track, 'edts').flatMap((edits) => boxesIn(edits, 'elst'));
+  if (!list) return [];
+  const [scale, isLong] = [ticksPerSecond(boxIn(movie, 'mvhd')), list[0] === 1];
+  return parseTable(list, isLong ? 5 : 3).map(([a = 0, b = 0, c = 0, d = 0]) =>
+    isLong
+      ? { seconds: (a * 2 ** 32 + b) / scale, start: (c | 0) * 2 ** 32 + d }
+      : { seconds: a / scale, start: b | 0 },
+  );
+}
+
+/** Returns the file's video track, or null if there are several, the codec is not H.264, or the layout is unusual. */
 export function videoTrack(movie: Buffer): Track | null {
-  const videoTracks = boxesIn(movie, 'trak')
-    .map((track) => boxIn(track, 'mdia'))
-    .filter((media) => boxIn(media, 'hdlr').toString('latin1', handlerStart, handlerStart + 4) === 'vide');
-  const [media] = videoTracks;
-  if (!media || videoTracks.length > 1) return null;
-  const table = boxIn(media, 'minf', 'stbl');
+  const track = onlyVideo(movie);
+  if (!track || boxesIn(movie, 'mvex').length > 0) return null;
+  const table = boxIn(track, 'mdia', 'minf', 'stbl');
   const descriptions = boxIn(table, 'stsd').subarray(8);
   const [description, ...others] = [...boxesIn(descriptions, 'avc1'), ...boxesIn(descriptions, 'avc3')];
-  if (!description || others.length > 0 || !boxesIn(table, 'stss')[0]) return null;
+  const [shown, ...cuts] = editsOf(movie, track).filter(({ start }) => start >= 0);
+  if (!description || others.length > 0 || cuts.length > 0 || !boxesIn(table, 'stss')[0]) return null;
   const lengthBytes = ((boxIn(description.subarray(descriptionStart), 'avcC')[4] as number) & 3) + 1;
-  const header = boxIn(media, 'mdhd');
-  const ticksPerSecond = header.readUInt32BE(header[0] === 1 ? 20 : 12);
-  return {
-    lengthBytes,
-    framesBefore(second) {
-      const end = framesUntil(table, second * ticksPerSecond);
-      const keyframes = parseTable(boxIn(table, 'stss'), 1).flat();
-      const start = keyframes.findLast((key) => key <= end) ?? 1;
-      return framesOfTable(table, { start: start - 1, end });
-    },
-  };
+  const scale = ticksPerSecond(boxIn(track, 'mdia', 'mdhd'));
+  const delay = sumOf(editsOf(movie, track).map(({ start, seconds }) => (start < 0 ? seconds : 0)));
+  const keyframes = new Set(parseTable(boxIn(table, 'stss'), 1).flat());
+  const [nextDuration, nextOffset] = [runLengthReader(table, 'stts'), runLengthReader(table, 'ctts')];
+  let ticks = -(shown?.start ?? 0);
+  const frames = locateFrames(table).map(({ position, bytes }, i) => {
+    const seconds = delay + (ticks + nextOffset()) / scale;
+    ticks += nextDuration();
+    return { position, bytes, seconds, isKey: keyframes.has(i + 1) };
+  });
+  return frames.every(({ position }, i) => position > (frames[i - 1]?.position ?? -1)) ? { lengthBytes, frames } : null;
 }
 
 /** Parses a table box: a version, a row count, and rows of `columns` integers. */
 function parseTable(box: Buffer, columns: number): number[][] {
-  return Array.from({ length: box.readUInt32BE(4) }, (_, row) =>
+  const rows = box.readUInt32BE(4);
+  if (8 + 4 * rows * columns > box.length) throw new RangeError(`found ${rows} rows in ${box.length} bytes`);
+  return Array.from({ length: rows }, (_, row) =>
     Array.from({ length: columns }, (_, column) => box.readUInt32BE(8 + 4 * (row * columns + column))),
   );
 }
 
-/** How many frames are decoded before a time. */
-function framesUntil(table: Buffer, ticks: number): number {
-  let [frameCount, time] = [0, 0];
-  for (const [count = 0, step = 0] of parseTable(boxIn(table, 'stts'), 2)) {
-    if (time + count * step >= ticks) return frameCount + Math.ceil((ticks - time) / step);
-    time += count * step;
-    frameCount += count;
-  }
-  return frameCount;
+/** Returns a function that yields each frame's value from a table of (count, value) rows; 0 if there is no such box. */
+function runLengthReader(table: Buffer, type: string): () => number {
+  const [box] = boxesIn(table, type);
+  let [row, left] = [-1, 0];
+  return () => {
+    if (!box) return 0;
+    while (left === 0) left = box.readUInt32BE(8 + 8 * ++row);
+    left -= 1;
+    return box.readInt32BE(12 + 8 * row);
+  };
 }
 
-function framesOfTable(table: Buffer, { start, end }: { readonly start: number; readonly end: number }): CodedFrame[] {
-  const sizes = boxIn(table, 'stsz').subarray(12);
+function locateFrames(table: Buffer): Pick<CodedFrame, 'position' | 'bytes'>[] {
+  const sizes = boxIn(table, 'stsz');
+  const count = sizes.readUInt32BE(8);
   const [short] = boxesIn(table, 'stco');
   const chunks = short ?? boxIn(table, 'co64');
   const positionOf = (chunk: number): number =>
     short ? chunks.readUInt32BE(8 + 4 * chunk) : Number(chunks.readBigUInt64BE(8 + 8 * chunk));
   const runs = parseTable(boxIn(table, 'stsc'), 3);
-  const frames: CodedFrame[] = [];
-  let frame = 0;
-  for (let [run, chunk] = [0, 0]; frame < end; chunk++) {
+  const frames: Pick<CodedFrame, 'position' | 'bytes'>[] = [];
+  for (let [run, chunk] = [0, 0]; frames.length < count; chunk++) {
     if (runs[run + 1]?.[0] === chunk + 1) run += 1;
     let position = positionOf(chunk);
-    const next = Math.min(end, frame + (runs[run]?.[1] ?? 0));
-    for (; frame < next; frame++) {
-      const bytes = sizes.readUInt32BE(4 * frame);
-      if (frame >= start) frames.push({ position, bytes });
+    const next = Math.min(count, frames.length + (runs[run]?.[1] ?? 0));
+    while (frames.length < next) {
+      const bytes = sizes.readUInt32BE(12 + 4 * frames.length);
+      frames.push({ position, bytes });
       position += bytes;
     }
   }

@@ -8,25 +8,32 @@ import { clipConcurrency, videoFileSeconds } from './clip-decoding.ts';
 import type { ClipFrames } from './clip-frames.ts';
 import { type ClipTimeRange, clipDecoder, decodeClip } from './decode-clip.ts';
 import type { ClipInput } from './input-fields.ts';
-import { type ClipSettings, clipDefaults, clipRules } from './settings.ts';
+import { type ClipSampling, totalFrames } from './sampling.ts';
+import { type ClipSettings, clipRules, samplingOf } from './settings.ts';
 
 /** Options shared by all clip readers. */
 const readerOptions = {
   atOnce: decodeConcurrency,
   smallAtOnce: clipConcurrency,
   opensFiles: true,
-  secondsOf: (video) => videoFileSeconds(video),
 } satisfies Partial<RowReader>;
+
+/** Only center sampling uses the cached duration from the file's header. */
+function durationOptions({ sampling }: ClipSampling): Pick<RowReader, 'secondsOf'> {
+  return sampling ? {} : { secondsOf: (video) => videoFileSeconds(video) };
+}
 
 type ResolvedClips = Omit<ResolvedSamples<ClipSettings, ClipAugmentation>, 'warnings'>;
 
 export function openClipReader({ settings, augment }: ResolvedClips): RowReader {
-  const { height, width, resize, cropFraction = 1, frames, framesPerSecond } = settings;
+  const { height, width, resize, cropFraction = 1, frames, framesPerSecond, sampling, segments } = settings;
+  const timing = [frames, framesPerSecond, ...(sampling ? [sampling, segments] : [])];
   return {
     // The cache key covers only the RGB bytes. Scale, mean and channel order apply in the conversion to floats.
-    key: JSON.stringify([clipRules, clipDecoder, height, width, resize, cropFraction, frames, framesPerSecond]),
-    rowBytes: frames * height * width * 3,
+    key: JSON.stringify([clipRules, clipDecoder, height, width, resize, cropFraction, ...timing]),
+    rowBytes: totalFrames(settings) * height * width * 3,
     ...readerOptions,
+    ...durationOptions(settings),
     async read({ bytes, timeRange: sampleRange, fileSeconds, framing }, randomStream) {
       const timeRange = { ...sampleRange, fileSeconds };
       if (randomStream === null || augment.length === 0) return clipAt(bytes, timeRange, { ...settings, ...framing });
@@ -53,16 +60,11 @@ function clipAt(video: Content, timeRange: ClipTimeRange, wanted: ClipFrames): P
 const checkedSide = 32;
 
 /** Opens a reader that checks that clips can be decoded and have enough frames. */
-export function clipCheck({ frames, framesPerSecond }: ClipInput): SampleCheck {
-  const wanted: ClipFrames = {
-    height: checkedSide,
-    width: checkedSide,
-    resize: 'squash',
-    frames: frames ?? clipDefaults.frames,
-    framesPerSecond: framesPerSecond ?? clipDefaults.framesPerSecond,
-  };
+export function clipCheck(input: ClipInput): SampleCheck {
+  const wanted: ClipFrames = { height: checkedSide, width: checkedSide, resize: 'squash', ...samplingOf(input) };
   return {
     ...readerOptions,
+    ...durationOptions(wanted),
     read: ({ bytes, timeRange: sampleRange, fileSeconds }) =>
       decodeClip(bytes, { ...sampleRange, fileSeconds }, wanted),
   };

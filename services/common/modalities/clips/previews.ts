@@ -1,5 +1,4 @@
-// Thumbnails, previews, fingerprints and dataset warnings for clips. Like the model, they use frames from the middle of
-// the video.
+// Thumbnails, previews, fingerprints and dataset warnings for clips.
 
 import sharp from 'sharp';
 import type { TimeRange } from '../../data/manifest.ts';
@@ -9,17 +8,20 @@ import { imageThumbnail } from '../images/thumbnail.ts';
 import type { Content, Fingerprints, Thumbnail, UnreadSample } from '../modality.ts';
 import { spotCheckWarnings } from '../spot-check.ts';
 import { decodeClip } from './decode-clip.ts';
-import type { ClipSettings } from './settings.ts';
+import { type ClipSampling, totalFrames } from './sampling.ts';
+import { type ClipSettings, samplingOf } from './settings.ts';
 
 /** A thumbnail is a square grid with this many frames per side. */
 const framesPerSide = 2;
 /** Height and width of a thumbnail frame, in pixels. */
 const side = 96;
-const thumbnailFrames = { height: side, width: side, frames: framesPerSide ** 2, framesPerSecond: 3 } as const;
+const frameSize = { height: side, width: side };
+const thumbnailFrames = { frames: framesPerSide ** 2, sampling: 'uniform', segments: 1 } as const;
+const middleFrame = { frames: 1, framesPerSecond: 3 } as const;
 
-/** Returns a thumbnail of four frames in reading order. Throws if the clip cannot be decoded. */
+/** Returns a thumbnail of four frames from the whole clip, in reading order. Throws if the clip cannot be decoded. */
 export async function clipThumbnail(bytes: Content, timeRange?: TimeRange): Promise<Thumbnail> {
-  const clip = await decodeClip(bytes, timeRange ?? {}, { ...thumbnailFrames, resize: 'pad' });
+  const clip = await decodeClip(bytes, timeRange ?? {}, { ...frameSize, ...thumbnailFrames, resize: 'pad' });
   const frameBytes = side * side * 3;
   const frames = Array.from({ length: thumbnailFrames.frames }, (_, i) => ({
     input: Buffer.from(clip.subarray(i * frameBytes, (i + 1) * frameBytes)),
@@ -37,7 +39,8 @@ export async function clipThumbnail(bytes: Content, timeRange?: TimeRange): Prom
 }
 
 /** Renders a preprocessed clip as an image of evenly spaced frames, from the first to the last. */
-export function clipPreview(row: Uint8Array, { height, width, frames }: ClipSettings): Promise<Uint8Array> {
+export function clipPreview(row: Uint8Array, settings: ClipSettings): Promise<Uint8Array> {
+  const [{ height, width }, frames] = [settings, totalFrames(settings)];
   const frameBytes = height * width * 3;
   const count = Math.min(frames, framesPerSide ** 2);
   const chosen = Array.from({ length: count }, (_, i) => Math.round((i * (frames - 1)) / Math.max(1, count - 1)));
@@ -50,20 +53,20 @@ export function clipPreview(row: Uint8Array, { height, width, frames }: ClipSett
 /** Compares clips by their middle frames. */
 export const clipFingerprints: Fingerprints<Fingerprint> = {
   async of(bytes, timeRange) {
-    const frame = await decodeClip(bytes, timeRange ?? {}, { ...thumbnailFrames, frames: 1, resize: 'squash' });
+    const frame = await decodeClip(bytes, timeRange ?? {}, { ...frameSize, ...middleFrame, resize: 'squash' });
     const raw = { width: side, height: side, channels: 3 as const };
     return imageFingerprints.of(await sharp(frame, { raw }).png().toBuffer());
   },
   likeness: imageFingerprints.likeness,
 };
 
-/** Returns warnings about the clips of a split. Clip length is checked against the job's frame count and rate. */
+/** Returns warnings about the clips of a split. They are read with the job's sampling. */
 export function clipWarnings(
   set: string,
   samples: readonly UnreadSample[],
-  { frames, framesPerSecond }: Pick<ClipSettings, 'frames' | 'framesPerSecond'> = thumbnailFrames,
+  sampling: ClipSampling = thumbnailFrames,
 ): Promise<string[]> {
   return spotCheckWarnings({ set, noun: 'clip' }, samples, (bytes, { timeRange }) =>
-    decodeClip(bytes, timeRange ?? {}, { ...thumbnailFrames, resize: 'squash', frames, framesPerSecond }),
+    decodeClip(bytes, timeRange ?? {}, { ...frameSize, ...samplingOf(sampling), resize: 'squash' }),
   );
 }

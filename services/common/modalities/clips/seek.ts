@@ -11,16 +11,14 @@ import {
   strictOptions,
 } from '../ffmpeg/ffmpeg-cli.ts';
 import type { Content } from '../modality.ts';
-import type { ClipFrames } from './clip-frames.ts';
+import type { FrameGeometry } from './clip-frames.ts';
 import { resizeFilters } from './frame-size.ts';
-import { skipFrameOptions } from './non-reference-frames.ts';
+import { type FrameSpan, originOf } from './sampling.ts';
+import { dropFrameOptions } from './unneeded-frames.ts';
 
-export interface ClipSpan {
+export interface ClipSpan extends FrameSpan {
   /** Index of the video stream in the file. */
   readonly stream: number;
-  /** The clip's start time, in seconds from the start of the video. */
-  readonly first: number;
-  readonly frames: number;
 }
 
 /**
@@ -37,8 +35,7 @@ const gapMax = 0.5;
 
 export interface ClipRequest {
   readonly video: Content;
-  /** The frame count, frame rate, size and crop of the output. */
-  readonly wanted: ClipFrames;
+  readonly wanted: FrameGeometry;
   readonly span: ClipSpan;
 }
 
@@ -64,22 +61,26 @@ export function seekedEarlyEnough(
   return firstDecoded <= Number(first.toFixed(6));
 }
 
-/** Returns whether an earlier frame is still displayed at the clip's start time. */
-export function holdsEarlierFrame({ first }: ClipSpan, [firstDecoded = 0, next = 0]: readonly number[]): boolean {
-  return firstDecoded < first && next - first > gapMax;
+/** Returns whether trimming has removed a frame that is still displayed at the span's start time. */
+export function holdsEarlierFrame(
+  { first, isTrimmed }: ClipSpan,
+  [firstDecoded = 0, next = 0]: readonly number[],
+): boolean {
+  return isTrimmed === true && firstDecoded < first && next - first > gapMax;
 }
 
 /** Decodes the clip after seeking to `from` seconds, or from the first frame if `from` is null. */
 async function decodeFramesFrom(shell: DecodingShell, clip: ClipRequest, from: number | null): Promise<Decoded> {
   const { wanted, span } = clip;
-  const skipOptions = from === span.first ? await skipFrameOptionsOf(clip) : [];
+  const isFirstAttempt = from === span.first || span.first <= 0;
+  const dropOptions = isFirstAttempt && span.stream === 0 ? await dropFrameOptions(clip.video, [span]) : [];
   const run = (input: readonly string[], trimChain: readonly string[]): Promise<Decoded> =>
     shell.run([
       ...[...logOptions, ...input, ...seekOptions(from)],
       ...['-map', `0:V:${span.stream}`, '-filter_threads', '1', '-vf', frameFilters(wanted, span, trimChain)],
       ...['-frames:v', String(span.frames), ...pixelsOut],
     ]);
-  const decoded = await run(skipOptions, trimFilters(span));
+  const decoded = await run(dropOptions, trimFilters(span));
   // Without the trim, the fps filter uses the last frame before the start time.
   return holdsEarlierFrame(span, loggedTimestamps(decoded.stderr)) ? run([], []) : decoded;
 }
@@ -90,26 +91,19 @@ export function seekOptions(from: number | null, video?: number): string[] {
   return [...strictOptions, '-max_pixels', '40000000', ...seek, ...inputPlaceholder(video)];
 }
 
-export async function skipFrameOptionsOf({ video, span: { stream, first } }: ClipRequest): Promise<readonly string[]> {
-  return stream === 0 && first > 0 ? skipFrameOptions(video, first) : [];
-}
-
-export function trimFilters({ first }: ClipSpan, video?: number): string[] {
-  return [`trim=start=${first.toFixed(6)}`, logFirstTimestamp(video)];
+/** `id` identifies the span's logged timestamps among those of the run. */
+export function trimFilters({ first, isTrimmed }: ClipSpan, id?: number): string[] {
+  return isTrimmed ? [`trim=start=${first.toFixed(6)}`, logFirstTimestamp(id)] : [];
 }
 
 /**
  * Returns filters that sample frames by time, which supports any frame rate, including a variable one. The time base is
  * set to microseconds, because some files' time base is as coarse as a frame.
  */
-export function frameFilters(
-  wanted: ClipFrames,
-  { first }: ClipSpan,
-  trimChain: readonly string[],
-  video?: number,
-): string {
-  const fromFirst = ['settb=AVTB', logFirstTimestamp(video), ...trimChain, `setpts=PTS-${first.toFixed(6)}/TB`];
-  return [...fromFirst, `fps=${wanted.framesPerSecond}:start_time=0`, ...resizeFilters(wanted)].join(',');
+export function frameFilters(wanted: FrameGeometry, span: ClipSpan, trimChain: readonly string[], id?: number): string {
+  const shift = `setpts=PTS-(${originOf(span).toFixed(6)})/TB`;
+  const sample = [`fps=${span.framesPerSecond}:start_time=0`, `trim=end_frame=${span.frames}`];
+  return ['settb=AVTB', logFirstTimestamp(id), ...trimChain, shift, ...sample, ...resizeFilters(wanted)].join(',');
 }
 
 export const pixelsOut = ['-f', 'rawvideo', '-pix_fmt', 'rgb24', 'pipe:1'];

@@ -1,4 +1,4 @@
-// Preprocessing settings for clips: the frame count, the sampling rate, and the image settings applied to each frame.
+// Preprocessing settings for clips: the temporal sampling, and the image settings applied to each frame.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Graph } from '../../model/graph.ts';
@@ -6,6 +6,7 @@ import { inputShapeOf } from '../../model/grid.ts';
 import { type DeclaredSettings, type ImageSettings, resolvePreprocessing, settingsText } from '../images/settings.ts';
 import type { ModelFacts } from '../modality.ts';
 import type { ClipInput } from './input-fields.ts';
+import { type ClipSampling, samplingText } from './sampling.ts';
 
 /**
  * Version of the clip decoding rules. It is part of cache keys, so changing the string invalidates cached clips.
@@ -13,11 +14,10 @@ import type { ClipInput } from './input-fields.ts';
  */
 export const clipRules = 'clips 2';
 
-export interface ClipSettings extends ImageSettings {
-  readonly frames: number;
-  /** Frame sampling rate, independent of the video's own frame rate. */
-  readonly framesPerSecond: number;
-}
+export type ClipSettings = ImageSettings & ClipSampling;
+
+/** The sampling fields that a job file or a model source sets. */
+export type StatedSampling = Pick<ClipInput, 'frames' | 'framesPerSecond' | 'sampling' | 'segments'>;
 
 /**
  * Defaults if neither the job nor the model sets a value. They are common in action recognition: every second frame at
@@ -30,8 +30,8 @@ export const clipDefaults = { frames: 16, framesPerSecond: 12.5 } as const;
  * preprocessing is unknown.
  */
 export function clipSettings(
-  { frames, framesPerSecond, ...input }: ClipInput,
-  model: ModelFacts<DeclaredSettings & Partial<ClipSettings>>,
+  { frames, framesPerSecond, sampling, segments, ...input }: ClipInput,
+  model: ModelFacts<DeclaredSettings & StatedSampling>,
 ): ClipSettings {
   const nativeSize = clipSizeOf(model.graph);
   if (!nativeSize) {
@@ -39,18 +39,34 @@ export function clipSettings(
     const found = `the model takes an input of shape [${inputShapeOf(model.graph)}]`;
     throw new ThawError('ModelInvalid', `spec.model.source: ${found}; ${expected}`);
   }
+  const stated: StatedSampling = model.stated ?? {};
+  const nativeFrames = nativeSize.frames && nativeSize.frames / (stated.segments ?? 1);
+  // A trained model keeps its sampling.
+  const trained: StatedSampling = stated.frames === undefined ? {} : stated;
+  const inherited = framesPerSecond !== undefined && trained.sampling ? 'dense' : trained.sampling;
   return {
     ...resolvePreprocessing(input, model, nativeSize),
-    frames: frames ?? nativeSize.frames ?? model.stated?.frames ?? clipDefaults.frames,
-    framesPerSecond: framesPerSecond ?? model.stated?.framesPerSecond ?? clipDefaults.framesPerSecond,
+    ...samplingOf({
+      frames: frames ?? nativeFrames ?? stated.frames,
+      framesPerSecond: framesPerSecond ?? stated.framesPerSecond,
+      sampling: sampling ?? inherited,
+      segments: segments ?? trained.segments,
+    }),
   };
+}
+
+/** Completes the sampling fields. Without `sampling` and `segments`, the result is center sampling. */
+export function samplingOf(input: StatedSampling): ClipSampling {
+  const { frames = clipDefaults.frames, framesPerSecond = clipDefaults.framesPerSecond, sampling, segments } = input;
+  if (sampling === 'uniform') return { frames, sampling, segments: segments ?? 1 };
+  if (sampling === undefined && segments === undefined) return { frames, framesPerSecond };
+  return { frames, framesPerSecond, sampling: 'dense', segments: segments ?? 1 };
 }
 
 /** Formats the settings for display. */
 export function clipSettingsText(settings: ClipSettings | DeclaredSettings): string {
   if (!('frames' in settings)) return settingsText(settings);
-  const { frames, framesPerSecond } = settings;
-  return `${frames} frames at ${framesPerSecond} fps, ${settingsText(settings)}`;
+  return `${samplingText(settings)}, ${settingsText(settings)}`;
 }
 
 /**

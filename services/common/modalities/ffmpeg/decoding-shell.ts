@@ -105,14 +105,14 @@ export class DecodingShell {
     return !this.#hasEnded;
   }
 
-  /** Sets the input videos for subsequent runs, as bytes or absolute paths. */
+  /** Sets the input videos for subsequent runs, as bytes or absolute paths. A video may occur several times. */
   async setInputs(...videos: readonly Content[]): Promise<void> {
     this.#requireUsable();
     this.#videos = await Promise.all(
       videos.map(async (video, i) => {
         if (!(video instanceof Uint8Array)) return video;
-        const copy = path.join(this.#folder, `video${i}`);
-        await writeFile(copy, video);
+        const copy = path.join(this.#folder, `video${videos.indexOf(video)}`);
+        if (videos.indexOf(video) === i) await writeFile(copy, video);
         return copy;
       }),
     );

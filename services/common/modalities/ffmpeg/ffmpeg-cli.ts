@@ -77,18 +77,18 @@ export function explainFailure(stderr: string, second?: number): string {
   return `${meaning} (${words})`;
 }
 
-/** Offset in seconds between the logged timestamps of consecutive videos in a run, which identifies their video. */
-const videoSpan = 1e7;
+/** Offset in seconds between the logged timestamps of consecutive IDs, which tells the filters of a run apart. */
+const idSeconds = 1e7;
 
 /** Returns a filter that logs the timestamp of the first frame that it receives. */
-export function logFirstTimestamp(video = 0): string {
-  return `select='if(n,1,1+0*print(t+${video * videoSpan}))'`;
+export function logFirstTimestamp(id = 0): string {
+  return `select='if(n,1,1+0*print(t+${id * idSeconds}))'`;
 }
 
-/** Returns the timestamps in seconds that logFirstTimestamp() filters logged for a video, in order. */
-export function loggedTimestamps(stderr: string, video = 0): number[] {
+/** Returns the timestamps in seconds that logFirstTimestamp() filters logged for an ID, in order. */
+export function loggedTimestamps(stderr: string, id = 0): number[] {
   const logged = [...stderr.matchAll(/^\[Eval @ [^\]]*\] \[info\] (-?[\d.]+)$/gm)].map(([, time]) => Number(time));
   return logged.flatMap((time) =>
-    Math.round(time / videoSpan) === video ? [Number((time - video * videoSpan).toFixed(6))] : [],
+    Math.round(time / idSeconds) === id ? [Number((time - id * idSeconds).toFixed(6))] : [],
   );
 }

@@ -14,6 +14,13 @@ type Work<Request, Result> = (
   requests: readonly Request[],
 ) => Promise<readonly (Result | null)[]>;
 
+/** Chooses at least one of the waiting requests for a run, and leaves work for the other shells. */
+type NextBatch<Request> = (waiting: readonly Request[], shells: number) => readonly Request[];
+
+function firstRequests<Request>(waiting: readonly Request[], shells: number): Request[] {
+  return waiting.slice(0, Math.min(Math.ceil(waiting.length / shells), videosMax));
+}
+
 interface PendingRequest<Request, Result> {
   readonly request: Request;
   readonly resolve: (result: Result | null) => void;
@@ -22,13 +29,15 @@ interface PendingRequest<Request, Result> {
 export class RequestBatcher<Request, Result> {
   readonly #shells: DecodingShells;
   readonly #work: Work<Request, Result>;
+  readonly #nextBatch: NextBatch<Request>;
   readonly #waiting: PendingRequest<Request, Result>[] = [];
   #isGathering = false;
   #runs = 0;
 
-  constructor(shells: DecodingShells, work: Work<Request, Result>) {
+  constructor(shells: DecodingShells, work: Work<Request, Result>, nextBatch: NextBatch<Request> = firstRequests) {
     this.#shells = shells;
     this.#work = work;
+    this.#nextBatch = nextBatch;
   }
 
   /**
@@ -59,10 +68,14 @@ export class RequestBatcher<Request, Result> {
     let results: readonly (Result | null)[] = [];
     try {
       results = await this.#shells.use((shell) => {
-        const share = Math.ceil(this.#waiting.length / this.#shells.atOnce);
-        batch = this.#waiting.splice(0, Math.min(share, videosMax));
-        const requests = batch.map(({ request }) => request);
-        return requests.length === 0 ? Promise.resolve([]) : this.#work(shell, requests);
+        if (this.#waiting.length === 0) return Promise.resolve([]);
+        const waiting = this.#waiting.map(({ request }) => request);
+        const requests = this.#nextBatch(waiting, this.#shells.atOnce);
+        batch = requests.flatMap((request) => {
+          const index = this.#waiting.findIndex((pending) => pending.request === request);
+          return this.#waiting.splice(index, 1);
+        });
+        return this.#work(shell, requests);
       });
     } catch {
       // No shell could be started, so release all waiting requests.

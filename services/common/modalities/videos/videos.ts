@@ -4,8 +4,11 @@
 import { z } from 'zod';
 import { identityAffine } from '../../labels/affine.ts';
 import { type ClipTypes, clipModality } from '../clips/clips.ts';
+import { frameResizing } from '../clips/frame-size.ts';
 import { clipInputSchema } from '../clips/input-fields.ts';
-import type { ClipSettings } from '../clips/settings.ts';
+import type { CenterSampling } from '../clips/sampling.ts';
+import { clipDefaults } from '../clips/settings.ts';
+import type { ImageSettings } from '../images/settings.ts';
 import { storedSettingsSchema } from '../images/stored-settings.ts';
 import type { Modality } from '../modality.ts';
 
@@ -14,6 +17,7 @@ const defaultWindows = 32;
 const windowsMax = 1024;
 
 const videoInputSchema = clipInputSchema
+  .omit({ sampling: true, segments: true })
   .extend({
     windows: z
       .int()
@@ -27,7 +31,8 @@ const videoInputSchema = clipInputSchema
   })
   .describe('Long videos are split into consecutive clips.');
 
-export interface VideoSettings extends ClipSettings {
+export interface VideoSettings extends ImageSettings, CenterSampling {
+  readonly frames: number;
   readonly windows: number;
 }
 
@@ -41,8 +46,15 @@ export const videoModality: Modality<VideoTypes> = {
   noun: 'video',
   fields: { input: videoInputSchema, augment: clipModality.fields.augment },
   resolve(spec, model) {
-    const { settings, ...resolved } = clipModality.resolve(spec, model);
-    return { ...resolved, settings: { ...settings, windows: spec.input.windows ?? defaultWindows } };
+    const { settings: clip, ...resolved } = clipModality.resolve(spec, model);
+    // Windows have a fixed rate, whatever the sampling of a trained backbone.
+    const {
+      sampling: _sampling,
+      segments: _segments,
+      framesPerSecond = clipDefaults.framesPerSecond,
+      ...settings
+    } = clip;
+    return { ...resolved, settings: { ...settings, framesPerSecond, windows: spec.input.windows ?? defaultWindows } };
   },
   stored: storedSettingsSchema.extend({
     frames: z.int().positive(),
@@ -53,6 +65,7 @@ export const videoModality: Modality<VideoTypes> = {
     const windowText = clipModality.describe(settings);
     return 'windows' in settings ? `${settings.windows} windows, each ${windowText}` : windowText;
   },
+  resizing: () => frameResizing,
   windows({ windows: count, ...settings }) {
     return { count, seconds: settings.frames / settings.framesPerSecond, settings };
   },

@@ -39,6 +39,8 @@ export const videomae: ClipFamily = {
     backbone: 'videomae.',
     classifier: { mean_norm: 'fc_norm', predictions: 'classifier' },
   },
+  // It was trained on consecutive frames.
+  usual: { preprocessing: { sampling: 'dense' } },
 
   /**
    * Adds the tensors that files omit: sinusoidal position embeddings (Vaswani et al., 2017) and, in older files, the

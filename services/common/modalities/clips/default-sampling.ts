@@ -1,0 +1,56 @@
+// Chooses the temporal sampling that a job file leaves open, and finds settings that see little of a video (ADR 36). Pure.
+
+import { type ClipSampling, samplingText, totalFrames } from './sampling.ts';
+import { clipDefaults, type StatedSampling } from './settings.ts';
+
+/** Up to this duration in seconds, one uniform clip covers a video. Video models are pretrained on clips of up to 10 s. */
+const shortSecondsMax = 12;
+/** Dense segments cover this fraction of a video, as far as their number allows. */
+const denseCoverageMin = 0.5;
+/** Bounds the cost per video. Four segments see any event that lasts a quarter of the video. */
+const defaultSegmentsMax = 4;
+
+export interface SamplingFacts {
+  /** The settings of the model source. A trained model has `frames` among them. */
+  readonly stated?: StatedSampling | undefined;
+  /** The model's own number of frames. */
+  readonly frames?: number | undefined;
+  /** The duration of the longer training videos; absent if it is unknown, or must not affect the choice. */
+  readonly seconds?: number | undefined;
+}
+
+/** Whether the durations affect the fields that defaultSampling() fills in. */
+export function needsDurations(input: StatedSampling, { stated }: SamplingFacts): boolean {
+  return input.segments === undefined && stated?.frames === undefined;
+}
+
+/** Returns `sampling` and `segments` for a job. A trained model keeps its own, so nothing is returned for it. */
+export function defaultSampling(input: StatedSampling, facts: SamplingFacts): StatedSampling {
+  const { stated = {}, seconds = 0 } = facts;
+  if (stated.frames !== undefined) return {};
+  const isSegmented = input.segments === undefined ? seconds > shortSecondsMax : input.segments > 1;
+  const usual = stated.sampling ?? (isSegmented ? 'dense' : 'uniform');
+  const sampling = input.sampling ?? (input.framesPerSecond === undefined ? usual : 'dense');
+  const frames = input.frames ?? facts.frames ?? clipDefaults.frames;
+  const clipSeconds = frames / (input.framesPerSecond ?? stated.framesPerSecond ?? clipDefaults.framesPerSecond);
+  const wanted = Math.ceil(seconds / (sampling === 'uniform' ? shortSecondsMax : clipSeconds / denseCoverageMin));
+  return { sampling, segments: input.segments ?? Math.min(defaultSegmentsMax, Math.max(1, wanted)) };
+}
+
+/** A gap between sampled frames is reported from this fraction of the video on, within these limits in seconds. */
+const [gapShareMax, gapSecondsMin, gapSecondsMax] = [0.25, 1, 30];
+
+/** Warns if a long part of a typical video is never seen. `views` is the number of temporal views of a test video. */
+export function coverageWarning(clip: ClipSampling, seconds: number, views = 1): string | null {
+  const { frames, framesPerSecond, segments = 1 } = clip;
+  const parts = views * (framesPerSecond === undefined ? totalFrames(clip) : segments);
+  const unseen = seconds / parts - (framesPerSecond === undefined ? 0 : frames / framesPerSecond);
+  const gap = parts > 1 ? unseen : unseen / 2;
+  if (gap <= Math.max(gapSecondsMin, Math.min(gapSecondsMax, gapShareMax * seconds))) return null;
+  const found = `the model sees ${samplingText(clip)} in videos of about ${Math.round(seconds)} s`;
+  const remedy =
+    segments < defaultSegmentsMax
+      ? `set model.input.segments: ${defaultSegmentsMax}`
+      : 'raise model.input.segments, or label time ranges with the columns start and end';
+  return `${found}, so it can miss events of up to ${Math.round(gap)} s; ${remedy}`;
+}

@@ -1,0 +1,75 @@
+// Completes a video job's temporal sampling from the durations of a few training videos.
+
+import { timeRangeOf } from '@thaw/common/data/manifest.ts';
+import { fileLocation, sampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import { hasFourthDefaults } from '@thaw/common/job/defaults-version.ts';
+import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { coverageWarning, defaultSampling, needsDurations } from '@thaw/common/modalities/clips/default-sampling.ts';
+import { type ClipSettings, clipSizeOf, type StatedSampling } from '@thaw/common/modalities/clips/settings.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
+import type { ModelSource } from '@thaw/models/sources/model-source.ts';
+
+export interface SamplingOptions {
+  /** Returns the result of typicalSeconds(). Absent if there is no dataset. */
+  readonly seconds?: (() => Promise<number | undefined>) | undefined;
+  /** The preprocessing that a resumed run started with. */
+  readonly startedWith?: object | undefined;
+}
+
+/** Fills in `sampling` and `segments` for a task on clips. */
+export async function withSampling(
+  spec: JobSpec,
+  source: ModelSource,
+  options: SamplingOptions = {},
+): Promise<JobSpec> {
+  if (modalityOf(spec.task) !== clipModality || !hasFourthDefaults(spec)) return spec;
+  const input: StatedSampling = spec.model.input ?? {};
+  const facts = { stated: source.preprocessing, frames: clipSizeOf(source.graph)?.frames };
+  // The runs of a recurring job are compared with each other, so its sampling must not change as the dataset grows.
+  const isMeasured = needsDurations(input, facts) && spec.repeat === undefined && takesSegments(source);
+  const { sampling, segments }: StatedSampling =
+    options.startedWith ??
+    defaultSampling(input, { ...facts, seconds: isMeasured ? await options.seconds?.() : undefined });
+  return { ...spec, model: { ...spec.model, input: { ...(sampling && { sampling, segments }), ...input } } };
+}
+
+/** Any other 3D model may have layers for a fixed number of frames. */
+function takesSegments({ graph, transformersConfig }: ModelSource): boolean {
+  return clipSizeOf(graph)?.frames === undefined || transformersConfig !== undefined;
+}
+
+const measuredVideosMax = 16;
+/** The assumed duration of a video that is too large to download for this purpose. */
+const largeVideoSeconds = 60;
+
+/** Returns the upper quartile of the durations of evenly spaced training samples, or undefined if none has one. */
+export async function typicalSeconds({ manifest, root, remote }: IndexedDataset): Promise<number | undefined> {
+  const { clipDecoding } = await import('@thaw/common/modalities/clips/clip-decoding.ts');
+  const { train } = manifest.sets;
+  const secondsOf = async (index: number): Promise<unknown> => {
+    const { start = 0, end } = timeRangeOf(train, index) ?? {};
+    if (end !== undefined) return end - start;
+    if (remote && (train.byteLengths[index] ?? 0) > viewedBytesMax) return largeVideoSeconds;
+    const file = { ...sampleFile(manifest, root, { set: 'train', index }), content: undefined };
+    const video = remote ? await remote.read({ ...file, path: train.paths.at(index) as string }) : fileLocation(file);
+    return clipDecoding.videoSeconds(video);
+  };
+  const count = Math.min(train.ids.length, measuredVideosMax);
+  const rows = Array.from({ length: count }, (_, i) => Math.floor((i * train.ids.length) / count));
+  const durations = (await Promise.all(rows.map(secondsOf))).filter((one) => typeof one === 'number');
+  return durations.sort((a, b) => a - b)[Math.floor(0.75 * durations.length)];
+}
+
+/** Warns if the job's settings see only a small part of its videos. */
+export async function samplingWarnings(
+  { task, model, data }: ResolvedJob,
+  options: SamplingOptions,
+): Promise<string[]> {
+  if (modalityOf(task) !== clipModality || options.startedWith) return [];
+  const seconds = await options.seconds?.();
+  const warning = seconds && coverageWarning(model.preprocessing as ClipSettings, seconds, data.testViews?.clips);
+  return warning ? [warning] : [];
+}
