@@ -30,6 +30,11 @@ const unfreezing = {
 /** Fields that choose the trained layers themselves, or that change what the preset means. */
 const scheduleFields = /^(spec\.)?(train\.schedule|model\.adapters|(train|model|defaults)=)/;
 
+const samplingReasons = {
+  'model.input.sampling': 'uniform spreads the frames over each segment; dense takes them from its middle',
+  'model.input.segments': 'chosen from the durations of the videos; the cost grows in proportion',
+};
+
 interface Written {
   readonly dataPath: string;
   /** GPUs per trainer. */
@@ -64,7 +69,7 @@ export function jobText(guessed: GuessedJob, { dataPath, gpus, several, set = []
     ...(gpus !== undefined && { trainers: { gpus, ...(several && { replicas: several.replicas }) } }),
     ...(hasTrain && { train }),
   });
-  const reasons = { ...(several && gpuReasons(several)), 'train.schedule.preset': presetReason };
+  const reasons = { ...samplingReasons, ...(several && gpuReasons(several)), 'train.schedule.preset': presetReason };
   for (const [field, reason] of Object.entries(reasons)) {
     const value = job.getIn(field.split('.'), true) as Scalar | undefined;
     if (value) value.comment = ` ${reason}`;

@@ -33,7 +33,10 @@ export const defaultComparisons = {
     ],
     samplesMax: 1000,
   },
-  clips: { sources: ['hf:timm/resnet18.a1_in1k', 'hf:facebook/vjepa2-vitl-fpc64-256'], samplesMax: 200 },
+  clips: {
+    sources: ['hf:timm/resnet18.a1_in1k', 'hf:microsoft/xclip-base-patch32', 'hf:facebook/vjepa2-vitl-fpc64-256'],
+    samplesMax: 200,
+  },
   texts: {
     sources: [
       'hf:sentence-transformers/all-MiniLM-L6-v2',

@@ -79,7 +79,7 @@ function requireMetric({ job: { spec }, where }: ParsedJob): ComparedMetric {
   throw new ThawError('NotSupported', `${where(['spec', 'task'])}: found ${spec.task}; ${expected}`);
 }
 
-function foldsOfJob(world: World, parsed: ParsedJob, options: FoldOptions): Promise<SelectionFolds> {
+export function foldsOfJob(world: World, parsed: ParsedJob, options: FoldOptions): Promise<SelectionFolds> {
   const { cwd, cacheDirectory, s3 } = world;
   const baseDirectory = path.dirname(path.resolve(cwd, parsed.fileName));
   const spec = dataSpecOf(parsed.job.spec);

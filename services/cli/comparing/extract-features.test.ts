@@ -39,8 +39,8 @@ it('gives each sample that has a fold its own features and label, and names thos
     },
   });
   const samples = [
-    { features: Float32Array.of(4), label: 0, fold: 1 },
-    { features: Float32Array.of(-1), label: 1, fold: 3 },
+    { features: Float32Array.of(4), ref: { set: 'train', index: 4, view: 0 }, label: 0, fold: 1 },
+    { features: Float32Array.of(-1), ref: { set: 'validation', index: 1, view: 0 }, label: 1, fold: 3 },
   ];
   const told: number[] = [];
   const seen = await see(new Map(Object.entries({ v1: 3, t2: 2, t4: 1, x0: 1 })), {

@@ -11,13 +11,15 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { SampleRef } from '@thaw/trainer/cache/level.ts';
 import { computeFeatures } from '@thaw/trainer/inference/inference-process.ts';
-import type { Notice } from '@thaw/trainer/inference/messages.ts';
+import type { ImagePoint, Notice } from '@thaw/trainer/inference/messages.ts';
 import type { World } from '../world.ts';
 import type { FeatureSample } from './fold-metrics.ts';
 
 export interface ExtractionOptions {
   /** Maps the id of each compared sample to its fold. */
   readonly foldOf: ReadonlyMap<string, number>;
+  /** Requests the features at these points of each image, instead of their average. */
+  readonly points?: readonly ImagePoint[] | undefined;
   /** Maximum number of processes. The default depends on CPU cores and memory. */
   readonly processesMax?: number | undefined;
   readonly progress: (done: number, total: number) => void;
@@ -25,9 +27,13 @@ export interface ExtractionOptions {
   readonly ending: AbortSignal;
 }
 
+export interface ExtractedSample extends FeatureSample {
+  readonly ref: SampleRef;
+}
+
 export interface ExtractedFeatures {
   /** The samples that could be read. */
-  readonly samples: readonly FeatureSample[];
+  readonly samples: readonly ExtractedSample[];
   /** The samples that could not be decoded, each as its id and the reason. */
   readonly bad: readonly string[];
   /** Number of samples that were not in the feature cache. */
@@ -43,7 +49,7 @@ const processBlocksMin = 4;
 export async function extractFeatures(
   { env, cacheDirectory }: Pick<World, 'env' | 'cacheDirectory'>,
   prepared: PreparedJob,
-  { foldOf, processesMax = processLimit(prepared), progress, ending }: ExtractionOptions,
+  { foldOf, points, processesMax = processLimit(prepared), progress, ending }: ExtractionOptions,
 ): Promise<ExtractedFeatures> {
   const { graph, weights, dataRoot } = prepared;
   // Do not cache earlier layers: their features are large, and most of these models are never trained.
@@ -69,16 +75,16 @@ export async function extractFeatures(
       done[position] = notice.done;
       progress(sumOf(done), selected.length);
     };
-    return computeFeatures({ ...subject, refs: part.map(({ ref }) => ref) }, env, onNotice, signal);
+    return computeFeatures({ ...subject, points, refs: part.map(({ ref }) => ref) }, env, onNotice, signal);
   });
   const results = await Promise.all(computing).finally(() => failing.abort());
   const rows = results.flatMap((result) => result.rows);
-  const samples = selected.flatMap(({ id, label, fold }, position) => {
+  const samples = selected.flatMap(({ id, ref, label, fold }, position) => {
     const features = rows[position];
     if (features?.every(Number.isFinite) === false) {
       throw new ThawError('NonFinite', `${id}: the features contain NaN or infinity; expected finite values`);
     }
-    return features ? [{ features, label, fold }] : [];
+    return features ? [{ features, ref, label, fold }] : [];
   });
   return {
     samples,

@@ -7,6 +7,7 @@ import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import type { StatedSampling } from '@thaw/common/modalities/clips/settings.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import { defaultSequenceLength } from '@thaw/common/modalities/texts/text-settings.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
@@ -35,8 +36,8 @@ import { guessTable } from './guess-table.ts';
 export interface GuessedJob extends DetectedTask {
   /** A small model that can be trained for the task on a laptop. */
   readonly model: string;
-  /** The input size, if the default is too small for the dataset's objects. */
-  readonly input?: { readonly width: number; readonly height: number };
+  /** Input settings that were chosen for the dataset: a larger size for small objects, or the sampling of videos. */
+  readonly input?: { readonly width: number; readonly height: number } | StatedSampling;
   /** The reason for the model, as a sentence, if it was chosen from the data. */
   readonly choice?: string;
   /** A description of the dataset, as a phrase to follow "found". */

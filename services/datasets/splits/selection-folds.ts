@@ -1,6 +1,7 @@
 // Assigns samples to cross-validation folds for model selection. The job's test set is excluded, so test metrics remain
 // unbiased for the selected model.
 
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import { hashOrder } from '@thaw/common/data/hash-order.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
@@ -23,6 +24,8 @@ export interface SelectionFolds {
 export interface FoldOptions {
   readonly folds: number;
   readonly samplesMax: number;
+  /** Restricts the selection to this many of the most frequent classes. Default: all. */
+  readonly classesMax?: number;
 }
 
 /** Minimum number of samples per class: one to train on and one to test. */
@@ -35,7 +38,7 @@ const perClassMin = 2;
 export function selectionFolds(
   listed: SampleList,
   spec: SplitOptions,
-  { folds, samplesMax }: FoldOptions,
+  { folds, samplesMax, classesMax }: FoldOptions,
 ): SelectionFolds {
   const { sets } = assignSplits(listed, spec);
   const likely = inferredGroups(listed, spec);
@@ -43,7 +46,10 @@ export function selectionFolds(
   const candidates = Array.from(likely ? regrouped(listed, likely) : listed)
     .filter((_, index) => sets[index] !== 'test')
     .map((sample): SplitSample => (hasClasses ? sample : { ...sample, label: '' }));
-  const selected = candidates.length > samplesMax ? stratifiedSample(candidates, samplesMax) : candidates;
+  const byClass = [...groupBy(candidates, ({ label }) => label)].sort(([, a], [, b]) => b.length - a.length);
+  const classes = new Set(byClass.slice(0, classesMax).map(([label]) => label));
+  const eligible = candidates.filter(({ label }) => classes.has(label));
+  const selected = eligible.length > samplesMax ? stratifiedSample(eligible, samplesMax) : eligible;
   const grouped = groupedForFolds(selected, { fold: { number: 1, of: folds }, mayLack: true }, spec.duplicates);
   const assigned = foldOfEach(grouped, folds);
   if (typeof assigned === 'string') {

@@ -64,3 +64,15 @@ test('an undecodable sample is reported, has no features, and is not counted', {
   assert.deepEqual([rows.map((row) => row?.length), bad], [[16, undefined, 16], [ids.at(1)]]);
   assert.equal(computed, 2);
 });
+
+test("the features at the centers of a map's cells average to the pooled features", { skip }, async (context) => {
+  const cacheDirectory = await temporaryFolder(context);
+  const stages = [{ name: 'last', trainable: ['head/**', 'last(1)'], epochs: 1 }];
+  const job = await preparedTinyJob(cacheDirectory, { train: { schedule: { stages } } });
+  const points = Array.from({ length: 36 }, (_, i) => [((i % 6) + 0.5) / 6, (Math.floor(i / 6) + 0.5) / 6] as const);
+  const { rows } = await frozenFeatures({ ...sentJob(job), refs: refsOf(5), points, cacheDirectory }, () => undefined);
+  const found = pooled(rows[0] as Float32Array, 16, 'mean');
+  assert.equal(rows[0]?.length, 36 * 16);
+  for (const [i, mean] of (await meansOf(job, 'backbone/block2_relu', 5)).entries())
+    assert.ok(Math.abs(mean - (found[i] as number)) < 1e-5, `channel ${i}`);
+});

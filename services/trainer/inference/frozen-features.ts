@@ -17,7 +17,7 @@ import { programOptions } from '../train/stage/job-context.ts';
 import { loadJobModel } from '../train/stage/load-job-model.ts';
 import { stageFeatures } from '../train/stage/stage-features.ts';
 import { contextOfJob } from './measure-times.ts';
-import type { FeatureSubject, FrozenFeatures, Notice } from './messages.ts';
+import type { FeatureSubject, FrozenFeatures, ImagePoint, Notice } from './messages.ts';
 
 /** Memory budget for features, unless the job sets one. */
 const featureBytesDefault = 2 ** 28;
@@ -29,7 +29,7 @@ export async function frozenFeatures(
   subject: FeatureSubject,
   notify: (notice: Notice) => void,
 ): Promise<FrozenFeatures> {
-  const { refs, cacheDirectory } = subject;
+  const { refs, points, cacheDirectory } = subject;
   const context = contextOfJob(subject);
   const { graph, job } = context;
   const [stage] = job.stages;
@@ -67,7 +67,8 @@ export async function frozenFeatures(
     await source.prepare(block);
     for (const ref of block) {
       const { features, present } = source.rows([ref], 1);
-      rows.push(present[0] ? averagePooled(features, graph, program.partition) : null);
+      const maps = featureMaps(features, graph, program.partition);
+      rows.push(present[0] ? Float32Array.from(points ? cellsAt(maps, points) : maps.flatMap(averagePooled)) : null);
     }
   }
   if (blockSeconds.length < timedBlocksMin) {
@@ -102,16 +103,35 @@ function timed(program: StageProgram, seconds: number[], isOnGpu: boolean): Stag
   };
 }
 
-/** Applies global average pooling to one sample's row: each channel of each layer is averaged over space and time. */
-function averagePooled(row: Float32Array, { layers }: Graph, { boundary }: Partition): Float32Array {
-  let start = 0;
-  const means = boundary.flatMap((path) => {
+interface FeatureMap {
+  readonly values: Float32Array;
+  readonly shape: readonly number[];
+}
+
+/** Splits one sample's row into the outputs of the boundary's layers. */
+function featureMaps(row: Float32Array, { layers }: Graph, { boundary }: Partition): FeatureMap[] {
+  let end = 0;
+  return boundary.map((path) => {
     const layer = layers.find((one) => one.path === path) as Layer;
-    const [floats, channels] = [floatsOf(layer), layer.outputShape.at(-1) ?? 1];
-    const sums = new Array<number>(channels).fill(0);
-    for (let i = 0; i < floats; i++) sums[i % channels] = (sums[i % channels] as number) + (row[start + i] as number);
-    start += floats;
-    return sums.map((sum) => (sum * channels) / floats);
+    end += floatsOf(layer);
+    return { values: row.subarray(end - floatsOf(layer), end), shape: layer.outputShape };
   });
-  return Float32Array.from(means);
+}
+
+/** Averages each channel over space and time. */
+function averagePooled({ values, shape }: FeatureMap): number[] {
+  const channels = shape.at(-1) ?? 1;
+  const sums = new Array<number>(channels).fill(0);
+  for (let i = 0; i < values.length; i++) sums[i % channels] = (sums[i % channels] as number) + (values[i] as number);
+  return sums.map((sum) => (sum * channels) / values.length);
+}
+
+/** Concatenates, for each point, the cell that contains it in every map of [height, width, channels]. */
+function cellsAt(maps: readonly FeatureMap[], points: readonly ImagePoint[]): number[] {
+  return points.flatMap(([x, y]) =>
+    maps.flatMap(({ values, shape: [height = 1, width = 1, channels = 1] }) => {
+      const start = (Math.floor(y * height) * width + Math.floor(x * width)) * channels;
+      return [...values.subarray(start, start + channels)];
+    }),
+  );
 }

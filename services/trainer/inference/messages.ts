@@ -221,13 +221,18 @@ export interface RangeSubject {
 }
 
 /** A prepared job whose first stage trains a head, and the samples whose frozen features are wanted. */
+/** A position in an image, as fractions of its width and height. */
+export type ImagePoint = readonly [x: number, y: number];
+
 export interface FeatureSubject extends TimedJob {
+  /** Requests the feature maps' cells at these points, [points, channels], instead of their average. */
+  readonly points?: readonly ImagePoint[] | undefined;
   readonly refs: readonly SampleRef[];
   readonly cacheDirectory: string;
 }
 
 export interface FrozenFeatures {
-  /** Each requested sample's average-pooled features; null for an unreadable sample. */
+  /** Each requested sample's features; null for an unreadable sample. */
   readonly rows: readonly (Float32Array | null)[];
   /** How many samples were not in the cache. */
   readonly computed: number;

@@ -1,11 +1,7 @@
 import assert from 'node:assert/strict';
-import path from 'node:path';
 import { describe, it } from 'node:test';
 import type { LabeledBox } from '@thaw/common/labels/label.ts';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
-import { capturedWorld } from '../testing/captured-world.ts';
-import { averageRecall, choiceByLabels, chooseDetector } from './choose-detector.ts';
+import { averageRecall, choiceByLabels } from './detector-trial.ts';
 
 const size = { width: 400, height: 400 };
 const square = (side: number, label = 0): LabeledBox => ({ label, edges: [0, 0, side, side], isIgnored: false });
@@ -14,7 +10,7 @@ const images = (side: number, objects: number) => Array(10).fill({ ...size, boxe
 describe('choosing a detector', () => {
   it('tries the pretrained one unless objects are tiny or crowded', () => {
     assert.equal(choiceByLabels(images(50, 20), size), null);
-    assert.deepEqual(Object.keys(choiceByLabels(images(50, 120), size) ?? {}), ['choice']);
+    assert.deepEqual(Object.keys(choiceByLabels(images(50, 120), size) ?? {}), ['finding', 'isBetter']);
     assert.deepEqual(choiceByLabels(images(16, 2), size)?.input, { width: 608, height: 608 });
     assert.deepEqual(choiceByLabels(images(2, 2), size)?.input, { width: 800, height: 800 });
   });
@@ -27,14 +23,5 @@ describe('choosing a detector', () => {
     assert.equal(recall([square(170)]), 0.5);
     assert.equal(recall([square(200), square(200)]), 0.5);
     assert.equal(recall([square(200), square(9, 1), square(9, 1)]), 0.5);
-  });
-
-  it('keeps the default model and gives the reason if the detector is unavailable', async (context) => {
-    const cwd = await temporaryFolder(context);
-    await writeShapes(cwd, 20);
-    const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
-    const { model, choice = '' } = await chooseDetector(world, path.join(cwd, 'shapes'), 'file:absent');
-    assert.equal(model, undefined);
-    assert.match(choice, /file:absent does not exist/);
   });
 });

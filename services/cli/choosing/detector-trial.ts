@@ -1,9 +1,8 @@
-// Chooses the model for a new object detection job. A pretrained detector is far better on objects that it can already
+// The model trial of object detection. A pretrained detector is far better on objects that it can already
 // locate, and far worse than a new head on others, so it is tried on a few training images.
 
 import { sampleFile } from '@thaw/common/data/sample-file.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
@@ -16,7 +15,6 @@ import { hungarianMatching } from '@thaw/common/objectives/object-detection/set-
 import { type Query, queriesOf } from '@thaw/common/objectives/object-detection/set-prediction/queries.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
-import type { GuessedJob } from '@thaw/datasets/guessing/guess-job.ts';
 import { indexDataset } from '@thaw/datasets/index-dataset.ts';
 import { openPretrained } from '@thaw/plan/open-pretrained.ts';
 import { withInference } from '@thaw/trainer/inference/inference-process.ts';
@@ -24,8 +22,8 @@ import { prepareDevice } from '../inference/device-choice.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
 import { downloadReporter } from '../view/download-progress.ts';
 import type { World } from '../world.ts';
+import type { ModelTrial, NewJob, TrialResult } from './model-trial.ts';
 
-const pretrainedDetector = 'hf:facebook/detr-resnet-50';
 /** The number of images that the detector is tried on, and the minimum for a meaningful result. */
 const [imagesMax, imagesMin] = [24, 8];
 /** DETR has 100 queries, and misses many objects beyond 50 per image (Carion et al., ECCV 2020). */
@@ -35,22 +33,19 @@ const recallMin = 0.4;
 /** The minimum probability that a query is an object of any class. */
 const objectnessMin = 0.1;
 
-export type DetectorChoice = Partial<Pick<GuessedJob, 'model' | 'input' | 'choice'>>;
 type LabeledImage = Pick<Boxes, 'width' | 'height' | 'boxes'>;
 
-/** Returns the changes to the guessed job for the dataset at an absolute path. Its test set has no influence. */
-export async function chooseDetector(world: World, data: string, model = pretrainedDetector): Promise<DetectorChoice> {
-  try {
-    return await announceIfSlow(world, `checking whether ${model} suits the images`, () => choose(world, data, model));
-  } catch (thrown) {
-    if (!(thrown instanceof ThawError)) throw thrown;
-    return { choice: `${model} could not be tried, so a new head is trained: ${thrown.message}` };
-  }
+export function detectorTrial(alternative: string): ModelTrial {
+  const run: ModelTrial['run'] = (world, job) =>
+    announceIfSlow(world, `checking whether ${alternative} suits the images`, () =>
+      tryDetector(world, job, alternative),
+    );
+  return { alternative, run };
 }
 
-async function choose(world: World, data: string, model: string): Promise<DetectorChoice> {
+async function tryDetector(world: World, { file, textFor }: NewJob, model: string): Promise<TrialResult> {
   const task = 'objectDetection';
-  const parsed = parseJobFile(JSON.stringify({ task, model, data: `file:${data}` }), 'job');
+  const parsed = parseJobFile(textFor(model), file);
   const { cwd: baseDirectory, cacheDirectory, hub } = world;
   const options = { baseDirectory, cacheDirectory, hub, fetching: downloadReporter(world) };
   const { manifest, root } = await indexDataset(dataSpecOf(parsed.job.spec), options);
@@ -82,17 +77,17 @@ async function choose(world: World, data: string, model: string): Promise<Detect
   );
   const recall = averageRecall(predicted);
   const measured = `${model} has an average recall of ${Math.floor(100 * recall)}% on ${plural(predicted.length, 'training image')}`;
-  return recall >= recallMin
-    ? { model, choice: `${measured}, so it is fine-tuned` }
-    : { choice: `${measured}, below ${100 * recallMin}%, so a new head is trained instead` };
+  const isBetter = recall >= recallMin;
+  return { finding: isBetter ? measured : `${measured}, below ${100 * recallMin}%`, isBetter };
 }
 
 /** The stride of the built-in head, the median object size that it needs, and the largest enlargement of its input. */
 const [stridePixels, objectPixelsMin, enlargementMax] = [16, 24, 2];
 
 /** Rules out the pretrained detector from the labels alone; null if it is worth trying. `input` is the default size. */
-export function choiceByLabels(images: readonly LabeledImage[], input: SampleSize): DetectorChoice | null {
-  if (images.length < imagesMin) return { choice: 'too few training images to try a pretrained detector' };
+export function choiceByLabels(images: readonly LabeledImage[], input: SampleSize): TrialResult | null {
+  if (images.length < imagesMin)
+    return { finding: 'the training set is too small to try a pretrained detector', isBetter: false };
   const sides = images.flatMap((image) =>
     normalizedBoxes(image).map(([, , width, height]) => Math.sqrt(width * input.width * height * input.height)),
   );
@@ -103,12 +98,13 @@ export function choiceByLabels(images: readonly LabeledImage[], input: SampleSiz
     const found = `the median object is ${plural(Math.round(side), 'pixel')} across at the default input size`;
     return {
       input: { width: enlarged(input.width), height: enlarged(input.height) },
-      choice: `${found}, so a new head is trained on a larger input`,
+      finding: `${found}, which needs a new head on a larger input`,
+      isBetter: false,
     };
   }
   const excess = images.reduce((sum, { boxes }) => sum + Math.max(0, boxes.length - objectsMax), 0);
   if (excess < 0.05 * sides.length) return null;
-  return { choice: `some images have more than ${objectsMax} objects, too many for DETR, so a new head is trained` };
+  return { finding: `some images have more than ${objectsMax} objects, too many for DETR`, isBetter: false };
 }
 
 /** Recall of class-agnostic proposals, averaged over IoU 0.5 to 0.95 and then over the labeled classes, like mAP. */
