@@ -1,10 +1,10 @@
 // Expands presets into stages of fixed length with warmup and cosine decay. Boxes and masks become precise only as the
-// learning rate decays, so these stages do not stop early.
+// learning rate decays, so these stages do not stop early. A stage that trains until a plateau may precede them.
 
 import type { Preset, StageInput } from '@thaw/common/job/presets.ts';
 import { baseShards } from '@thaw/common/job/schema/data.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { defaultPreset, type Schedule, scheduleSchema } from '@thaw/common/job/schema/train.ts';
+import { defaultEpochs, defaultPreset, type Schedule, scheduleSchema } from '@thaw/common/job/schema/train.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 
 export interface StagePlan extends Pick<StageInput, 'name' | 'trainable' | 'batchNorm' | 'onEnter' | 'onWorse'> {
@@ -13,6 +13,8 @@ export interface StagePlan extends Pick<StageInput, 'name' | 'trainable' | 'batc
   /** The stage has as many epochs as give this number of steps, within `epochRange`. */
   readonly wantedSteps: number;
   readonly epochRange: readonly [least: number, most: number];
+  /** If set, the stage keeps its peak learning rate until this metric stops improving, and a second stage decays it. */
+  readonly plateauMetric?: string;
 }
 
 export type Presets = Partial<Record<Preset, readonly StagePlan[]>>;
@@ -30,7 +32,9 @@ export const unfreezing = (name: string, layers: string, rateFactor: number): St
 });
 
 /** The presets that start with a new, batch-normalized head on a frozen backbone. */
-export function newHeadPresets(plan: Pick<StagePlan, 'rateFactor' | 'wantedSteps' | 'epochRange'>): Presets {
+export function newHeadPresets(
+  plan: Pick<StagePlan, 'rateFactor' | 'wantedSteps' | 'epochRange' | 'plateauMetric'>,
+): Presets {
   const head: StagePlan = { name: 'head', trainable: [headLayers], batchNorm: 'train', ...plan };
   return {
     'linear-probe': [head],
@@ -40,6 +44,8 @@ export function newHeadPresets(plan: Pick<StagePlan, 'rateFactor' | 'wantedSteps
 }
 
 const warmupStepsMax = 10;
+/** A plateau lasts this many steps, within a range of epochs. A smaller gain does not end it. */
+const plateau = { steps: 60, epochsMin: 2, epochsMax: 10, minDelta: 0.002 } as const;
 
 /** Returns null for a job with adapters, with its own stages, or with a preset that is not in `presets`. */
 export function cosineSchedule(spec: JobSpec, presets: Presets, trainSamples: number): Schedule | null {
@@ -53,11 +59,32 @@ export function cosineSchedule(spec: JobSpec, presets: Presets, trainSamples: nu
   // A custom head may have no batch normalization.
   const isNormalized = model.head?.some((layer) => layer.batchNormalization ?? layer.featurePyramid) ?? true;
   return scheduleSchema.parse({
-    stages: plans.map(({ rateFactor, wantedSteps, epochRange: [least, most], ...stage }) => {
-      const epochs = givenEpochs ?? Math.min(most, Math.max(least, Math.round(wantedSteps / epochSteps)));
-      const warmup = Math.min(warmupStepsMax, Math.floor((epochs * epochSteps) / 10));
-      const batchNorm = isNormalized ? stage.batchNorm : 'frozen';
-      return { ...stage, epochs, warmup, batchNorm, curve: 'cosine', learningRate: rateFactor * baseRate };
-    }),
+    stages: plans.flatMap(
+      ({ rateFactor, wantedSteps, epochRange: [least, most], plateauMetric: metric, ...plan }): object[] => {
+        const epochs = givenEpochs ?? Math.min(most, Math.max(least, Math.round(wantedSteps / epochSteps)));
+        const warmup = Math.min(warmupStepsMax, Math.floor((epochs * epochSteps) / 10));
+        const stage = {
+          ...plan,
+          batchNorm: isNormalized ? plan.batchNorm : 'frozen',
+          learningRate: rateFactor * baseRate,
+        };
+        if (metric === undefined) return [{ ...stage, epochs, warmup, curve: 'cosine' }];
+        const patience = Math.min(
+          plateau.epochsMax,
+          Math.max(plateau.epochsMin, Math.ceil(plateau.steps / epochSteps)),
+        );
+        return [
+          { ...stage, epochs: defaultEpochs, warmup, advanceOn: { metric, patience, minDelta: plateau.minDelta } },
+          {
+            ...stage,
+            name: `${plan.name}-decay`,
+            epochs,
+            curve: 'cosine',
+            onEnter: 'restoreBest',
+            onWorse: 'rollback',
+          },
+        ];
+      },
+    ),
   });
 }

@@ -16,7 +16,7 @@ it('semantic segmentation defaults', async (context) => {
   const prepare = (...set: string[]) =>
     prepareJob({ jobText, fileName: 'job.yaml', baseDir, cacheDirectory: path.join(baseDir, 'cache'), set });
 
-  await context.test('a pyramid trains on three cached feature maps, with the Dice loss and cosine decay', async () => {
+  await context.test('a pyramid trains on three cached feature maps, with the Dice loss', async () => {
     const { job, graph } = await prepare();
     assert.deepEqual(outputShapeOf(graph), [12, 16, 3]);
     const trained = selectTrainable(graph, ['head/**']).tensors.map(({ name }) => name);
@@ -25,6 +25,22 @@ it('semantic segmentation defaults', async (context) => {
       [3, 6, 13].map((block) => `backbone/block_${block}_expand_relu`),
     );
     assert.deepEqual([job.train.loss, job.output.metric], [{ kind: 'crossEntropyDice', dice: 1 }, 'meanIou']);
+  });
+
+  await context.test('the head trains until the mean IoU stops improving, and then with cosine decay', async () => {
+    const [head, decay, ...others] = (await prepare()).job.stages;
+    assert.deepEqual(
+      [head?.length, head?.curve, head?.advanceOn],
+      [{ kind: 'epochs', epochs: 100 }, 'constant', { metric: 'meanIou', mode: 'max', patience: 8, minDelta: 0.002 }],
+    );
+    assert.deepEqual(
+      [decay?.length, decay?.curve, decay?.onEnter, decay?.onWorse, decay?.batchNorm, others],
+      [{ kind: 'epochs', epochs: 19 }, 'cosine', 'restoreBest', 'rollback', 'train', []],
+    );
+  });
+
+  await context.test('version 3 has one stage of fixed length', async () => {
+    const { job } = await prepare('defaults=3');
     assert.deepEqual(
       job.stages.map((stage) => [stage.length, stage.learningRate, stage.warmupSteps, stage.curve, stage.batchNorm]),
       [[{ kind: 'epochs', epochs: 31 }, 0.03, 10, 'cosine', 'train']],
