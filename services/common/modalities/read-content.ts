@@ -15,7 +15,9 @@ export async function lengthOf(content: Content): Promise<number> {
 
 /** Returns a value that is identical for requests that read the same file, byte range or buffer. */
 export function contentKey(content: Content): string | Uint8Array {
-  return typeof content === 'string' || content instanceof Uint8Array ? content : `${content.file}\0${content.offset}`;
+  return typeof content === 'string' || content instanceof Uint8Array
+    ? content
+    : `${content.file}\0${content.offset}\0${content.bytes}`;
 }
 
 /** Runs `work` with a reader for the sample, and closes the file afterward. */

@@ -4,12 +4,14 @@ import { smallVideo } from '../../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { DecodingShells, decodingLimits } from '../ffmpeg/decoding-shells.ts';
 import { ClipDecoding } from './clip-decoding.ts';
+import { type BatchedSpan, nextClipBatch } from './decode-batch.ts';
 import { decodeClip } from './decode-clip.ts';
 
-test('only files up to 2 MiB or 256 KiB per second are decoded in batches', async (context) => {
+test('only files up to 2 MiB or 256 KiB per second share a run with other videos', async (context) => {
   const decoding = new ClipDecoding(new DecodingShells(decodingLimits, 1));
-  context.mock.method(decoding.clips, 'submit', () => Promise.reject(new Error('together')));
-  context.mock.method(decoding.shells, 'use', () => Promise.reject(new Error('alone')));
+  context.mock.method(decoding.clips, 'submit', ({ isLarge }: BatchedSpan) =>
+    Promise.reject(new Error(isLarge ? 'alone' : 'together')),
+  );
   const wanted = { height: 8, width: 8, resize: 'squash', frames: 2, framesPerSecond: 2 } as const;
   const mebibyte = 2 ** 20;
   for (const [bytes, fileSeconds, message] of [
@@ -22,6 +24,25 @@ test('only files up to 2 MiB or 256 KiB per second are decoded in batches', asyn
     const video = { file: 'videos.tar', offset: 0, bytes };
     await assert.rejects(decodeClip(video, { start: 0, end: 1, fileSeconds }, wanted, decoding), { message });
   }
+});
+
+test('a run takes all spans of its videos, and a large video has a run of its own', () => {
+  const wanted = { height: 8, width: 8, resize: 'squash' } as const;
+  const batchOf = (names: string, shells: number): string => {
+    const waiting = [...names].map((video) => ({
+      video,
+      wanted,
+      span: { first: 0, frames: 2, framesPerSecond: 2, stream: 0 },
+      isLarge: video === 'L',
+    }));
+    return nextClipBatch(waiting, shells)
+      .map(({ video }) => video)
+      .join('');
+  };
+  assert.deepEqual(
+    [batchOf('abab', 1), batchOf('abab', 2), batchOf('LaL', 1), batchOf('aLa', 1), batchOf('abcdefghi', 1)],
+    ['aabb', 'aa', 'LL', 'aa', 'abcdefg'],
+  );
 });
 
 test('batched header reads return each duration, up to the first file without a header', async (context) => {

@@ -3,12 +3,13 @@
 import type { FileSeconds } from '../../data/duration-cache.ts';
 import { isFrameFolder, listFrames } from '../../data/frames/frame-folder.ts';
 import { frameVideoSeconds } from '../../data/frames/frame-video.ts';
+import { readSampleFile } from '../../data/sample-file.ts';
 import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { type DecodingShells, decodeConcurrency, decodingShells } from '../ffmpeg/decoding-shells.ts';
 import { inputPlaceholder, logOptions, videoSeconds, videoStreamsOf, videosMax } from '../ffmpeg/ffmpeg-cli.ts';
 import { RequestBatcher } from '../ffmpeg/request-batcher.ts';
 import type { Content } from '../modality.ts';
-import { contentKey, withReader } from '../read-content.ts';
+import { contentKey, lengthOf, withReader } from '../read-content.ts';
 import { type BatchedSpan, type ClipPixels, decodeClipBatch, nextClipBatch } from './decode-batch.ts';
 import { findMoovBox, trackSeconds } from './mp4-index.ts';
 
@@ -16,23 +17,18 @@ export class ClipDecoding {
   readonly shells: DecodingShells;
   readonly headers: RequestBatcher<Content, FileSeconds>;
   readonly clips: RequestBatcher<BatchedSpan, ClipPixels>;
-  readonly #measuring = new Map<string | Uint8Array, Promise<FileSeconds | null>>();
+  /** Returns a sample's video and its size. A folder of frames is read into memory. */
+  readonly open = shared(openVideo);
+  /**
+   * Returns a video's duration from its MP4 index, which needs no ffmpeg run, or else from its header; null if that is
+   * unreadable.
+   */
+  readonly videoSeconds = shared((video) => this.#measure(video));
 
   constructor(shells: DecodingShells) {
     this.shells = shells;
     this.headers = new RequestBatcher(shells, readHeaderBatch);
     this.clips = new RequestBatcher(shells, decodeClipBatch, nextClipBatch);
-  }
-
-  /**
-   * Returns a video's duration from its MP4 index, which needs no ffmpeg run, or else from its header; null if that is
-   * unreadable. Concurrent calls share the lookup, so the views of a video reach the decoder together.
-   */
-  videoSeconds(video: Content): Promise<FileSeconds | null> {
-    const key = contentKey(video);
-    const measuring = this.#measuring.get(key) ?? this.#measure(video).finally(() => this.#measuring.delete(key));
-    this.#measuring.set(key, measuring);
-    return measuring;
   }
 
   async #measure(video: Content): Promise<FileSeconds | null> {
@@ -43,6 +39,24 @@ export class ClipDecoding {
       .catch(() => null);
     return indexed ?? this.headers.submit(video);
   }
+}
+
+/** Concurrent calls for one video share the lookup, so its views reach the decoder in the same turn of the event loop. */
+function shared<T>(lookUp: (video: Content) => Promise<T>): (video: Content) => Promise<T> {
+  const pending = new Map<string | Uint8Array, Promise<T>>();
+  return (video) => {
+    const key = contentKey(video);
+    const found = pending.get(key) ?? lookUp(video).finally(() => pending.delete(key));
+    pending.set(key, found);
+    return found;
+  };
+}
+
+async function openVideo(content: Content): Promise<{ readonly video: Content; readonly bytes: number }> {
+  const video = isFrameFolder(content)
+    ? await readSampleFile({ file: content, bytes: undefined, content: undefined })
+    : content;
+  return { video, bytes: await lengthOf(video) };
 }
 
 export const clipDecoding = new ClipDecoding(decodingShells);

@@ -66,8 +66,8 @@ test('a thumbnail has four frames of its time range in reading order, and a fing
   const timeRange = { start: 2, end: 8 };
   const { jpeg, width } = await clipModality.thumbnail(bytes, timeRange);
   await (await clipModality.openFingerprints()).of(bytes, timeRange);
-  // Frames are a third of a second apart.
-  assertNear(asked.flat(), [5 - 2 / 3, 4, 5 - 1 / 6, 1]);
+  // The thumbnail covers the range, and the fingerprint a third of a second.
+  assertNear(asked.flat(), [2, 4, 5 - 1 / 6, 1]);
   const pixels = await sharp(jpeg).greyscale().raw().toBuffer();
   const corners = [0, width - 1, pixels.length - width, pixels.length - 1].map((at) => pixels[at]);
   assertNear(corners, [40, 80, 120, 160], 0.1);

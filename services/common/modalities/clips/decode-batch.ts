@@ -1,6 +1,6 @@
-// Decodes all segments and views of a video, or of several small videos, in one ffmpeg run, with the same settings as the
-// first attempt at a single span. Unusual cases fall back to single decoding: a clip with too few frames, a seek that misses the start time, and
-// any clip batched with a corrupt video.
+// Decodes all segments and views of a video, or of several small videos, in one ffmpeg run, with the same settings as
+// the first attempt at a single span. Unusual cases fall back to single decoding: a clip with too few frames, a seek
+// that misses the start time, and any clip batched with a corrupt video.
 
 import { groupBy } from '../../data/group-by.ts';
 import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
@@ -39,8 +39,8 @@ export interface BatchedSpan extends ClipRequest {
   readonly isLarge: boolean;
 }
 
-/** Limits of a run, unless one input alone has more spans. */
-const [spansMax, largeInputsMax] = [64, 4];
+/** Limits of a run. Its filter graph must fit in one command-line argument of 128 KiB. */
+const [spansMax, largeInputsMax] = [128, 4];
 
 /** Chooses the spans of the next run: all that wait for the first video, and those of further small videos. */
 export function nextClipBatch(waiting: readonly BatchedSpan[], shells: number): BatchedSpan[] {
@@ -49,14 +49,14 @@ export function nextClipBatch(waiting: readonly BatchedSpan[], shells: number): 
   const videos = [...groupBy(sameSize, ({ video }) => contentKey(video)).values()];
   const [first = [], ...others] = videos.slice(0, Math.ceil(videos.length / shells));
   const isLarge = (spans: readonly BatchedSpan[]): boolean => spans.some((span) => span.isLarge);
-  if (isLarge(first)) return inputsOf(first).slice(0, largeInputsMax).flat();
+  if (isLarge(first)) return inputsOf(first).slice(0, largeInputsMax).flat().slice(0, spansMax);
   let inputs = inputsOf(first).slice(0, videosMax);
   for (const spans of others) {
     const more = [...inputs, ...inputsOf(spans)];
     if (isLarge(spans) || more.length > videosMax || more.flat().length > spansMax) break;
     inputs = more;
   }
-  return inputs.flat();
+  return inputs.flat().slice(0, spansMax);
 }
 
 /** Groups spans into ffmpeg inputs, in temporal order. An input seeks once, and decodes each frame once for all its spans. */

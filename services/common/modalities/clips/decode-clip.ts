@@ -2,16 +2,14 @@
 // are an error.
 
 import type { FileSeconds } from '../../data/duration-cache.ts';
-import { isFrameFolder } from '../../data/frames/frame-folder.ts';
 import type { TimeRange } from '../../data/manifest.ts';
-import { readSampleFile } from '../../data/sample-file.ts';
 import { ffmpegVersion } from '../../environment/ffmpeg-program.ts';
 import { BadSample } from '../../errors/bad-sample.ts';
 import { knownFile, sniffedBytes } from '../../text/known-files.ts';
 import type { Decoded, DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { explainFailure, firstErrorOf, videoStreamsOf } from '../ffmpeg/ffmpeg-cli.ts';
 import type { Content } from '../modality.ts';
-import { lengthOf, withReader } from '../read-content.ts';
+import { withReader } from '../read-content.ts';
 import { type ClipDecoding, clipDecoding, probeVideo } from './clip-decoding.ts';
 import type { ClipFrames } from './clip-frames.ts';
 import type { ClipPixels } from './decode-batch.ts';
@@ -44,10 +42,7 @@ export async function decodeClip(
   wanted: ClipFrames,
   decoding: ClipDecoding = clipDecoding,
 ): Promise<Uint8Array> {
-  const video = isFrameFolder(content)
-    ? await readSampleFile({ file: content, bytes: undefined, content: undefined })
-    : content;
-  const bytes = await lengthOf(video);
+  const { video, bytes } = await decoding.open(content);
   if (bytes === 0) throw new BadSample('the file is empty');
   const fileSeconds = await fileSecondsFor(video, { timeRange, wanted, decoding });
   const last = timeRange.end ?? fileSeconds;

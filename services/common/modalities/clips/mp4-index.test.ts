@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { withReader } from '../read-content.ts';
-import { findMoovBox, videoTrack } from './mp4-index.ts';
+import { findMoovBox, trackSeconds, videoTrack } from './mp4-index.ts';
 
 function words(...values: number[]): Buffer {
   const bytes = Buffer.alloc(4 * values.length);
@@ -22,7 +22,7 @@ const table = (type: string, ...rows: number[][]): Buffer => box(type, words(0, 
  * A track of six frames with 10 to 15 bytes. Two last a second and four last half a second; the first and fourth are
  * keyframes; chunks hold one, one, two and two frames. A long track uses 64-bit fields.
  */
-function aFilm(isLong: boolean, { codecs = ['avc1'], handler = 'vide' } = {}): Buffer {
+function aFilm(isLong: boolean, { codecs = ['avc1'], handler = 'vide', edits = [] as number[][] } = {}): Buffer {
   const settings = box('avcC', Buffer.of(1, 0, 0, 0, 0xfd));
   const chunks = [100, 200, 300, 400];
   const samples = box(
@@ -35,21 +35,64 @@ function aFilm(isLong: boolean, { codecs = ['avc1'], handler = 'vide' } = {}): B
     isLong ? table('co64', ...chunks.map((at) => [1, at])) : table('stco', ...chunks.map((at) => [at])),
   );
   const header = box('mdhd', isLong ? words(1 << 24, 0, 0, 0, 0, 10) : words(0, 0, 0, 10));
-  return box('trak', box('mdia', header, box('hdlr', words(0, 0), Buffer.from(handler)), box('minf', samples)));
+  const media = box('mdia', header, box('hdlr', words(0, 0), Buffer.from(handler)), box('minf', samples));
+  return box('trak', ...(edits.length > 0 ? [box('edts', table('elst', ...edits))] : []), media);
 }
 
 for (const isLong of [false, true]) {
-  test(`lists the frames of a ${isLong ? 'long' : 'short'} track from the last keyframe up to a time`, () => {
+  test(`lists the frames of a ${isLong ? 'long' : 'short'} track`, () => {
     const track = videoTrack(aFilm(isLong));
-    const before = (second: number) =>
-      track?.framesBefore(second).map(({ position, bytes }) => `${bytes} at ${position - (isLong ? 2 ** 32 : 0)}`);
     assert.equal(track?.lengthBytes, 2);
-    assert.deepEqual(before(0), []);
-    assert.deepEqual(before(2.5), ['10 at 100', '11 at 200', '12 at 300']);
-    assert.deepEqual(before(2.6), ['13 at 312']);
-    assert.deepEqual(before(99), ['13 at 312', '14 at 400', '15 at 414']);
+    assert.deepEqual(
+      track?.frames.map(({ position, bytes, seconds, isKey }) => [
+        position - (isLong ? 2 ** 32 : 0),
+        bytes,
+        seconds,
+        isKey,
+      ]),
+      [
+        [100, 10, 0, true],
+        [200, 11, 1, false],
+        [300, 12, 2, false],
+        [312, 13, 2.5, true],
+        [400, 14, 3, false],
+        [414, 15, 3.5, false],
+      ],
+    );
+    assert.equal(trackSeconds(aFilm(isLong)), 4);
   });
 }
+
+test('an edit list delays and cuts the track, and frames are not listed if it has several parts', () => {
+  const edited = (...edits: number[][]): Buffer =>
+    Buffer.concat([box('mvhd', words(0, 0, 0, 100)), aFilm(false, { edits }), aFilm(false, { handler: 'soun' })]);
+  const [delay, fromOneSecond] = [
+    [50, 2 ** 32 - 1, 1],
+    [200, 10, 1],
+  ];
+  const movie = edited(delay, fromOneSecond);
+  assert.deepEqual(
+    videoTrack(movie)?.frames.map(({ seconds }) => seconds),
+    [-0.5, 0.5, 1.5, 2, 2.5, 3],
+  );
+  assert.equal(trackSeconds(movie), 2.5);
+  const silent = Buffer.concat([box('mvhd', words(0, 0, 0, 100)), aFilm(false, { edits: [delay, [200, 5, 1]] })]);
+  assert.deepEqual(
+    [trackSeconds(silent), videoTrack(silent)?.frames[1]?.seconds],
+    [2, 0],
+    'time starts at the first frame',
+  );
+  assert.equal(videoTrack(edited(fromOneSecond, fromOneSecond)), null);
+});
+
+test('the duration is unknown for a fragmented file, or without exactly one video track', () => {
+  const [film, sound] = [aFilm(false), aFilm(false, { handler: 'soun' })];
+  const movies = [[sound, film], [film, box('mvex')], [film, film], [sound]];
+  assert.deepEqual(
+    movies.map((boxes) => trackSeconds(Buffer.concat(boxes))),
+    [4, null, null, null],
+  );
+});
 
 test('finds the index after a box with a 64-bit size, and rejects an invalid size', async () => {
   const large = Buffer.concat([words(1), Buffer.from('mdat'), words(0, 20, 7)]);

@@ -9,6 +9,8 @@ export interface CodedFrame {
   readonly bytes: number;
   /** The presentation timestamp. */
   readonly seconds: number;
+  /** The decoding timestamp, from the first frame on and without the edit list. */
+  readonly decodingSeconds: number;
   readonly isKey: boolean;
 }
 
@@ -74,12 +76,26 @@ function boxIn(parent: Buffer, ...types: string[]): Buffer {
 const descriptionStart = 78;
 const handlerStart = 8;
 
+function tracksOf(movie: Buffer, ...handlers: string[]): Buffer[] {
+  return boxesIn(movie, 'trak').filter((track) =>
+    handlers.includes(boxIn(track, 'mdia', 'hdlr').toString('latin1', handlerStart, handlerStart + 4)),
+  );
+}
+
 /** Returns the `trak` box of the file's video, or null unless there is exactly one. */
 function onlyVideo(movie: Buffer): Buffer | null {
-  const [track, ...others] = boxesIn(movie, 'trak').filter(
-    (one) => boxIn(one, 'mdia', 'hdlr').toString('latin1', handlerStart, handlerStart + 4) === 'vide',
-  );
+  const [track, ...others] = tracksOf(movie, 'vide');
   return track && others.length === 0 ? track : null;
+}
+
+/** The time at which a track starts, in seconds. */
+function delayOf(movie: Buffer, track: Buffer): number {
+  return sumOf(editsOf(movie, track).map(({ start, seconds }) => (start < 0 ? seconds : 0)));
+}
+
+/** ffmpeg counts time from the start of the earliest track. */
+function fileDelayOf(movie: Buffer): number {
+  return Math.min(...tracksOf(movie, 'vide', 'soun').map((track) => delayOf(movie, track)));
 }
 
 /** Returns the video's duration in seconds without that of the audio, or null if the index does not determine it. */
@@ -91,7 +107,9 @@ export function trackSeconds(movie: Buffer): number | null {
   const durations = parseTable(boxIn(track, 'mdia', 'minf', 'stbl', 'stts'), 2);
   const ticks = durations.reduce((sum, [count = 0, step = 0]) => sum + count * step, 0);
   const seconds =
-    edits.length > 0 ? sumOf(edits.map((edit) => edit.seconds)) : ticks / ticksPerSecond(boxIn(track, 'mdia', 'mdhd'));
+    edits.length > 0
+      ? sumOf(edits.map((edit) => edit.seconds)) - fileDelayOf(movie)
+      : ticks / ticksPerSecond(boxIn(track, 'mdia', 'mdhd'));
   return seconds > 0 && Number.isFinite(seconds) ? seconds : null;
 }
 
@@ -128,16 +146,22 @@ export function videoTrack(movie: Buffer): Track | null {
   if (!description || others.length > 0 || cuts.length > 0 || !boxesIn(table, 'stss')[0]) return null;
   const lengthBytes = ((boxIn(description.subarray(descriptionStart), 'avcC')[4] as number) & 3) + 1;
   const scale = ticksPerSecond(boxIn(track, 'mdia', 'mdhd'));
-  const delay = sumOf(editsOf(movie, track).map(({ start, seconds }) => (start < 0 ? seconds : 0)));
   const keyframes = new Set(parseTable(boxIn(table, 'stss'), 1).flat());
   const [nextDuration, nextOffset] = [runLengthReader(table, 'stts'), runLengthReader(table, 'ctts')];
-  let ticks = -(shown?.start ?? 0);
+  let ticks = 0;
   const frames = locateFrames(table).map(({ position, bytes }, i) => {
-    const seconds = delay + (ticks + nextOffset()) / scale;
+    const [seconds, decodingSeconds] = [(ticks + nextOffset() - (shown?.start ?? 0)) / scale, ticks / scale];
     ticks += nextDuration();
-    return { position, bytes, seconds, isKey: keyframes.has(i + 1) };
+    return { position, bytes, seconds, decodingSeconds, isKey: keyframes.has(i + 1) };
   });
-  return frames.every(({ position }, i) => position > (frames[i - 1]?.position ?? -1)) ? { lengthBytes, frames } : null;
+  if (!frames.every(({ position }, i) => position > (frames[i - 1]?.position ?? -1))) return null;
+  // If an edit starts between two frames, ffmpeg moves the later one to the edit's start.
+  const firstShown = frames.reduce(
+    (min, { seconds }) => (seconds < 0 ? min : Math.min(min, seconds)),
+    Number.POSITIVE_INFINITY,
+  );
+  const shift = shown ? delayOf(movie, track) - fileDelayOf(movie) - firstShown : 0;
+  return { lengthBytes, frames: frames.map((frame) => ({ ...frame, seconds: frame.seconds + shift })) };
 }
 
 /** Parses a table box: a version, a row count, and rows of `columns` integers. */

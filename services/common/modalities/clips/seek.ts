@@ -102,7 +102,9 @@ export function trimFilters({ first, isTrimmed }: ClipSpan, id?: number): string
  */
 export function frameFilters(wanted: FrameGeometry, span: ClipSpan, trimChain: readonly string[], id?: number): string {
   const shift = `setpts=PTS-(${originOf(span).toFixed(6)})/TB`;
-  const sample = [`fps=${span.framesPerSecond}:start_time=0`, `trim=end_frame=${span.frames}`];
+  // Headers often overstate the duration a little, so the last frame is held for up to half a sampling interval.
+  const ending = span.isTrimmed ? '' : ':eof_action=pass';
+  const sample = [`fps=${span.framesPerSecond}:start_time=0${ending}`, `trim=end_frame=${span.frames}`];
   return ['settb=AVTB', logFirstTimestamp(id), ...trimChain, shift, ...sample, ...resizeFilters(wanted)].join(',');
 }
 

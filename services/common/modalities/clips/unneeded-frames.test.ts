@@ -6,12 +6,15 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { ffmpeg, writeVideo } from '../../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { skipFrameOptions } from './non-reference-frames.ts';
+import type { FrameSpan } from './sampling.ts';
+import { dropFrameOptions } from './unneeded-frames.ts';
 
 const h264 = (options: string): string[] => ['-c:v', 'libx264', '-x264-params', `scenecut=0:b-adapt=0:${options}`];
 
+const centered = (first: number): FrameSpan[] => [{ first, frames: 8, framesPerSecond: 12.5, isTrimmed: true }];
+
 async function unneeded(video: Uint8Array | string, first: number): Promise<number> {
-  return (await skipFrameOptions(video, first)).join().split('pos-').length - 1;
+  return (await dropFrameOptions(video, centered(first))).join().split('pos-').length - 1;
 }
 
 for (const [what, options, images] of [
@@ -25,9 +28,11 @@ for (const [what, options, images] of [
     const file = await writeVideo(folder, { name: 'a.mp4', seconds: 4, encoder: h264(options) });
     assert.equal(await unneeded(file, 2.02), images);
     assert.equal(await unneeded(await readFile(file), 2.02), images);
-    const said = (await skipFrameOptions(file, 2.02)).join(' ');
+    const said = (await dropFrameOptions(file, centered(2.02))).join(' ');
     assert.match(said, images === 0 ? /^$/ : /^-bsf:V:0 noise=drop='lt\(pts\*tb,2\.018000\)\*\(/);
     assert.equal(new Set(said.match(/pos-\d+/g)).size, images);
+    const mixed = [...centered(2.02), { first: 2.02, frames: 4, framesPerSecond: 100 }];
+    assert.deepEqual(await dropFrameOptions(file, mixed), [], 'the other span needs the frame before its start');
   });
 }
 
@@ -55,5 +60,6 @@ test('a damaged index is no error here', async (context) => {
     const damaged = Buffer.from(whole);
     damaged[at] = (damaged[at] as number) ^ 0xff;
     assert.ok((await unneeded(damaged, 1.9)) >= 0);
+    await dropFrameOptions(damaged, [{ first: 0, frames: 4, framesPerSecond: 2 }]);
   }
 });

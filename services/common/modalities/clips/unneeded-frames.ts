@@ -16,19 +16,55 @@ const remainderFramesMax = 600;
 /** Allows for timestamp rounding, in seconds. */
 const margin = 0.002;
 
-export interface ScannedFrame extends CodedFrame {
+interface ScannedFrame extends CodedFrame {
   readonly isDropped: boolean;
 }
 
 /** Returns ffmpeg input options that drop the frames which none of the spans needs. */
 export async function dropFrameOptions(video: Content, spans: readonly FrameSpan[]): Promise<string[]> {
-  const frames = await scanFrames(video, spans);
+  const isTrimmed = spans.some((span) => span.isTrimmed);
+  if (isTrimmed && !spans.every((span) => span.isTrimmed)) return [];
+  const first = Math.min(...spans.map((span) => span.first));
+  const scan = async (read: FileReader): Promise<string | null> => {
+    const movie = await findMoovBox(read);
+    const track = movie && videoTrack(movie);
+    if (!track) return null;
+    return isTrimmed ? prerollCondition(track, first, read) : dropCondition(await scanTrack(track, spans, read));
+  };
+  // A file that cannot be read is reported when it is decoded.
+  const condition = await withReader(video, scan).catch(() => null);
+  return condition === null ? [] : ['-bsf:V:0', `noise=drop='${condition}'`];
+}
+
+/** Limits on the frames that center sampling scans and drops. */
+const [prerollBytesMax, prerollFramesMax] = [2 ** 25, 500];
+
+/**
+ * Center sampling drops only non-reference frames before the clip. A dropped frame is not checked for corruption, so
+ * another choice would change which samples of a released job are bad.
+ */
+async function prerollCondition(track: Track, first: number, read: FileReader): Promise<string | null> {
+  const before = track.frames.filter(({ decodingSeconds }) => decodingSeconds < first);
+  const end = before.at(-1)?.position ?? 0;
+  const start = Math.max(
+    0,
+    before.findLastIndex(({ isKey }) => isKey),
+  );
+  const frames = before.slice(start).filter(({ position }) => end - position < prerollBytesMax);
+  const roles = await rolesOf(frames, track, read);
+  const dropped = frames.filter((_, i) => roles?.[i]?.isReference === false).slice(-prerollFramesMax);
+  if (dropped.length === 0) return null;
+  return `lt(pts*tb,${(first - margin).toFixed(6)})*(${dropped.map(({ position }) => `not(pos-${position})`).join('+')})`;
+}
+
+/** Returns an expression that is nonzero for the dropped frames; null if there are none or too many. */
+function dropCondition(frames: readonly ScannedFrame[]): string | null {
   const terms = frames.filter(
     ({ isKey, isDropped }, i) => isKey || frames[i - 1]?.isKey || isDropped !== frames[i - 1]?.isDropped,
   );
   const [start] = terms;
-  if (!start || terms.length > termsMax || !frames.some(({ isDropped }) => isDropped)) return [];
-  return ['-bsf:V:0', `noise=drop='gte(pos,${start.position})*${searchTree(terms)}'`];
+  if (!start || terms.length > termsMax || !frames.some(({ isDropped }) => isDropped)) return null;
+  return `gte(pos,${start.position})*${searchTree(terms)}`;
 }
 
 /**
@@ -46,16 +82,6 @@ function searchTree(terms: readonly ScannedFrame[]): string {
 }
 
 /** Returns frames in decoding order, from a keyframe on. The last one stands for all later frames. */
-export function scanFrames(video: Content, spans: readonly FrameSpan[]): Promise<ScannedFrame[]> {
-  const scan = async (read: FileReader): Promise<ScannedFrame[]> => {
-    const movie = await findMoovBox(read);
-    const track = movie && videoTrack(movie);
-    return track ? scanTrack(track, spans, read) : [];
-  };
-  // A file that cannot be read is reported when it is decoded.
-  return withReader(video, scan).catch(() => []);
-}
-
 async function scanTrack(track: Track, spans: readonly FrameSpan[], read: FileReader): Promise<ScannedFrame[]> {
   const first = Math.min(...spans.map((span) => span.first));
   const start = Math.max(
@@ -63,26 +89,23 @@ async function scanTrack(track: Track, spans: readonly FrameSpan[], read: FileRe
     track.frames.findLastIndex(({ isKey, seconds }) => isKey && seconds <= first),
   );
   const following = track.frames.slice(start);
-  // Center sampling reports a corrupt frame anywhere in its span, so it decodes them all.
-  const isTrimmed = spans.some((span) => span.isTrimmed);
-  const sampled = isTrimmed ? null : sampledFrames(following, spans);
-  const isSampled = (frame: CodedFrame): boolean => sampled?.has(frame) ?? frame.seconds >= first - margin;
-  const count = 1 + following.findLastIndex((frame) => isSampled(frame) !== isTrimmed);
+  const sampled = sampledFrames(following, spans);
+  const count = 1 + following.findLastIndex((frame) => sampled.has(frame));
   const frames = following.slice(0, count);
   const roles = await rolesOf(frames, track, read);
   if (roles === null) return [];
   const scanned: ScannedFrame[] = [];
-  let isReferenced = isTrimmed;
+  let isReferenced = false;
   for (let i = count - 1; i >= 0; i--) {
     const [frame, role] = [frames[i] as CodedFrame, roles[i] as FrameRole];
-    const isRequired = i === 0 || isSampled(frame) || role.hasParameters;
+    const isRequired = i === 0 || sampled.has(frame) || role.hasParameters;
     isReferenced ||= isRequired;
     scanned.push({ ...frame, isDropped: !isRequired && !(isReferenced && role.isReference) });
     // No frame after an IDR frame refers to one before it.
     if (role.isIdr) isReferenced = false;
   }
   const next = following[count];
-  const isDropped = !isTrimmed && following.length - count <= remainderFramesMax;
+  const isDropped = following.length - count <= remainderFramesMax;
   return [...scanned.reverse(), ...(next ? [{ ...next, isKey: false, isDropped }] : [])];
 }
 
