@@ -21,6 +21,7 @@ import {
   reportingOnce,
   type UnreadableSample,
 } from './row-source.ts';
+import { siblingsOf } from './view-buffer.ts';
 
 /** The data of a loader thread. */
 export interface LoaderOptions
@@ -87,7 +88,7 @@ export function loaderPool({
       );
       const parts = await Promise.all(
         shares.map(async ({ load, positions, own }, i) => ({
-          ...(await load({ refs: own, rows: own.length, port: ports?.[i] })),
+          ...(await load({ refs: own, rows: own.length, siblings: siblingsOf(own, following), port: ports?.[i] })),
           positions,
         })),
       );

@@ -6,6 +6,7 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { viewStream } from '@thaw/common/data/epoch-order.ts';
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import { columnsOf, type DataManifest, fileIdentityOf, type SetName, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, requireOpenable, sampleFile, sampleStamp } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
@@ -18,6 +19,7 @@ import { detectChanges } from './detect-changes.ts';
 import { type RequestDownloads, type SampleLease, withLeases } from './lease-channel.ts';
 import { localSamples, type SampleReader } from './sample-reader.ts';
 import { semaphore } from './semaphore.ts';
+import { type ReservedView, siblingsOf, type ViewOutcome, viewBuffer } from './view-buffer.ts';
 
 export interface UnreadableSample {
   readonly set: SetName;
@@ -52,6 +54,8 @@ export interface RowRequest {
   readonly refs: readonly SampleRef[];
   /** Number of rows to return; those beyond `refs` are zero. */
   readonly rows: number;
+  /** Views of the same samples in later blocks. A reader that opens files decodes them now, in the same run. */
+  readonly siblings?: readonly SampleRef[];
   /** The channel that lends the downloaded files of `refs`; absent if all samples are local. */
   readonly port?: MessagePort | undefined;
 }
@@ -67,30 +71,50 @@ export function createRowSource(
   /** Limits the reads of all pending blocks together. A block with large samples takes more slots for each. */
   const slots = readConcurrency(reader, []);
   const withSlots = semaphore(slots);
+  const buffer = viewBuffer(rowBytes);
 
-  const decode = async ({ refs, rows }: RowRequest, leases: readonly SampleLease[]): Promise<InputBlock> => {
-    const input = new Uint8Array(rows * rowBytes);
+  const decode = async (request: RowRequest, leases: readonly SampleLease[]): Promise<InputBlock> => {
+    const { refs, siblings = [] } = request;
+    const input = new Uint8Array(request.rows * rowBytes);
     const reasons = new Map<number, string>();
     const sizes = refs.map((ref) => bytesListed(manifest, ref));
     const slotsPerSample = Math.ceil(slots / readConcurrency(reader, sizes));
+    const reserved: ReservedView[] = [];
     let hasFailed = false;
-    const loadRow = async (ref: SampleRef, row: number): Promise<void> => {
-      const lease = leases[row];
+    const store = (row: number, outcome: ViewOutcome | undefined): void => {
+      if (outcome instanceof BadSample) reasons.set(row, outcome.message);
+      else if (outcome) input.set(outcome, row * rowBytes);
+    };
+    /** Loads rows that are views of one sample. */
+    const loadRows = async (rows: readonly number[]): Promise<void> => {
+      const views = rows.map((row) => refs[row] as SampleRef);
+      const taken = views.map(buffer.take);
+      const later = reader.opensFiles && taken.includes(undefined) ? buffer.reserve(siblingsOf(views, siblings)) : [];
+      reserved.push(...later);
       try {
         // A sample takes no slot while it waits, because its download may need the room that decoding others frees.
-        const downloaded = lease ? await lease.path : null;
-        await withSlots(slotsPerSample, async () => {
-          if (!hasFailed) input.set(await loadSample(options, ref, downloaded), row * rowBytes);
-        });
+        const [downloaded = null] = await Promise.all(rows.map((row) => leases[row]?.path));
+        const buffered = await Promise.all(taken);
+        for (const [i, row] of rows.entries()) store(row, buffered[i]);
+        const unread = rows.filter((_, i) => !buffered[i]);
+        if (unread.length === 0) return;
+        const wanted = [...unread.map((row) => refs[row] as SampleRef), ...later.map(({ ref }) => ref)];
+        const outcomes = await withSlots(slotsPerSample, async () =>
+          hasFailed ? [] : loadViews(options, wanted, downloaded),
+        );
+        for (const [i, row] of unread.entries()) store(row, outcomes[i]);
+        for (const [i, { settle }] of later.entries()) settle(outcomes[unread.length + i]);
       } catch (thrown) {
-        if (thrown instanceof BadSample) return void reasons.set(row, thrown.message);
         hasFailed = true;
         throw thrown;
       } finally {
-        lease?.release();
+        for (const row of rows) leases[row]?.release();
       }
     };
-    await Promise.all(refs.map(loadRow));
+    await Promise.all(rowGroups(refs, reader).map(loadRows)).finally(() => {
+      // After a failure, later blocks read their views themselves.
+      for (const { settle } of reserved) settle(undefined);
+    });
     const bad = new Map<string, UnreadableSample>();
     for (const [row, { set, index }] of refs.entries()) {
       const reason = reasons.get(row);
@@ -108,8 +132,22 @@ export function createRowSource(
   return {
     load,
     loadBlock: (refs, following = []) =>
-      load({ refs, rows: blockSize, port: requestDownloads?.([refs], following)[0] }),
+      load({
+        refs,
+        rows: blockSize,
+        siblings: siblingsOf(refs, following),
+        port: requestDownloads?.([refs], following)[0],
+      }),
   };
+}
+
+/** Groups the rows that are read together: the views of a video, which share a decoder run. */
+function rowGroups(refs: readonly SampleRef[], { opensFiles }: RowReader): number[][] {
+  const keyOf = (row: number): string | number => {
+    const { set, index, window } = refs[row] as SampleRef;
+    return opensFiles && !window ? `${set}/${index}` : row;
+  };
+  return [...groupBy([...refs.keys()], keyOf).values()];
 }
 
 type SampleOptions = RowSourceOptions & { readonly samples: SampleReader };
@@ -127,10 +165,15 @@ async function openSample(
     : readSampleFile({ file: downloaded, bytes: undefined, content: undefined });
 }
 
-async function loadSample(options: SampleOptions, ref: SampleRef, downloaded: string | null): Promise<Uint8Array> {
+/** Reads views of one sample. All reads start in the same turn of the event loop, so the decoder can merge them. */
+async function loadViews(
+  options: SampleOptions,
+  views: readonly SampleRef[],
+  downloaded: string | null,
+): Promise<ViewOutcome[]> {
   const { manifest, root, reader, lengths, seed } = options;
-  const { set, index, view, framing } = ref;
-  const bytes = await openSample(options, ref, downloaded);
+  const ref = views[0] as SampleRef;
+  const { set, index } = ref;
   const retryOptions = {
     code: 'Internal',
     what: `${sampleFile(manifest, root, ref).file} cannot be decoded here, for a reason unrelated to its content`,
@@ -140,14 +183,27 @@ async function loadSample(options: SampleOptions, ref: SampleRef, downloaded: st
   const id = columns.ids.at(index) as string;
   const timeRange = ref.window?.timeRange ?? timeRangeOf(columns, index);
   const { secondsOf } = reader;
-  const fileSeconds = secondsOf && (await lengths?.of(fileIdentityOf(columns, index), () => secondsOf(bytes)));
-  return withRetries(retryOptions, () =>
-    reader.read({ bytes, timeRange, fileSeconds, framing }, set === 'train' ? viewStream(seed, view, id) : null),
-  ).catch(async (thrown: unknown) => {
-    // ffmpeg cannot tell a download that was deleted from a corrupt video, and only the latter may be skipped.
-    if (downloaded !== null) await sampleStamp({ file: downloaded, bytes: undefined, content: undefined });
-    throw thrown;
-  });
+  try {
+    const bytes = await openSample(options, ref, downloaded);
+    const fileSeconds = secondsOf && (await lengths?.of(fileIdentityOf(columns, index), () => secondsOf(bytes)));
+    const read = ({ view, framing }: SampleRef): Promise<ViewOutcome> =>
+      withRetries(retryOptions, () =>
+        reader.read({ bytes, timeRange, fileSeconds, framing }, set === 'train' ? viewStream(seed, view, id) : null),
+      ).catch(async (thrown: unknown) => {
+        // ffmpeg cannot tell a download that was deleted from a corrupt video, and only the latter may be skipped.
+        if (downloaded !== null) await sampleStamp({ file: downloaded, bytes: undefined, content: undefined });
+        return requireBadSample(thrown);
+      });
+    return await Promise.all(views.map(read));
+  } catch (thrown) {
+    return views.map(() => requireBadSample(thrown));
+  }
+}
+
+/** Rethrows any other error. */
+function requireBadSample(thrown: unknown): BadSample {
+  if (thrown instanceof BadSample) return thrown;
+  throw thrown;
 }
 
 /** A file's size according to the manifest; 0 if the manifest has no sizes. */

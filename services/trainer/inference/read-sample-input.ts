@@ -10,12 +10,37 @@ import type { SampleInput } from './messages.ts';
 import type { SizedModels } from './sized-models.ts';
 
 /** Returns the decoded sample, or the reason why it cannot be read. */
-export function readSampleInput(
+export function readSampleInput(models: SizedModels, sample: SampleInput): Promise<FullLengthRow | string> {
+  return withContent(models, sample, (bytes) => models.read({ bytes }));
+}
+
+interface ViewBatches {
+  readonly framings: readonly (Framing | undefined)[];
+  readonly batchSize: number;
+}
+
+/**
+ * Yields the views of the samples in order and in batches; a string is the reason why a sample cannot be read. All views
+ * of a sample are read at once, also across batches, so that they share a decoder run.
+ */
+export async function* readViews(
   models: SizedModels,
-  sample: SampleInput,
-  framing?: Framing,
-): Promise<FullLengthRow | string> {
-  return withContent(models, sample, (bytes) => models.read({ bytes, framing }));
+  samples: readonly SampleInput[],
+  { framings, batchSize }: ViewBatches,
+): AsyncGenerator<(FullLengthRow | string)[]> {
+  const viewsOf = async (sample: SampleInput): Promise<(FullLengthRow | string)[]> => {
+    const found = await withContent(models, sample, (bytes) =>
+      Promise.all(framings.map((framing) => models.read({ bytes, framing }).catch(reasonOf))),
+    );
+    return typeof found === 'string' ? framings.map(() => found) : found;
+  };
+  const views: (FullLengthRow | string)[] = [];
+  for (let next = 0; next < samples.length || views.length > 0; ) {
+    const count = Math.max(0, Math.ceil((batchSize - views.length) / framings.length));
+    views.push(...(await Promise.all(samples.slice(next, next + count).map(viewsOf))).flat());
+    next += count;
+    yield views.splice(0, batchSize);
+  }
 }
 
 /** Applies `work` to the sample's content, or returns the reason why it cannot be read. */
