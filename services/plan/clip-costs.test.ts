@@ -38,6 +38,12 @@ test('cost grows linearly with frames and pixels, and quadratically for attentio
     width,
   ]);
   assert.deepEqual(sizes, [[8, 112, 96], [16, 112, 96], [8, 224, 192]]); // biome-ignore format: a table
+  const segmented = { ...job, model: { ...job.model, preprocessing: { ...preprocessing, segments: 3 } } };
+  const segmentedCosts = clipCosts({ job: segmented, graph: graphOf(dense), weights });
+  assert.deepEqual(
+    segmentedCosts.map(({ frames }) => frames),
+    [24, 48, 24],
+  );
   assert.deepEqual(clipCosts({ job, graph: graphOf(dense), weights }), [], 'pictures are no clips');
 });
 

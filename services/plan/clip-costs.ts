@@ -1,12 +1,15 @@
 // Estimates the forward pass time per clip, for the job's settings and for more frames or pixels. Pure.
 
 import type { Layer } from '@thaw/common/layers/layer.ts';
+import { totalFrames } from '@thaw/common/modalities/clips/sampling.ts';
 import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
 import { forwardMacs } from '@thaw/models/mac-count.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { hasTypicalSpeed, typicalMacsPerSecond } from './time-estimates.ts';
 
-export interface ClipCost extends Pick<ClipSettings, 'frames' | 'height' | 'width'> {
+export interface ClipCost extends Pick<ClipSettings, 'height' | 'width'> {
+  /** The frames of all segments. */
+  readonly frames: number;
   /** Duration of one forward pass. */
   readonly seconds: number;
 }
@@ -14,12 +17,13 @@ export interface ClipCost extends Pick<ClipSettings, 'frames' | 'height' | 'widt
 type JobModel = Pick<PreparedJob, 'job' | 'graph' | 'weights'>;
 
 /**
- * The cost of the job's clips, of twice the frames, and of twice the height and width. Empty for other modalities or if
- * the speed is unknown. `pace`: the measured speed relative to a typical trainer.
+ * The cost of the job's clips, of twice the frames per segment, and of twice the height and width. Empty for other
+ * modalities or if the speed is unknown. `pace`: the measured speed relative to a typical trainer.
  */
 export function clipCosts({ job, graph, weights }: JobModel, pace?: number): readonly ClipCost[] {
-  const { frames, height, width } = job.model.preprocessing as Partial<ClipSettings>;
-  if (!frames || !height || !width || !(pace || hasTypicalSpeed(job))) return [];
+  const settings = job.model.preprocessing as ClipSettings;
+  if (!settings.frames || !(pace || hasTypicalSpeed(job))) return [];
+  const [frames, { height, width }] = [totalFrames(settings), settings];
   const secondsAt = (growth: number): number => {
     const macs = graph.layers.reduce(
       (sum, layer) => sum + costFactor(layer, growth) * forwardMacs(graph, layer, weights),

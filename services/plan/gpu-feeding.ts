@@ -2,6 +2,7 @@
 // sample. Decoding costs were measured on an AMD EPYC. Pure.
 
 import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
+import { type ClipSampling, totalFrames } from '@thaw/common/modalities/clips/sampling.ts';
 import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
 import { downloadedBytesMax, loaderCoresMax, loaderLayout } from '@thaw/common/modalities/loader-layout.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
@@ -10,8 +11,13 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 import { gpuBackwardSeconds, gpuInferenceSeconds, gpuStepCost, inputValues, readsFeatures } from './gpu-times.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 
-/** Approximate CPU time per frame of a clip, for H.264 at 340 x 256 (docs/benchmarks.md). Manifests do not list frame sizes. */
-const frameSeconds = 0.055 / 16;
+/**
+ * Approximate CPU time for H.264 at 340 x 256 (docs/benchmarks.md); manifests list neither frame sizes nor durations. Center
+ * sampling costs time per frame. The other samplings also pay for each second of video between their frames.
+ */
+const clipSeconds = { perCenterFrame: 0.055 / 16, perFrame: 0.0006, perVideoSecond: 0.0065 } as const;
+/** The assumed duration of a uniform segment, and the assumed fraction of its segment that a dense clip covers. */
+const [uniformSegmentSeconds, denseCoverage] = [10, 0.5];
 /** CPU time per JPEG: 7 ms for an output of 224 x 224, plus 26 ms per megabyte of the file. */
 const imageSeconds = { fixed: 0.001, perOutputByte: 40e-9, perFileByte: 26e-9 } as const;
 
@@ -84,10 +90,17 @@ export function decodeSecondsOf(prepared: PreparedJob): number | null {
 function typicalDecodeSeconds(prepared: PreparedJob): number | null {
   const { task, model } = prepared.job;
   if (modalityOf(task).canBeInline) return null;
-  const { frames } = model.preprocessing as Partial<ClipSettings>;
-  if (frames) return frames * frameSeconds;
+  const settings = model.preprocessing as ClipSettings;
+  if (settings.frames) return clipDecodeSeconds(settings);
   const { fixed, perOutputByte, perFileByte } = imageSeconds;
   return fixed + perOutputByte * inputValues(prepared) + perFileByte * meanFileBytes(prepared);
+}
+
+function clipDecodeSeconds(clip: ClipSampling): number {
+  if (!clip.sampling) return clip.frames * clipSeconds.perCenterFrame;
+  const segmentSeconds =
+    clip.sampling === 'uniform' ? uniformSegmentSeconds : clip.frames / clip.framesPerSecond / denseCoverage;
+  return clip.segments * segmentSeconds * clipSeconds.perVideoSecond + totalFrames(clip) * clipSeconds.perFrame;
 }
 
 /** Decoding overlaps with the frozen prefix or, if its features are not cached, with the training step. */
