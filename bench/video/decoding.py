@@ -1,13 +1,18 @@
-"""Decodes the same clips as Thaw with PyAV or torchcodec on one thread, taking the frames nearest in time.
+"""Decodes the frames at given times of several videos with PyAV or torchcodec, on one thread.
 
-Usage: decoding.py OPTIONS.json; prints the total CPU seconds.
+Usage: decoding.py OPTIONS.json; prints the CPU seconds of each case.
 """
 import json, resource, sys
 
 from ffmpeg_libraries import with_ffmpeg
 
 options = json.load(open(sys.argv[1]))
-count, rate, side = options["frames"], options["framesPerSecond"], options["side"]
+
+
+def covering(height, width, side):
+    """The size at which a frame covers a square, and the square's offset in it, rounded as in ffmpeg."""
+    height, width = max(side, round(side * height / width)), max(side, round(side * width / height))
+    return height, width, round((height - side) / 2), round((width - side) / 2)
 
 
 def by_pyav():
@@ -16,28 +21,24 @@ def by_pyav():
 
     scaler = VideoReformatter()
 
-    def clip(path, start):
+    def clip(path, times, side):
         with av.open(path) as file:
             stream = file.streams.video[0]
             stream.thread_type, stream.codec_context.thread_count = "NONE", 1
-            first = stream.start_time or 0
-            file.seek(first + int(start / stream.time_base), stream=stream)
-            slots = [None] * count
+            first, shown, previous = stream.start_time or 0, [], None
+            height, width, top, left = covering(stream.height, stream.width, side)
+            file.seek(first + int(times[0] / stream.time_base), stream=stream)
             for frame in file.decode(stream):
-                since = float((frame.pts - first) * stream.time_base) - start
-                if since < -1e-6:
-                    continue
-                slot = int(since * rate + 0.5 + 1e-6)
-                if slot >= count:
+                while len(shown) < len(times) and (frame.pts - first) * stream.time_base > times[len(shown)]:
+                    shown.append(previous or frame)
+                if len(shown) == len(times):
                     break
-                slots[slot] = frame
-            kept, found = None, []
-            for frame in slots:
-                kept = frame or kept
-                found.append(scaler.reformat(kept, side, side, "rgb24", interpolation="BICUBIC").to_ndarray())
-            return np.stack(found)
+                previous = frame
+            shown += [previous] * (len(times) - len(shown))
+            scaled = [scaler.reformat(frame, width, height, "rgb24", interpolation="BICUBIC") for frame in shown]
+            return np.stack([frame.to_ndarray()[top : top + side, left : left + side] for frame in scaled])
 
-    return clip, lambda clips: np.stack(clips).tofile(options["pixels"])
+    return clip
 
 
 def by_torchcodec():
@@ -48,12 +49,14 @@ def by_torchcodec():
 
     torch.set_num_threads(1)
 
-    def clip(path, start):
+    def clip(path, times, side):
         decoder = VideoDecoder(path, num_ffmpeg_threads=1, seek_mode="approximate")
-        frames = decoder.get_frames_played_at([start + i / rate for i in range(count)]).data
-        return resize(frames, (side, side), interpolation=InterpolationMode.BICUBIC, antialias=True)
+        frames = decoder.get_frames_played_at(times).data
+        height, width, top, left = covering(*frames.shape[2:], side)
+        scaled = resize(frames, (height, width), interpolation=InterpolationMode.BICUBIC, antialias=True)
+        return scaled[:, :, top : top + side, left : left + side].permute(0, 2, 3, 1).numpy()
 
-    return clip, lambda clips: None
+    return clip
 
 
 def cpu_seconds():
@@ -61,11 +64,17 @@ def cpu_seconds():
     return used.ru_utime + used.ru_stime
 
 
+def measure(case):
+    before = cpu_seconds()
+    clips = [clip(file, case["times"], case["side"]) for file in case["files"]]
+    used = cpu_seconds() - before
+    clips[0].tofile(f"{case['pixels']}.{options['decoder']}")
+    return used
+
+
 if options["decoder"] == "torchcodec":
     with_ffmpeg(sys.argv[1])
-clip, keep = by_torchcodec() if options["decoder"] == "torchcodec" else by_pyav()
-clip(options["file"], 0)  # warmup
-before = cpu_seconds()
-clips = [clip(options["file"], start) for start in options["starts"]]
-print(cpu_seconds() - before)
-keep(clips)
+clip = by_torchcodec() if options["decoder"] == "torchcodec" else by_pyav()
+warmup = options["cases"][0]
+clip(warmup["files"][0], warmup["times"][:2], warmup["side"])
+print(json.dumps([measure(case) for case in options["cases"]]))

@@ -108,9 +108,10 @@ const speed: Summary = {
         return timed(`MiniLM features of ${title}, ${size}`, thawSeconds, peerSeconds, 'transformers');
       }),
     decoding: (results: readonly DecodingResult[]) =>
-      results.map(({ video, clipsPerSecond: { Thaw, PyAV, torchcodec } }) => {
+      results.map(({ video, sampling, side, clipsPerSecond: { Thaw, PyAV, torchcodec } }) => {
         const [name, peer] = PyAV.median > torchcodec.median ? ['PyAV', PyAV] : ['torchcodec', torchcodec];
-        return timed(`Decoding one clip, ${video}`, 1 / Thaw.median, 1 / peer.median, name);
+        const title = `Decoding ${sampling} at ${side} px, 10 s of ${video}`;
+        return timed(title, 1 / Thaw.median, 1 / peer.median, name);
       }),
     search: (results: readonly CommandResult[]) => {
       const time = (start: string) => found(results, ({ command }) => command.startsWith(start)).cpuSeconds;
