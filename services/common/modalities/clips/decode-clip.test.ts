@@ -16,12 +16,15 @@ import { DecodingShells, decodingLimits } from '../ffmpeg/decoding-shells.ts';
 import { ClipDecoding } from './clip-decoding.ts';
 import type { ClipFrames } from './clip-frames.ts';
 import { decodeClip } from './decode-clip.ts';
+import type { CenterSampling } from './sampling.ts';
 
-const wanted: ClipFrames = { height: 16, width: 24, resize: 'squash', frames: 8, framesPerSecond: 10 };
+type CenterFrames = ClipFrames & CenterSampling;
+
+const wanted: CenterFrames = { height: 16, width: 24, resize: 'squash', frames: 8, framesPerSecond: 10 };
 const frameBytes = 16 * 24 * 3;
 
 /** Which frames of the video are in the clip. */
-async function framesOf(video: Uint8Array, timeRange: Partial<TimeRange> = {}, more: Partial<ClipFrames> = {}) {
+async function framesOf(video: Uint8Array, timeRange: Partial<TimeRange> = {}, more: Partial<CenterFrames> = {}) {
   const clip = await decodeClip(video, timeRange, { ...wanted, ...more });
   return Array.from({ length: clip.length / frameBytes }, (_, i) =>
     frameNumber(clip.subarray(i * frameBytes, (i + 1) * frameBytes)),

@@ -18,7 +18,7 @@ import { decodeClip } from './decode-clip.ts';
 import { sampleTimes, spansOf } from './sampling.ts';
 import { holdsEarlierFrame, seekedEarlyEnough } from './seek.ts';
 
-const wanted: ClipFrames = { height: 12, width: 16, resize: 'squash', frames: 8, framesPerSecond: 12.5 };
+const wanted = { height: 12, width: 16, resize: 'squash', frames: 8, framesPerSecond: 12.5 } as const;
 const frameBytes = wanted.height * wanted.width * 3;
 const seconds = 9;
 
