@@ -36,9 +36,10 @@ export async function withSampling(
   return { ...spec, model: { ...spec.model, input: { ...(sampling && { sampling, segments }), ...input } } };
 }
 
-/** Any other 3D model may have layers for a fixed number of frames. */
-function takesSegments({ graph, transformersConfig }: ModelSource): boolean {
-  return clipSizeOf(graph)?.frames === undefined || transformersConfig !== undefined;
+/** Image models, video transformers and trained models do. Any other 3D model may need a fixed number of frames. */
+function takesSegments({ graph, isInflated, transformersConfig, preprocessing = {} }: ModelSource): boolean {
+  const isImageModel = isInflated || clipSizeOf(graph)?.frames === undefined;
+  return isImageModel || transformersConfig !== undefined || 'frames' in preprocessing;
 }
 
 const measuredVideosMax = 16;
@@ -49,27 +50,30 @@ const largeVideoSeconds = 60;
 export async function typicalSeconds({ manifest, root, remote }: IndexedDataset): Promise<number | undefined> {
   const { clipDecoding } = await import('@thaw/common/modalities/clips/clip-decoding.ts');
   const { train } = manifest.sets;
-  const secondsOf = async (index: number): Promise<unknown> => {
+  const secondsOf = async (index: number): Promise<number | undefined> => {
     const { start = 0, end } = timeRangeOf(train, index) ?? {};
     if (end !== undefined) return end - start;
     if (remote && (train.byteLengths[index] ?? 0) > viewedBytesMax) return largeVideoSeconds;
     const file = { ...sampleFile(manifest, root, { set: 'train', index }), content: undefined };
     const video = remote ? await remote.read({ ...file, path: train.paths.at(index) as string }) : fileLocation(file);
-    return clipDecoding.videoSeconds(video);
+    const seconds = await clipDecoding.videoSeconds(video);
+    return typeof seconds === 'number' ? seconds - start : undefined;
   };
   const count = Math.min(train.ids.length, measuredVideosMax);
   const rows = Array.from({ length: count }, (_, i) => Math.floor((i * train.ids.length) / count));
-  const durations = (await Promise.all(rows.map(secondsOf))).filter((one) => typeof one === 'number');
+  const durations = (await Promise.all(rows.map(secondsOf))).filter((one) => one !== undefined);
   return durations.sort((a, b) => a - b)[Math.floor(0.75 * durations.length)];
 }
 
 /** Warns if the job's settings see only a small part of its videos. */
 export async function samplingWarnings(
   { task, model, data }: ResolvedJob,
+  source: ModelSource,
   options: SamplingOptions,
 ): Promise<string[]> {
   if (modalityOf(task) !== clipModality || options.startedWith) return [];
   const seconds = await options.seconds?.();
-  const warning = seconds && coverageWarning(model.preprocessing as ClipSettings, seconds, data.testViews?.clips);
+  const facts = { views: data.testViews?.clips, takesSegments: takesSegments(source) };
+  const warning = seconds && coverageWarning(model.preprocessing as ClipSettings, { ...facts, seconds });
   return warning ? [warning] : [];
 }

@@ -210,7 +210,7 @@ async function assemble(
     ...cut.samples.warnings,
     ...data.warnings,
     ...(await inspectSamples(job, data, options)),
-    ...(await samplingWarnings(job, sampling)),
+    ...(await samplingWarnings(job, source, sampling)),
     ...jobWarnings(parsed, job, { graph, trainSamples: sampleCounts(manifest).train }),
     ...learningRateWarnings(parsed.job.spec, graph, stages),
     ...stages.flatMap((stage) => stage.warnings),

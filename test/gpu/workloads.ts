@@ -175,10 +175,10 @@ export const longContextWorkload: Workload = {
   data: csv('text', (index) => `user model ${'abcde'.repeat(900)} ${'A'.repeat(index)}`),
   stages: [lastBlock],
 };
-const videoModel = (name: Parameters<typeof writeClipModel>[1]): Workload => ({
+const videoModel = (name: Parameters<typeof writeClipModel>[1], input: Fields = {}): Workload => ({
   ...taskWorkload('videoClassification'),
   model: inFolder('model', (folder) => writeClipModel(folder, name), {
-    input: { ...clipInput, frames: 6, size: 24 },
+    input: { ...clipInput, frames: 6, size: 24, ...input },
   }),
 });
 const visionTransformer = (name: Parameters<typeof writeImageModel>[1]): Workload =>
@@ -202,6 +202,7 @@ export const transformerWorkloads = {
   dinov2: visionTransformer('DINOv2'),
   vjepa2: videoModel('V-JEPA 2'),
   videomae: videoModel('VideoMAE'),
+  xclip: videoModel('X-CLIP', { segments: 2 }),
 } satisfies Record<string, Workload>;
 
 export const detrWorkload: Workload = {

@@ -52,6 +52,24 @@ it('takes samples for clips where the model was made for them, and passes on wha
   assert.match(world.stderrText(), /^warning: .* random weights/m);
 });
 
+it('samples whole videos in the requested segments, or their center with the earlier defaults', async (context) => {
+  const { folder, open } = await aFolder(context);
+  await writeClipModel(path.join(folder, 'clips'), 'X-CLIP');
+  const digests = new Set<string>();
+  const cases = [
+    [[], 'uniform', 6],
+    [['model.input.segments=2'], 'uniform', 12],
+    [['model.input.sampling=dense'], 'dense', 6],
+    [['defaults=3'], undefined, 6],
+  ] as const;
+  for (const [set, ...expected] of cases) {
+    const { preprocessing, graph, width, digest } = await open('clips', set);
+    assert.deepEqual([Object(preprocessing).sampling, inputShapeOf(graph)[0], width], [...expected, 32]);
+    digests.add(digest);
+  }
+  assert.equal(digests.size, cases.length);
+});
+
 it('buckets texts from 16 tokens up to a limit, if that is below the context length', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyEncoder(folder, 'bert');

@@ -2,19 +2,24 @@
 // is needed; test/parity/exports uses the real runtimes.
 
 import assert from 'node:assert/strict';
-import { before, test } from 'node:test';
+import path from 'node:path';
+import { after, before, test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import { withSegments } from '@thaw/common/model/segments.ts';
 import { clipCases } from '../../../test/support/clip-cases.ts';
 import { runOnnx } from '../../../test/support/exported/run-onnx.ts';
 import { runSavedModel } from '../../../test/support/exported/run-saved-model.ts';
+import { clipModelNames, writeClipModel } from '../../../test/support/fixtures/clip-models.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { frozenCases, type LayerCase, layerCases } from '../../../test/support/layer-cases.ts';
 import { caseValues, layerOutput } from '../../../test/support/layer-gradients.ts';
 import { relativeDistance } from '../../../test/support/tensor-distance.ts';
 import { tokenCases } from '../../../test/support/token-cases.ts';
 import { onnxFile } from '../onnx/write-onnx.ts';
 import { savedModelFile } from '../saved-model/write-saved-model.ts';
+import { openModelSource } from '../sources/open-model-source.ts';
 import { samples } from './dynamic-axes.ts';
 import type { Program } from './program.ts';
 import { recordModel } from './record-model.ts';
@@ -24,7 +29,17 @@ import { inputValue } from './values.ts';
 
 const tolerance = 1e-5;
 
+const folder = await temporaryFolder({ after });
+
 before(() => tf.setBackend('cpu'));
+
+/** A whole video transformer that takes two segments. */
+async function segmentedCase(name: (typeof clipModelNames)[number]): Promise<LayerCase> {
+  await writeClipModel(path.join(folder, name), name);
+  const size = { frames: 2, inputShape: [2, 8, 16, 3] };
+  const { graph } = await openModelSource(`file:${name}`, { baseDirectory: folder, ...size });
+  return { name, kinds: [], graph: withSegments(graph, { from: 1, to: 2 }) };
+}
 
 function programOf(one: LayerCase): Program {
   const input = inputValue({ name: 'x', shape: [samples, ...inputShapeOf(one.graph)] });
@@ -51,8 +66,9 @@ const formats = {
 };
 
 for (const [format, run] of Object.entries(formats)) {
-  test(`layers exported to ${format} compute the same outputs as in Thaw`, () => {
-    for (const one of [...layerCases, ...frozenCases, ...clipCases, ...tokenCases]) {
+  test(`layers exported to ${format} compute the same outputs as in Thaw`, async () => {
+    const segmented = await Promise.all(clipModelNames.map(segmentedCase));
+    for (const one of [...layerCases, ...frozenCases, ...clipCases, ...tokenCases, ...segmented]) {
       const { input } = caseValues(one);
       const found = tf.tidy(() => run(programOf(one), tf.tensor(input.data, [...input.shape])).dataSync());
       const distance = relativeDistance(found as Float32Array, layerOutput(one).get('output') ?? []);

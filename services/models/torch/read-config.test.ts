@@ -68,7 +68,7 @@ for (const [what, config, message] of [
   [
     'an unsupported transformers class',
     { architectures: ['BeitForImageClassification'], model_type: 'beit' },
-    /^m: found BeitForImageClassification; .*transformers' ResNet, .* Llama, .* and VideoMAE\. .*ONNX/,
+    /^m: found BeitForImageClassification; .*transformers' ResNet, .* Llama, .* and X-CLIP\. .*ONNX/,
   ],
   ['the stride elsewhere', { ...ofTransformers, downsample_in_bottleneck: true }, /^m: downsample_in_bottleneck: /],
   ['one that only timm has', { model_type: 'densenet' }, /expected one of transformers' ResNet, (?!.*DenseNet)/],

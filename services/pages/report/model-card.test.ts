@@ -59,6 +59,17 @@ it('names TensorFlow.js for images and not for clips, for which it has no layers
   assert.doesNotMatch(modelCard(ofClips, report, { origin: 'made up' }), /tf\.loadLayersModel/);
 });
 
+it('describes the sampling of clips, and the frames of all segments together', () => {
+  const { job, report } = someData();
+  const card = (sampling: object): string => {
+    const model = { ...job.model, preprocessing: { ...job.model.preprocessing, frames: 8, ...sampling } };
+    return modelCard({ ...job, task: 'videoClassification', model }, report, { origin: 'made up' });
+  };
+  assert.match(card({ sampling: 'uniform', segments: 3 }), /3 segments of 8 frames.*3 parts.*axis has 24 frames/s);
+  assert.match(card({ sampling: 'dense', segments: 1, framesPerSecond: 4 }), /middle 2 s of the video/);
+  assert.doesNotMatch(card({ framesPerSecond: 4 }), /segments/);
+});
+
 it('has code for the formats that can hold the model, and no empty section for one that none can', () => {
   const { job, report } = someData();
   const card = (possible: readonly Format[]): string => modelCard(job, report, { origin: 'made up', possible });

@@ -3,6 +3,7 @@
 import type { Metrics } from '@thaw/common/evaluation/measurements.ts';
 import type { MetricTable, ReportedClass } from '@thaw/common/evaluation/test-details.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import type { StatedSampling } from '@thaw/common/modalities/clips/settings.ts';
 import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import type { Format } from '@thaw/common/model/export-formats.ts';
@@ -72,6 +73,7 @@ export function modelCard(
     ...useLines(job, isForPeft),
     `Input: ${modalityOf(job.task).describe(job.model.preprocessing)} (also in \`preprocessing.json\`).`,
     modalityOf(job.task).resizing(job.model.preprocessing),
+    ...clipShapeLines(job),
     `The output is ${predictions.output}.`,
     ...(predictions.code ? ['', '```python', withThreshold(predictions.code, report).trimEnd(), '```'] : []),
     ...calibrationLines(report, job.output.formats),
@@ -98,6 +100,14 @@ export function modelCard(
     `- weights \`${report.weightsDigest}\``,
     '',
   ].join('\n');
+}
+
+/** States the number of frames in the input, because `frames` in preprocessing.json counts only one segment. */
+function clipShapeLines({ task, model: { preprocessing } }: ResolvedJob): string[] {
+  const { segments = 1 }: StatedSampling = preprocessing;
+  if (segments === 1) return [];
+  const [frames] = modalityOf(task).inputShape(preprocessing);
+  return [`The input's time axis has ${frames} frames: \`segments\` x \`frames\` in \`preprocessing.json\`.`];
 }
 
 function withThreshold(code: string, { test: { operatingPoint } }: Report): string {

@@ -1,6 +1,7 @@
 // Chooses the temporal sampling that a job file leaves open, and finds settings that see little of a video (ADR 36). Pure.
 
-import { type ClipSampling, samplingText, totalFrames } from './sampling.ts';
+import { clipInputSchema } from './input-fields.ts';
+import { type ClipSampling, samplingText } from './sampling.ts';
 import { clipDefaults, type StatedSampling } from './settings.ts';
 
 /** Up to this duration in seconds, one uniform clip covers a video. Video models are pretrained on clips of up to 10 s. */
@@ -40,17 +41,34 @@ export function defaultSampling(input: StatedSampling, facts: SamplingFacts): St
 /** A gap between sampled frames is reported from this fraction of the video on, within these limits in seconds. */
 const [gapShareMax, gapSecondsMin, gapSecondsMax] = [0.25, 1, 30];
 
-/** Warns if a long part of a typical video is never seen. `views` is the number of temporal views of a test video. */
-export function coverageWarning(clip: ClipSampling, seconds: number, views = 1): string | null {
-  const { frames, framesPerSecond, segments = 1 } = clip;
-  const parts = views * (framesPerSecond === undefined ? totalFrames(clip) : segments);
-  const unseen = seconds / parts - (framesPerSecond === undefined ? 0 : frames / framesPerSecond);
-  const gap = parts > 1 ? unseen : unseen / 2;
-  if (gap <= Math.max(gapSecondsMin, Math.min(gapSecondsMax, gapShareMax * seconds))) return null;
+export interface CoverageFacts {
+  /** The duration of a typical video. */
+  readonly seconds: number;
+  /** The number of temporal views of a test video. */
+  readonly views?: number | undefined;
+  /** False if the model may need a fixed number of frames. */
+  readonly takesSegments?: boolean;
+}
+
+/** Warns if a long part of a typical video is never seen, and names the fewest segments that close the gap. */
+export function coverageWarning(clip: ClipSampling, facts: CoverageFacts): string | null {
+  const { frames, framesPerSecond, segments: current = 1 } = clip;
+  const { seconds, views = 1, takesSegments = true } = facts;
+  const gapWith = (segments: number): number => {
+    const parts = views * segments * (framesPerSecond === undefined ? frames : 1);
+    const unseen = seconds / parts - (framesPerSecond === undefined ? 0 : frames / framesPerSecond);
+    return parts > 1 ? unseen : unseen / 2;
+  };
+  const isCovered = (segments: number): boolean =>
+    gapWith(segments) <= Math.max(gapSecondsMin, Math.min(gapSecondsMax, gapShareMax * seconds));
+  if (isCovered(current)) return null;
+  const segmentsMax = takesSegments ? (clipInputSchema.shape.segments.unwrap().maxValue ?? 0) : 0;
+  const enough = Array.from({ length: segmentsMax }, (_, i) => i + 1).find((one) => one > current && isCovered(one));
+  // More segments can change the default from uniform to dense sampling, so the remedy names both fields.
+  const sampling = clip.sampling === 'uniform' ? ' and model.input.sampling: uniform' : '';
+  const remedy = enough
+    ? `set model.input.segments: ${enough}${sampling}`
+    : 'label shorter time ranges with the columns start and end';
   const found = `the model sees ${samplingText(clip)} in videos of about ${Math.round(seconds)} s`;
-  const remedy =
-    segments < defaultSegmentsMax
-      ? `set model.input.segments: ${defaultSegmentsMax}`
-      : 'raise model.input.segments, or label time ranges with the columns start and end';
-  return `${found}, so it can miss events of up to ${Math.round(gap)} s; ${remedy}`;
+  return `${found}, so it can miss events of up to ${Math.round(gapWith(current))} s; ${remedy}`;
 }

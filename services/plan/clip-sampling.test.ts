@@ -1,0 +1,120 @@
+// The sampling of prepared video jobs, from local files, time ranges and a bucket.
+
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, test } from 'node:test';
+import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { StatedSampling } from '@thaw/common/modalities/clips/settings.ts';
+import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
+import { smallBucket } from '@thaw/datasets/remote/testing/small-bucket.ts';
+import { writeClipModel } from '../../test/support/fixtures/clip-models.ts';
+import { writeVideo } from '../../test/support/fixtures/small-video.ts';
+import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { aTinyJob, type Fields } from '../../test/support/fixtures/tiny-job.ts';
+import { writeTinyModel } from '../../test/support/fixtures/tiny-model.ts';
+import { typicalSeconds } from './clip-sampling.ts';
+import { type PrepareOptions, prepareJob } from './prepare-job.ts';
+import type { PreparedJob } from './prepared-job.ts';
+
+const folder = await temporaryFolder({ after });
+const splits = ['train', 'train', 'train', 'train', 'validation', 'validation', 'test', 'test'];
+
+/** Writes a table with one row per entry of `splits`. `cells` returns a row's values for `columns`. */
+function writeTable(name: string, columns: string, cells: (row: number) => string): Promise<void> {
+  const rows = splits.map((split, row) => `${cells(row)},${'ab'[row % 2]},${split}`);
+  return writeFile(path.join(folder, name), [`${columns},label,split`, ...rows].join('\n'));
+}
+
+before(async () => {
+  await writeTinyModel(path.join(folder, 'model'));
+  await writeClipModel(path.join(folder, 'vjepa'), 'V-JEPA 2');
+  for (const row of splits.keys()) {
+    await writeVideo(folder, { name: `${row}.mp4`, seconds: 7 + row, rate: '2', size: '32x24' });
+    await writeFile(path.join(folder, `broken${row}.mp4`), `no video ${row}`);
+  }
+  await writeTable('whole.csv', 'path', (row) => `${row}.mp4`);
+  await writeTable('ranges.csv', 'path,start,end', (row) => `${row}.mp4,1,3`);
+  await writeTable('ends.csv', 'path,start,end', (row) => `${row}.mp4,4,`);
+  await writeTable('damaged.csv', 'path', (row) => `${row === 1 ? '' : 'broken'}${row}.mp4`);
+  await writeTable('broken.csv', 'path', (row) => `broken${row}.mp4`);
+});
+
+interface Changes extends Partial<PrepareOptions> {
+  readonly input?: Fields;
+  readonly spec?: Fields;
+}
+
+/** Prepares a job for V-JEPA 2, whose segments last 2 s. */
+function prepare(source: string, { input, spec, ...options }: Changes = {}): Promise<PreparedJob> {
+  const fields = {
+    task: 'videoClassification',
+    model: { source: 'file:vjepa', input: { preset: undefined, size: 24, ...input } },
+    data: { source, split: undefined, shards: 2 },
+    trainers: { max: 1 },
+  };
+  const jobText = aTinyJob({ spec: { ...fields, ...spec } });
+  return prepareJob({ jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: `${folder}/cache`, ...options });
+}
+
+function samplingIn({ job, graph }: PreparedJob): unknown[] {
+  const { sampling, segments }: StatedSampling = job.model.preprocessing;
+  return [sampling, segments, inputShapeOf(graph)[0]];
+}
+
+const gapWarnings = ({ plan: { warnings = [] } }: PreparedJob): string[] =>
+  warnings.filter((one) => one.includes('miss events'));
+
+test('the segments follow the durations of the readable training videos or their time ranges', async () => {
+  for (const [table, segments] of Object.entries({ whole: 3, ranges: 1, ends: 2, damaged: 2, broken: 1 })) {
+    const prepared = await prepare(`file:${table}.csv`);
+    assert.deepEqual(samplingIn(prepared), ['dense', segments, 8 * segments], table);
+    assert.deepEqual(gapWarnings(prepared), []);
+  }
+});
+
+test('an inflated image model reads the segments as one clip', async () => {
+  const model = { source: 'file:model', input: { frames: 2, segments: 3 } };
+  assert.deepEqual(samplingIn(await prepare('file:whole.csv', { spec: { model } })), ['dense', 3, 6]);
+});
+
+test('videos in a bucket give the same segments as local ones', async (context) => {
+  const objects: Record<string, Buffer> = {};
+  for (const [row, split] of splits.entries())
+    objects[`${split}/${'ab'[row % 2]}/${row}.mp4`] = await readFile(path.join(folder, `${row}.mp4`));
+  const endpoint = await smallBucket(context, objects);
+  assert.deepEqual(samplingIn(await prepare('s3://data', { s3: { endpoint } })), ['dense', 3, 24]);
+});
+
+test('a failing download is an error, because it would change the choice', async () => {
+  const { manifest, dataRoot: root } = await prepare('file:whole.csv');
+  const read: RemoteFiles['read'] = async (sample, options) => {
+    assert.ok(!options?.isPreview, 'a preview does not wait for the end of an outage');
+    if (sample.path === '3.mp4') throw new ThawError('BucketUnavailable', 'an outage');
+    return readFile(path.join(root, sample.path));
+  };
+  const dataset = { manifest, root, remote: { read } } as IndexedDataset;
+  await assert.rejects(typicalSeconds(dataset), { code: 'BucketUnavailable' });
+});
+
+test('a resumed run keeps its sampling and digest, whatever the durations are', async () => {
+  const { job } = await prepare('file:ranges.csv');
+  const resumed = await prepare('file:whole.csv', { overrides: { preprocessing: job.model.preprocessing } });
+  assert.deepEqual(samplingIn(resumed), ['dense', 1, 8]);
+  for (const defaults of [undefined, 3]) {
+    const started = await prepare('file:whole.csv', { spec: { defaults } });
+    const overrides = { preprocessing: started.job.model.preprocessing };
+    assert.equal((await prepare('file:whole.csv', { spec: { defaults }, overrides })).jobDigest, started.jobDigest);
+  }
+});
+
+test('defaults 3 keep center sampling, with a warning whose advice removes it', async () => {
+  const spec = { defaults: 3 };
+  const centered = await prepare('file:whole.csv', { spec });
+  assert.deepEqual(samplingIn(centered), [undefined, undefined, 8]);
+  const [, segments] = /model\.input\.segments: (\d+)$/.exec(gapWarnings(centered).join()) ?? [];
+  const advised = await prepare('file:whole.csv', { spec, input: { segments: Number(segments) } });
+  assert.deepEqual([samplingIn(advised), gapWarnings(advised)], [['dense', 3, 24], []]);
+});
