@@ -186,8 +186,14 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
   Video: {
     decoding: {
       summary: 'Video decoding vs. PyAV and torchcodec',
-      options: { images: '21 (clips per video)', passes: '5' },
+      options: { images: '14 (copies of each small video)', passes: '3' },
       load: async () => (await import('./video/decoding.ts')).benchDecoding,
+    },
+    'brief-events': {
+      summary: 'Default settings on generated videos whose class shows briefly',
+      note: 'Takes 25 minutes of CPU time.',
+      options: { images: '120 (videos)', folder: 'PATH (keeps the jobs)' },
+      load: async () => (await import('./video/brief-events.ts')).benchBriefEvents,
     },
     'action-detection': {
       summary: 'Temporal action detection vs. ActionFormer',

@@ -11,7 +11,7 @@ spec:
   task: videoClassification
   model:
     source: hf:facebook/vjepa2-vitl-fpc64-256
-    # The clips last one second, but the default input covers two: 8 frames at 4 frames per second.
+    # Every second frame of the clips, which have 16 frames at 15 frames per second.
     input: {framesPerSecond: 7.5}
     # Attention pooling suits motion. On a dataset this small, the default is a linear probe on the mean feature.
     head: [{attentivePooling: {}}]

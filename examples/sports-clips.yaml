@@ -6,7 +6,7 @@
 # Put the videos next to this file, one folder per sport: sports/archery/one.mp4, sports/boxing/two.avi. You can also
 # use a CSV file with path, label, start, end, group and split, or the `path label` lines of Kinetics and UCF101. Then:
 #
-#   ./thaw data check examples/sports-clips.yaml      lists missing, too short and corrupt files
+#   ./thaw data check examples/sports-clips.yaml      lists missing and corrupt files
 #   ./thaw plan examples/sports-clips.yaml --measure  estimates the run time and the speedup from more trainers
 #   ./thaw run examples/sports-clips.yaml
 #

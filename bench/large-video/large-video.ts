@@ -85,7 +85,7 @@ export function benchLargeVideo(options: BenchmarkOptions, print: Print): Promis
   return inFolder(async (folder) => {
     const setup: Setup = {
       folder,
-      model: { source: 'hf:facebook/vjepa2-vitl-fpc64-256', input: { frames: 8, size: 112, framesPerSecond: 4 } },
+      model: { source: 'hf:facebook/vjepa2-vitl-fpc64-256' },
       gpu: simulatedGpu(1),
       clips: options.images ?? 4000,
       classes: 40,

@@ -12,7 +12,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { guessJob } from '@thaw/datasets/guessing/guess-job.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import type { Python } from '../../test/support/python.ts';
-import { visionPython } from '../../test/support/torch.ts';
+import { videoPython, visionPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, type Print, UsageError } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { readResults, saveResult } from '../harness/result-file.ts';
@@ -43,14 +43,26 @@ interface Case {
   readonly cwd: string;
 }
 
+/** The recipe for videos is the best of these backbones. */
+export const videoBackbones: Readonly<
+  Record<string, { readonly title: string; readonly frames: number; readonly size: number }>
+> = {
+  'hf:facebook/vjepa2-vitl-fpc64-256': { title: 'V-JEPA 2', frames: 8, size: 112 },
+  'hf:microsoft/xclip-base-patch32': { title: 'X-CLIP', frames: 8, size: 224 },
+  'hf:facebook/dinov2-small': { title: 'DINOv2', frames: 4, size: 224 },
+};
+
 export async function benchQuality(options: BenchmarkOptions, print: Print): Promise<QualityResult[]> {
   const { passes = 3, methods = ['thaw', 'recipe'] } = options;
   const chosen = options.datasets?.map(datasetNamed) ?? datasets;
-  const python = await requirePython(visionPython());
   await inFolder(async (scratch) => {
     for (const dataset of chosen) {
+      const isVideo = dataset.recipe === recipes.videos;
+      const python = await requirePython(isVideo ? videoPython() : visionPython());
       const folder = await fetchDataset(dataset, python);
-      for (const method of methods) {
+      for (const method of methods.flatMap((one) =>
+        isVideo && one === 'recipe' ? Object.keys(videoBackbones) : one,
+      )) {
         const given = { dataset, folder, cwd: await mkdtemp(path.join(scratch, `${dataset.name}-`)) };
         const measured =
           method === 'thaw'
@@ -101,7 +113,12 @@ async function runRecipe(given: Case, python: Python, wanted?: string): Promise<
   const { dataset, folder, cwd } = given;
   const [script, data] = [`quality/${dataset.recipe.script}`, path.join(folder, dataset.data)];
   if (dataset.recipe !== recipes.classes) {
-    const { cpuSeconds, ...scores } = await runPeer<Scores>(python, script, cwd, { data });
+    const backbone = wanted && {
+      model: wanted.replace(/^hf:/, ''),
+      features: path.join(folder, `${path.basename(wanted)}.npz`),
+      ...(videoBackbones[wanted] ?? { frames: 8, size: 224 }),
+    };
+    const { cpuSeconds, ...scores } = await runPeer<Scores>(python, script, cwd, { data, ...backbone });
     return { runs: [scores], ...(cpuSeconds !== undefined && { cpuSeconds }) };
   }
   const model = wanted ?? (await guessJob(data)).model;

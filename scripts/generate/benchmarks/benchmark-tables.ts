@@ -18,7 +18,7 @@ import { caseName, percent, rowsByGroup, seconds, twoDecimals } from './cells.ts
 import { gpuJobTable, gpuStepTable } from './gpu-tables.ts';
 import { largeVideoTable } from './large-video-table.ts';
 import { localStepsTable, multiGpuTable } from './local-steps-tables.ts';
-import { qualityTable, unfreezingTable } from './quality-tables.ts';
+import { briefEventsTable, qualityTable, unfreezingTable } from './quality-tables.ts';
 import { type Summary, summaries } from './summary-tables.ts';
 
 interface BenchmarkFile {
@@ -49,6 +49,7 @@ function linkCase({ hosts, trainersPerHost, topology }: LinkResult): string {
 /** The tables that show one result file, by its name. */
 const tables: Readonly<Record<string, (results: readonly never[]) => string>> = {
   quality: qualityTable,
+  'brief-events': briefEventsTable,
   unfreezing: unfreezingTable,
   'gpu-jobs': gpuJobTable,
   gpu: gpuStepTable,

@@ -30,7 +30,7 @@ export function dataCommand(world: World): Command {
   const command = new Command('data').description("check and preview a job's dataset");
   const checking = command
     .command('check')
-    .description('read every sample and report missing, unreadable, too short and duplicate samples')
+    .description('read every sample and report missing, unreadable and duplicate samples')
     .argument('<job>', 'job file (YAML)')
     .option('--list <file>', 'write all findings to this CSV file')
     .option('--preview <file>', 'write an HTML page of preprocessed samples with their labels')

@@ -26,7 +26,7 @@ const visionConfig = z.object({
 export const xclip: ClipFamily = {
   type: 'xclip',
   title: 'X-CLIP',
-  config: z.object({ vision_config: visionConfig }).transform(({ vision_config: config }) => ({
+  config: z.object({ vision_config: visionConfig.prefault({}) }).transform(({ vision_config: config }) => ({
     blocks: config.num_hidden_layers,
     heads: config.num_attention_heads,
     width: config.hidden_size,
