@@ -190,7 +190,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       load: async () => (await import('./video/decoding.ts')).benchDecoding,
     },
     'brief-events': {
-      summary: 'Default settings on generated videos whose class shows briefly',
+      summary: 'Default settings on videos with brief events',
       note: 'Takes 25 minutes of CPU time.',
       options: { images: '120 (videos)', folder: 'PATH (keeps the jobs)' },
       load: async () => (await import('./video/brief-events.ts')).benchBriefEvents,

@@ -10,7 +10,7 @@ import { ignoreIndex } from '@thaw/common/labels/label.ts';
 import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
 import { classIous } from '@thaw/common/objectives/semantic-segmentation/mean-iou.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf } from '@thaw/common/tasks.ts';
 import type { ImagePoint } from '@thaw/trainer/inference/messages.ts';
 import type { ExtractedSample } from '../comparing/extract-features.ts';
 import { outOfFoldPredictions } from '../comparing/linear-probe.ts';
@@ -27,9 +27,9 @@ export interface Probe {
 type Labels = Pick<DataManifest, 'classes' | 'sets'>;
 
 export function probeOf(task: TaskName): Probe {
-  const { labels } = objectiveOf(task);
-  if (labels === 'masks') return { metric: 'mean IoU', points: pixels, score: meanIou };
-  return labels === 'tags'
+  const { region, stored } = labelRulesOf(task);
+  if (region === 'pixels') return { metric: 'mean IoU', points: pixels, score: meanIou };
+  return stored === 'classSet'
     ? { metric: 'average precision', score: meanAveragePrecision }
     : { metric: 'accuracy', score: accuracy };
 }

@@ -39,7 +39,7 @@ async function compare(world: World, job: NewJob, alternative: string): Promise<
   const { guessed, file, textFor } = job;
   const { noun } = modalityOf(guessed.task);
   if (guessed.trainSamples < trainSamplesMin)
-    return { finding: `the training set is too small to compare backbones`, isBetter: false };
+    return { finding: 'the training set is too small to compare backbones', isBetter: false };
   const set = job.set.filter(affectsFeatures);
   const prepare = (model: string) => prepareFile(world, file, { jobText: textFor(model), set });
   const [usual, other] = [await prepare(guessed.model), await prepare(alternative)];
@@ -66,7 +66,7 @@ async function compare(world: World, job: NewJob, alternative: string): Promise<
 
 function samplesMaxOf({ job }: PreparedJob): number {
   const { segments = 1 }: StatedSampling = job.model.preprocessing;
-  return labelRulesOf(job.task) === labelRulesOf('semanticSegmentation')
+  return labelRulesOf(job.task).region === 'pixels'
     ? imagesMax
     : Math.max(videosMin, Math.floor(segmentsMax / segments));
 }

@@ -55,9 +55,10 @@ async function check(folder: string, ...args: string[]): Promise<CapturedWorld> 
   return world;
 }
 
-test('lists missing, empty, truncated, too short and duplicate samples', async (context) => {
+test('lists missing, empty, truncated and duplicate samples, and short ones with defaults 3', async (context) => {
   const folder = await aSet(context);
-  const world = await check(folder, 'job.yaml', '--list', 'bad.csv');
+  assert.match((await check(folder, 'job.yaml')).stdoutText(), /^job\.yaml: 4 of 18 samples (?!.*short\.mp4)/s);
+  const world = await check(folder, 'job.yaml', '--list', 'bad.csv', '--set', 'defaults=3');
   const lines = world.stdoutText().trimEnd().split('\n');
   assert.match(lines[0] ?? '', /^job\.yaml: 5 of 18 samples .*skips them .*; 1 .*duplicate/);
   const said = lines.slice(1).sort().join('\n');

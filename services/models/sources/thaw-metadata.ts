@@ -35,7 +35,13 @@ export function thawMetadata(stored: unknown, location: string): ThawMetadata {
 /** Picks the error to report for settings that match no modality: the first error of the closest match. */
 function causeOf(issue: z.core.$ZodIssue): Pick<z.core.$ZodIssue, 'path' | 'message'> {
   if (issue.code !== 'invalid_union') return issue;
-  const [nearest] = issue.errors.toSorted((a, b) => a.length - b.length);
+  const [nearest] = alternativesOf([issue]).toSorted((a, b) => a.length - b.length);
   const [inner] = nearest ?? [];
   return inner ? { path: [...issue.path, ...inner.path], message: inner.message } : issue;
+}
+
+/** The errors of each member of a union. A modality's own settings may be a union too. */
+function alternativesOf(issues: readonly z.core.$ZodIssue[]): (readonly z.core.$ZodIssue[])[] {
+  const [first] = issues;
+  return first?.code === 'invalid_union' ? first.errors.flatMap(alternativesOf) : [issues];
 }

@@ -6,7 +6,7 @@ import type { Layer } from '@thaw/common/layers/layer.ts';
 import type { PatchGrid } from '@thaw/common/layers/rope-3d.ts';
 import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
 import { type Add, addBlocks, addingTo } from './add-blocks.ts';
-import type { ClipFacts } from './family.ts';
+import type { ClipEncoding, ClipFacts } from './family.ts';
 
 export interface ClipSize {
   readonly frames: number;
@@ -22,14 +22,6 @@ const meanEpsilon = 1e-5;
 /** Returns the number of patches along time, height and width. Any remainder is ignored. */
 export function clipPatchesOf({ patch, tubelet }: ClipFacts, { frames, height, width }: ClipSize): PatchGrid {
   return [Math.floor(frames / tubelet), Math.floor(height / patch), Math.floor(width / patch)];
-}
-
-/** The output of a video encoder. */
-export interface ClipEncoding {
-  /** Path of the last layer, [positions, width]. */
-  readonly tokens: string;
-  /** The feature map that these positions form. */
-  readonly grid: PatchGrid;
 }
 
 export function clipGraph(facts: ClipFacts, size: ClipSize): Graph {

@@ -10,7 +10,6 @@ import type { GgufLayout } from '../gguf/gguf-layout.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';
 import type { ModelSource } from '../sources/model-source.ts';
 import type { Add, BlockSizes } from './add-blocks.ts';
-import type { ClipEncoding } from './clip-graph.ts';
 
 export type Family = TextFamily | ImageFamily | ClipFamily;
 
@@ -94,6 +93,14 @@ export interface ClipFamily extends FamilyOf<ClipFacts> {
   readonly usual?: Pick<ModelSource, 'preprocessing' | 'usualRate' | 'usualFeatures' | 'usualHead'>;
   /** Adds the layers after the input, unless they are standard blocks that attend over all patches. */
   readonly encode?: (add: Add, clip: string, facts: ClipFacts, patches: PatchGrid) => ClipEncoding;
+}
+
+/** The output of a video encoder. */
+export interface ClipEncoding {
+  /** Path of the last layer, [positions, width]. */
+  readonly tokens: string;
+  /** The feature map that these positions form. */
+  readonly grid: PatchGrid;
 }
 
 export type TransformerFacts = TextFacts | ImageFacts | ClipFacts;

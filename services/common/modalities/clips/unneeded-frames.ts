@@ -151,7 +151,7 @@ async function rolesOf(frames: readonly CodedFrame[], track: Track, read: FileRe
 }
 
 /** NAL unit types, and bit masks for the NAL header byte (H.264, 7.4.1). */
-const nalTypes = { slice: 1, idrSlice: 5, sequenceParameters: 7, pictureParameters: 8 } as const;
+const nalTypes = { slice: 1, idrSlice: 5, sps: 7, pps: 8 } as const;
 const typeBits = 0x1f;
 const refIdcBits = 0x60;
 
@@ -166,6 +166,6 @@ function roleOf(frame: Buffer, { lengthBytes }: Track): FrameRole {
   return {
     isReference: slices.length === 0 || slices.some((header) => (header & refIdcBits) !== 0),
     isIdr: has(nalTypes.idrSlice),
-    hasParameters: has(nalTypes.sequenceParameters) || has(nalTypes.pictureParameters),
+    hasParameters: has(nalTypes.sps) || has(nalTypes.pps),
   };
 }

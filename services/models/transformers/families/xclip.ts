@@ -4,9 +4,8 @@
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { z } from 'zod';
 import { type Add, addAttention, addMlp } from '../add-blocks.ts';
-import type { ClipEncoding } from '../clip-graph.ts';
 import { count, dropoutRate, epsilon } from '../config-fields.ts';
-import type { ClipFacts, ClipFamily } from '../family.ts';
+import type { ClipEncoding, ClipFacts, ClipFamily } from '../family.ts';
 import { resizePositionEmbeddings, withClassToken } from '../position-embeddings.ts';
 
 const visionConfig = z.object({
