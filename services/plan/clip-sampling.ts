@@ -11,6 +11,7 @@ import { type ClipSettings, clipSizeOf, type StatedSampling } from '@thaw/common
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
+import { pMapIterable } from 'p-map';
 
 export interface SamplingOptions {
   /** Returns the result of typicalSeconds(). Absent if there is no dataset. */
@@ -43,6 +44,8 @@ function takesSegments({ graph, isInflated, transformersConfig, preprocessing = 
 }
 
 const measuredVideosMax = 16;
+/** A downloaded video is held in memory while it is measured. */
+const concurrentVideosMax = 4;
 /** The assumed duration of a video that is too large to download for this purpose. */
 const largeVideoSeconds = 60;
 
@@ -61,7 +64,9 @@ export async function typicalSeconds({ manifest, root, remote }: IndexedDataset)
   };
   const count = Math.min(train.ids.length, measuredVideosMax);
   const rows = Array.from({ length: count }, (_, i) => Math.floor((i * train.ids.length) / count));
-  const durations = (await Promise.all(rows.map(secondsOf))).filter((one) => one !== undefined);
+  const durations: number[] = [];
+  for await (const seconds of pMapIterable(rows, secondsOf, { concurrency: concurrentVideosMax }))
+    if (seconds !== undefined) durations.push(seconds);
   return durations.sort((a, b) => a - b)[Math.floor(0.75 * durations.length)];
 }
 

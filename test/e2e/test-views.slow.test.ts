@@ -27,7 +27,7 @@ const job = (task: string, output: Fields): string =>
   aTinyJob({
     spec: {
       task,
-      model: { input: { frames: 2, framesPerSecond: 10, resize: 'crop' } },
+      model: { input: { frames: 2, framesPerSecond: 10, segments: 1, resize: 'crop' } },
       data: { source: 'file:videos.csv', split: undefined },
       train: { microBatch: 2, schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 4 }] } },
       output,
