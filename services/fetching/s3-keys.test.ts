@@ -159,6 +159,43 @@ it('a credential service that is down at first does not make a bucket anonymous 
   assert.equal(await readPrivate(context, async () => Object.assign(answers, recovered)), 'read');
 });
 
+const stsCredentials = (): string =>
+  `<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials><AccessKeyId>ASIANEW</AccessKeyId>
+  <SecretAccessKey>${secretAccessKey}</SecretAccessKey><SessionToken>session</SessionToken>
+  <Expiration>${new Date(Date.now() + 3_600_000).toISOString()}</Expiration>
+  </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>`;
+
+for (const [service, fault] of [
+  ['STS', 'responds with 503'],
+  ['STS', 'hangs up'],
+  ['STS', 'is silent'],
+  ['the Pod Identity agent', 'hangs up'],
+] as const) {
+  it(`a resumed run waits while ${service} ${fault}`, { timeout: 45_000 }, async (context) => {
+    let isUp = false;
+    const host = await serveHttp(context, ({ socket }, response) => {
+      if (isUp) response.end(service === 'STS' ? stsCredentials() : expiring('ASIANEW'));
+      else if (fault === 'hangs up') socket.destroy();
+      else if (fault === 'responds with 503') response.writeHead(503).end();
+    });
+    const token = path.join(await temporaryFolder(context), 'token');
+    await writeFile(token, 'token');
+    const webIdentity = {
+      AWS_ENDPOINT_URL_STS: `http://${host}`,
+      AWS_MAX_ATTEMPTS: '1',
+      AWS_REGION: 'us-east-1',
+      AWS_ROLE_ARN: 'arn:aws:iam::123456789012:role/thaw',
+      AWS_WEB_IDENTITY_TOKEN_FILE: token,
+    };
+    const agent = { AWS_CONTAINER_CREDENTIALS_FULL_URI: `http://${host}/v1/credentials` };
+    await withHome(context, {}, service === 'STS' ? webIdentity : agent);
+    const recover = async (): Promise<void> => {
+      isUp = true;
+    };
+    assert.equal(await readPrivate(context, recover), 'read');
+  });
+}
+
 it('a URL of a private bucket is not handed out unsigned while the credential service is down', async (context) => {
   const answers = {};
   const { url } = await metadata(context, answers);

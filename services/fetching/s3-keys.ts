@@ -19,6 +19,9 @@ export type FindKeys = (isStale?: boolean) => Promise<FoundKeys>;
 
 type Provider = () => Promise<S3Keys>;
 
+/** Timeout of one request to STS or SSO. The SDK's three attempts end before the S3 request counts as stalled. */
+const loginMilliseconds = 5000;
+
 /**
  * Returns a credential provider. `variables` must be the process environment, which the SDK reads directly. A search
  * that finds nothing is repeated only once it is stale. A failed renewal throws, and is retried on the next call.
@@ -69,6 +72,10 @@ async function openProvider(variables: NodeJS.ProcessEnv): Promise<Provider> {
   // The package would otherwise print which versions of Node it will stop supporting.
   variables.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
   const { defaultProvider } = await import('@aws-sdk/credential-provider-node');
-  // Another program may have renewed the credentials file since the last search.
-  return defaultProvider({ ignoreCache: true });
+  return defaultProvider({
+    // Another program may have renewed the credentials file since the last search.
+    ignoreCache: true,
+    // By default, the SDK waits forever for a silent STS or SSO server, and every S3 request waits with it.
+    clientConfig: { requestHandler: { requestTimeout: loginMilliseconds, throwOnRequestTimeout: true } },
+  });
 }
