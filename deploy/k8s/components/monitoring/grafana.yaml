@@ -26,7 +26,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: grafana
-          image: grafana/grafana:11.6.0
+          image: grafana/grafana:11.6.16
           env:
             # There is no login; access requires permission to port-forward.
             - {name: GF_AUTH_ANONYMOUS_ENABLED, value: 'true'}
