@@ -24,7 +24,9 @@ workspace:
   storageClass: ""
 
 # Settings for all jobs (docs/kubernetes.md).
-brokerSize: 1Gi
+brokerSize: 4Gi
+brokerStorageClass: ""
+trainerDiskMax: ""
 
 # With two replicas, one is the leader and the other is a standby.
 replicas: 1

@@ -18,7 +18,11 @@ configMapGenerator:
       - imagePullSecrets=
       - workspaceSize=100Gi
       - workspaceAccess=ReadWriteOnce
-      # Some cloud providers require a larger minimum volume size.
-      - brokerSize=1Gi
       # Empty selects the cluster's default StorageClass.
       - storageClass=
+      # The smallest volume that GKE's Hyperdisk accepts. Some cloud providers require more.
+      - brokerSize=4Gi
+      # Empty selects storageClass.
+      - brokerStorageClass=
+      # Cap on a trainer's estimated disk request, such as 8Gi for nodes with 20 GiB disks. Empty means no cap.
+      - trainerDiskMax=

@@ -26,7 +26,9 @@ test('a changed ConfigMap counts for the next job, without a new operator', asyn
     namespace: 'thaw-system',
     storageClass: null,
     workspaceSize: '100Gi',
-    brokerSize: '1Gi',
+    brokerSize: '4Gi',
+    brokerStorageClass: null,
+    trainerDiskBytesMax: null,
     workspaceAccess: 'ReadWriteOnce',
     podUsers: 'thaw',
   });

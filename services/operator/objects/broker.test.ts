@@ -12,7 +12,9 @@ const settings: Settings = {
   storageClass: null,
   workspaceSize: '1Gi',
   workspaceAccess: 'ReadWriteOnce',
-  brokerSize: '1Gi',
+  brokerSize: '4Gi',
+  brokerStorageClass: null,
+  trainerDiskBytesMax: null,
   podUsers: 'thaw',
   imagePullSecrets: [],
 };

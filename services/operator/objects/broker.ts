@@ -7,11 +7,12 @@ import { brokerFolders, certificateKeys, credentialKeys, credentialsName } from 
 import { deployment } from './deployment.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 import { metaOf, selectorOf } from './owned.ts';
-import { type PodParts, scratch, secretFiles, type UserFields } from './pod-template.ts';
+import { doNotDisrupt, type PodParts, scratch, secretFiles, type UserFields } from './pod-template.ts';
 import type { Settings } from './settings.ts';
 
 export function brokerObjects(job: FineTuneJob, settings: Settings): readonly KubernetesObject[] {
-  const { image, storageClass, brokerSize, podUsers } = settings;
+  const { image, brokerSize, podUsers } = settings;
+  const storageClass = settings.brokerStorageClass ?? settings.storageClass;
   const name = roleName(job.metadata, 'broker');
   const claim: KubernetesObject & { readonly spec: unknown } = {
     apiVersion: 'v1',
@@ -56,6 +57,7 @@ export function brokerObjects(job: FineTuneJob, settings: Settings): readonly Ku
     resources: { requests: { cpu: '50m', memory: '64Mi' } },
     ready: { httpGet: { path: '/healthz', port: ports.brokerHealth }, periodSeconds: 2 },
     graceSeconds: 10,
+    annotations: doNotDisrupt,
   };
   return [claim, service, deployment(job, parts, brokerFields(job.spec.coordinator))];
 }

@@ -17,9 +17,10 @@ import { coordinatorMemory } from '@thaw/common/system/glibc-memory.ts';
 import { stringify } from 'yaml';
 import { certificateKeys, credentialKeys, credentialsName } from './credentials.ts';
 import { deployment } from './deployment.ts';
-import type { Deployment, KubernetesObject } from './kubernetes.ts';
+import { bytesInQuantity, jobContainer } from './job-container.ts';
+import type { Deployment, KubernetesObject, Quantities } from './kubernetes.ts';
 import { metaOf, selectorOf } from './owned.ts';
-import { type EnvironmentVariable, scratch, secretFiles, secretValue } from './pod-template.ts';
+import { doNotDisrupt, type EnvironmentVariable, scratch, secretFiles, secretValue } from './pod-template.ts';
 import type { Settings } from './settings.ts';
 
 const jobFolder = '/job';
@@ -74,18 +75,34 @@ export function coordinatorObjects(job: FineTuneJob, { image, podUsers }: Settin
           source: secretFiles(credentialsName(job), certificateKeys('coordinator')),
         },
       ],
-      // The features of a GPU job pass through its coordinator at the speed of all trainers.
-      resources: {
-        requests: job.spec.trainers.gpus > 0 ? { cpu: '1', memory: '1Gi' } : { cpu: '100m', memory: '256Mi' },
-      },
+      resources: { requests: defaultRequests(job) },
       ready: { httpGet: { path: '/ready', port: ports.metrics }, periodSeconds: 2 },
       graceSeconds: 10,
+      annotations: doNotDisrupt,
       labels: workspaceLabel(claimOf(job)),
       affinity: workspaceAffinity(claimOf(job)),
     },
     job.spec.coordinator,
   );
   return [config, service, pod];
+}
+
+/**
+ * A coordinator takes up to 470 MB with a large dataset, and a pod that exceeds its request is evicted first. The
+ * features of a GPU job also pass through it at the speed of all trainers.
+ */
+function defaultRequests({ spec }: FineTuneJob): Quantities {
+  const { cpu, memory } = spec.trainers.gpus > 0 ? { cpu: '1', memory: '1Gi' } : { cpu: '100m', memory: '512Mi' };
+  const limits = jobContainer('coordinator', spec.coordinator).resources?.limits;
+  // A request above the job's limit would make the pod invalid.
+  const lower = (request: string, limit: string | number | undefined, amountOf: typeof bytesInQuantity) =>
+    limit !== undefined && Number(amountOf(limit)) < Number(amountOf(request)) ? limit : request;
+  return { cpu: lower(cpu, limits?.cpu, coresInQuantity), memory: lower(memory, limits?.memory, bytesInQuantity) };
+}
+
+function coresInQuantity(given: string | number | undefined): number {
+  const text = String(given);
+  return text.endsWith('m') ? Number(text.slice(0, -1)) / 1000 : Number(text);
 }
 
 function environment(job: FineTuneJob): readonly EnvironmentVariable[] {

@@ -20,7 +20,9 @@ test('what the settings leave open has defaults, and what they name wrongly is r
       workspaceSize: '100Gi',
       workspaceAccess: 'ReadWriteOnce',
       podUsers: 'thaw',
-      brokerSize: '1Gi',
+      brokerSize: '4Gi',
+      brokerStorageClass: null,
+      trainerDiskBytesMax: null,
     },
   });
   const images = { image: 'a', trainerImage: 'b' };
@@ -37,9 +39,14 @@ test('what the settings leave open has defaults, and what they name wrongly is r
 test('what the settings name is taken', () => {
   const given = {
     ...{ image: 'a', trainerImage: 'b', storageClass: 'fast', workspaceSize: '5Gi', brokerSize: '2Gi' },
-    ...{ workspaceAccess: 'ReadWriteOnce', podUsers: 'cluster' },
+    ...{ workspaceAccess: 'ReadWriteOnce', podUsers: 'cluster', brokerStorageClass: 'blocks' },
   };
-  assert.deepEqual(settingsOf(given, 'n'), { ...given, imagePullSecrets: [], namespace: 'n' });
+  assert.deepEqual(settingsOf(given, 'n'), {
+    ...given,
+    imagePullSecrets: [],
+    namespace: 'n',
+    trainerDiskBytesMax: null,
+  });
 });
 
 interface Pod {
@@ -235,6 +242,6 @@ test("claims leave their class to the cluster unless one is set, and the workspa
   const specs = [workspaceObjects, brokerObjects].map((objectsOf) => Object(objectsOf(aJob(), shared)[0]).spec);
   assert.deepEqual(specs, [
     { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '100Gi' } } },
-    { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+    { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '4Gi' } } },
   ]);
 });

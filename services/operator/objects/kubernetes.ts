@@ -73,7 +73,11 @@ export interface Pod extends KubernetesObject {
 
 export interface Container {
   readonly name: string;
-  readonly resources?: { readonly requests?: Quantities; readonly limits?: Quantities };
+  readonly resources?: {
+    readonly requests?: Quantities;
+    readonly limits?: Quantities;
+    readonly claims?: readonly unknown[];
+  };
   readonly env?: readonly { readonly name: string; readonly value?: string }[];
 }
 

@@ -122,6 +122,12 @@ export const scratch: readonly Volume[] = [
   { name: 'tmp', mountPath: '/tmp', source: { emptyDir: { sizeLimit: '4Gi' } } },
 ];
 
+/**
+ * Keeps Karpenter from moving a pod in order to consolidate nodes, which would idle all trainers until the pod's volume
+ * has moved too. The Cluster Autoscaler already spares pods that have an emptyDir.
+ */
+export const doNotDisrupt = { 'karpenter.sh/do-not-disrupt': 'true' } as const;
+
 /** An environment variable whose value is in a Secret. */
 export function secretValue(name: string, secretName: string, key: string): EnvironmentVariable {
   return { name, valueFrom: { secretKeyRef: { name: secretName, key } } };

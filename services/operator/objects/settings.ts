@@ -2,6 +2,7 @@
 
 import type { PodUsers } from '@thaw/common/cluster/restricted-pod.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { bytesInQuantity } from './job-container.ts';
 
 export interface Settings {
   /** Image of coordinators and brokers. */
@@ -17,6 +18,10 @@ export interface Settings {
   readonly workspaceAccess: 'ReadWriteOnce' | 'ReadWriteMany';
   /** Size of each broker's volume, which holds a job's state (some kilobytes) and its events. */
   readonly brokerSize: string;
+  /** Storage class of each broker's volume, or null for that of the workspace. */
+  readonly brokerStorageClass: string | null;
+  /** Cap on a trainer's estimated disk request, for nodes with small disks. Null for none. */
+  readonly trainerDiskBytesMax: number | null;
   /** Whether Thaw or the cluster chooses the user and group IDs of pods. */
   readonly podUsers: PodUsers;
 }
@@ -38,6 +43,8 @@ export function settingsOf(data: SettingsData, namespace: string): Settings {
   }
   const { podUsers = '' } = data;
   if (podUsers !== '' && podUsers !== 'thaw' && podUsers !== 'cluster') throw refused('podUsers', 'thaw or cluster');
+  const trainerDiskBytesMax = bytesInQuantity(data.trainerDiskMax) ?? null;
+  if (data.trainerDiskMax && !trainerDiskBytesMax) throw refused('trainerDiskMax', 'a size such as 8Gi');
   return {
     image,
     trainerImage,
@@ -46,7 +53,10 @@ export function settingsOf(data: SettingsData, namespace: string): Settings {
     storageClass: storageClass || null,
     workspaceSize: workspaceSize || '100Gi',
     workspaceAccess: access || 'ReadWriteOnce',
-    brokerSize: data.brokerSize || '1Gi',
+    // GKE's Hyperdisk refuses a smaller volume.
+    brokerSize: data.brokerSize || '4Gi',
+    brokerStorageClass: data.brokerStorageClass || null,
+    trainerDiskBytesMax,
     podUsers: podUsers || 'thaw',
   };
 }

@@ -2,8 +2,8 @@
 // Accurate requests matter, because a pod that uses more than it requests is evicted first.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { byteQuantityPattern, bytesOfQuantity } from '@thaw/common/text/byte-quantity.ts';
 import type { TrainerNeeds__Output } from '@thaw/proto/gen/thaw/v1/TrainerNeeds.ts';
+import { bytesInQuantity, jobContainer } from './job-container.ts';
 import type { Container, Deployment, Quantities } from './kubernetes.ts';
 import type { Resources } from './pod-template.ts';
 
@@ -16,6 +16,9 @@ export interface TrainerSize {
 /** Shares of the user's memory and disk limits that features may fill; the rest is for the trainer's own work. */
 const memoryShare = 0.25;
 const diskShare = 0.5;
+const diskName = 'ephemeral-storage';
+/** GKE Autopilot rejects a larger disk request on its general-purpose nodes. */
+const autopilotDiskBytesMax = 10 * 2 ** 30;
 export const gpuName = 'nvidia.com/gpu';
 /** For the usual taint of GPU nodes. Only some clusters add this toleration themselves, and only for a GPU limit. */
 export const gpuToleration = { key: gpuName, operator: 'Exists', effect: 'NoSchedule' } as const;
@@ -27,20 +30,23 @@ const natsServerBytes = 128 * 2 ** 20;
 
 /** Size of a trainer's pod. `needs` is null until the coordinator has read the job. */
 export function trainerSize({ spec }: FineTuneJob, needs: TrainerNeeds__Output | null): TrainerSize {
-  const { gpus, threads, resources = {}, template } = spec.trainers;
+  const { gpus, threads, resources = {} } = spec.trainers;
   const { requests = {}, limits = {} } = resources;
+  const own = jobContainer('trainer', spec.trainers).resources;
   const estimates = {
     cpu: needs?.processors ?? threads,
     memory: needs ? mebibytes(needs.memoryBytes + natsServerBytes) : memoryDefault,
-    ...(needs && { 'ephemeral-storage': mebibytes(needs.scratchBytes) }),
+    ...(needs && { [diskName]: mebibytes(needs.scratchBytes) }),
   };
-  const disk = bytesInQuantity(limits['ephemeral-storage'] ?? requests['ephemeral-storage']);
+  const disk = bytesInQuantity(limits[diskName] ?? requests[diskName] ?? own?.requests?.[diskName]);
   // Kubernetes takes a limit without a request as the request too.
   const defaultRequests = Object.entries(estimates).filter(
     ([name]) => requests[name] === undefined && limits[name] === undefined,
   );
   const hasPartialGpu = Object.keys({ ...requests, ...limits }).some(isOtherGpuName);
-  const needsLimit = gpus > 0 && !hasPartialGpu && !hasClaims(template);
+  // Dynamic Resource Allocation replaces the limit.
+  const hasClaims = (own?.claims?.length ?? 0) > 0;
+  const needsLimit = gpus > 0 && !hasPartialGpu && !hasClaims;
   return {
     resources: { requests: Object.fromEntries(defaultRequests), ...(needsLimit && { limits: { [gpuName]: gpus } }) },
     environment: {
@@ -59,15 +65,6 @@ function isOtherGpuName(name: string): boolean {
   return name.startsWith('nvidia.com/') && name !== gpuName && !isAdapter;
 }
 
-/** Whether the trainer's container gets devices by Dynamic Resource Allocation. The template is not validated. */
-function hasClaims(template: FineTuneJob['spec']['trainers']['template']): boolean {
-  const { containers } = (template?.spec ?? {}) as { readonly containers?: unknown };
-  return (
-    Array.isArray(containers) &&
-    containers.some((container) => container?.name === 'trainer' && container.resources?.claims?.length > 0)
-  );
-}
-
 /** Memory budget of the feature cache, reduced if training itself needs the memory. */
 function featureBytes(memory: number | undefined, needs: TrainerNeeds__Output | null): number | undefined {
   if (memory === undefined) return needs?.featureBytes;
@@ -81,20 +78,73 @@ function inBytes(name: string, bytes: number | undefined): Readonly<Record<strin
 
 /**
  * The strategic merge patch that applies the coordinator's resource estimates. Values set by the user's template or
- * other controllers are preserved.
+ * other controllers are preserved, except for GKE Autopilot's defaults. `diskBytesMax` caps the estimated disk request.
  */
-export function resizedTemplate(deployment: Deployment, job: FineTuneJob, needs: TrainerNeeds__Output): object {
-  const container = deployment.spec.template?.spec.containers.find(({ name }) => name === 'trainer');
+export function resizedTemplate(
+  deployment: Deployment,
+  job: FineTuneJob,
+  needs: TrainerNeeds__Output,
+  diskBytesMax: number | null = null,
+): object {
+  const { gpus, threads, cache } = job.spec.trainers;
+  const admitted = deployment.spec.template?.spec.containers.find(({ name }) => name === 'trainer');
+  const own = jobContainer('trainer', job.spec.trainers);
+  const isAutopilot = Object.keys(deployment.metadata.annotations ?? {}).some((key) => key.startsWith(autopilotPrefix));
+  const kept = isAutopilot ? own : admitted;
   // A request above a CPU limit from the user's template would make the pod invalid.
-  const keepsCpu = job.spec.trainers.gpus > 0 && container?.resources?.limits?.cpu !== undefined;
-  const processors = keepsCpu ? job.spec.trainers.threads : needs.processors;
-  const [before, desired] = [trainerSize(job, null), trainerSize(job, { ...needs, processors })];
-  const requests = untouched(container?.resources?.requests, before.resources.requests, desired.resources.requests);
-  const current = Object.fromEntries((container?.env ?? []).map(({ name, value = '' }) => [name, value]));
-  const environment = untouched(current, before.environment, desired.environment);
+  const processors = gpus > 0 && kept?.resources?.limits?.cpu !== undefined ? threads : needs.processors;
+  const capacity = diskCapacity(own, admitted, isAutopilot);
+  const cap = Math.min(diskBytesMax ?? Infinity, isAutopilot ? autopilotDiskBytesMax : Infinity);
+  // A trainer prefers `cache.disk` to the budget in its environment, so that cache cannot shrink.
+  const fitted = withinDisk(needs, capacity ?? (cache?.disk === undefined ? cap : Infinity));
+  const scratchBytes = Math.min(fitted.scratchBytes, wholeMebibytes(capacity ?? Infinity));
+  const [before, desired] = [trainerSize(job, null), trainerSize(job, { ...fitted, scratchBytes, processors })];
+  const requests = untouched(kept?.resources?.requests, before.resources.requests, desired.resources.requests);
+  const current = Object.fromEntries((kept?.env ?? []).map(({ name, value = '' }) => [name, value]));
+  const budgets = { ...desired.environment, ...diskBudgetWithin(capacity, desired, needs) };
+  const environment = untouched(current, before.environment, budgets);
   const env = Object.entries(environment).map(([name, value]) => ({ name, value: String(value) }));
-  const changed: Container = { name: 'trainer', resources: { requests }, env: env as NonNullable<Container['env']> };
+  // The limits that Autopilot has copied from the first requests follow the new ones.
+  const limits = Object.entries(requests).filter(
+    ([name]) => admitted?.resources?.limits?.[name] !== undefined && kept?.resources?.limits?.[name] === undefined,
+  );
+  const resources = { requests, ...(limits.length > 0 && { limits: Object.fromEntries(limits) }) };
+  const changed: Container = { name: 'trainer', resources, env };
   return { spec: { containers: [changed] } };
+}
+
+/** Autopilot annotates a Deployment when it writes its default resources, such as 1 GiB of disk, into the template. */
+const autopilotPrefix = 'autopilot.gke.io/';
+
+/** The disk space that is fixed for the container, in bytes. Undefined if the operator can choose it. */
+function diskCapacity(own: Container, admitted: Container | undefined, isAutopilot: boolean): number | undefined {
+  const { requests, limits } = admitted?.resources ?? {};
+  // Autopilot enforces the request as the limit.
+  if (isAutopilot) {
+    const isFixed = (own.resources?.requests?.[diskName] ?? own.resources?.limits?.[diskName]) !== undefined;
+    return isFixed ? bytesInQuantity(requests?.[diskName] ?? limits?.[diskName]) : undefined;
+  }
+  return bytesInQuantity(limits?.[diskName]);
+}
+
+/** Shrinks the disk cache until the trainer fits in `bytes`. Weights and downloads alone may still exceed them. */
+function withinDisk(needs: TrainerNeeds__Output, bytes: number): TrainerNeeds__Output {
+  if (needs.scratchBytes <= bytes) return needs;
+  const cacheBytes = cacheRoom(needs, wholeMebibytes(bytes));
+  const otherBytes = needs.cacheBytes === undefined ? cacheBytes : needs.scratchBytes - needs.cacheBytes;
+  return { ...needs, scratchBytes: otherBytes + cacheBytes, cacheBytes };
+}
+
+/** The part of `bytes` that weights and downloads leave to the cache. A coordinator of 0.3.0 does not report theirs. */
+function cacheRoom({ scratchBytes, cacheBytes }: TrainerNeeds__Output, bytes: number): number {
+  return cacheBytes === undefined ? bytes * diskShare : Math.max(0, bytes - (scratchBytes - cacheBytes));
+}
+
+/** Lowers the disk budget to the room below the container's limit, at which the kubelet evicts the pod. */
+function diskBudgetWithin(capacity: number | undefined, { environment }: TrainerSize, needs: TrainerNeeds__Output) {
+  if (capacity === undefined) return {};
+  const budget = Number(environment.THAW_DISK_BYTES ?? Infinity);
+  return inBytes('THAW_DISK_BYTES', Math.min(budget, cacheRoom(needs, capacity)));
 }
 
 /** The entries of `desired` whose values in `current` are absent or still the operator's defaults. */
@@ -104,9 +154,9 @@ function untouched(current: Quantities = {}, defaults: Quantities = {}, desired:
   return Object.fromEntries(Object.entries(desired).filter(isOurs));
 }
 
-function bytesInQuantity(given: string | number | undefined): number | undefined {
-  const text = String(given ?? '');
-  return byteQuantityPattern.test(text) ? bytesOfQuantity(text) : undefined;
+/** Rounds down, because a request is rounded up to mebibytes and must not exceed its limit. */
+function wholeMebibytes(bytes: number): number {
+  return Math.floor(bytes / 2 ** 20) * 2 ** 20;
 }
 
 /** A number of bytes in Kubernetes' notation, such as 512Mi. */

@@ -19,28 +19,35 @@ async function podsAfterLook(replicas: Partial<Record<PodRole, number>>) {
   await makeObjects(api, aJob(), { settings: settingsOf({ image: 'a', trainerImage: 'b' }, 'n'), key: someKey });
   const objects = new Map(api.all<Deployment>('Deployment').map((one) => [keyOf(one), one]));
   const workloads = { template: async () => ({ spec: { nodeSelector: { pool: 'spot' } } }) };
-  const trainerNeeds = { processors: 3, memoryBytes: 1, scratchBytes: 1, featureBytes: 0 };
+  const trainerNeeds = { processors: 3, memoryBytes: 1, scratchBytes: 9e9, cacheBytes: 8e9, featureBytes: 0 };
   const facts = someFacts({ job: annotated({ [annotations.pause]: pause }), replicas, says: { trainerNeeds } });
   await applyDecision(facts, reconcile(facts), {
     api,
     deployments: { objects, put: () => undefined },
     workloads,
+    settings: async () => settingsOf({ image: 'a', trainerImage: 'b', trainerDiskMax: '2Gi' }, 'n'),
   } as never);
   const [, coordinator, trainer] = api.all<Deployment>('Deployment').map(({ spec }) => spec.template?.spec);
   return {
     pools: [coordinator?.nodeSelector?.pool, trainer?.nodeSelector?.pool],
     overrides: coordinator?.containers[0]?.env?.find(({ name }) => name === 'THAW_JOB_OVERRIDES')?.value,
     processors: trainer?.containers[0]?.resources?.requests?.cpu,
+    disk: trainer?.containers[0]?.resources?.requests?.['ephemeral-storage'],
   };
 }
 
 it('the first pods of a role get their placement together with their size or pause point', async () => {
-  const expected = { pools: ['spot', 'spot'], overrides: `{"pause":${pause}}`, processors: 3 };
+  const expected = { pools: ['spot', 'spot'], overrides: `{"pause":${pause}}`, processors: 3, disk: '2048Mi' };
   assert.deepEqual(await podsAfterLook({ coordinator: 0, trainer: 0 }), expected);
 });
 
 it('the template of a role that has pods stays, because a change would replace them', async () => {
-  const expected = { pools: [undefined, undefined], overrides: '', processors: aJob().spec.trainers.threads };
+  const expected = {
+    pools: [undefined, undefined],
+    overrides: '',
+    processors: aJob().spec.trainers.threads,
+    disk: undefined,
+  };
   assert.deepEqual(await podsAfterLook({ trainer: 1 }), expected);
 });
 

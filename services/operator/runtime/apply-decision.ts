@@ -66,11 +66,14 @@ export async function applyDecision(facts: Facts, decision: Decision, dependenci
 async function templateOf(
   { job, coordinator }: Facts,
   role: PodRole,
-  { deployments, workloads }: Dependencies,
+  { deployments, workloads, settings }: Dependencies,
 ): Promise<unknown> {
   const needs = coordinator.reported?.trainerNeeds;
   const roleDeployment = deployments.objects.get(`${job.metadata.namespace}/${roleName(job.metadata, role)}`);
-  const resized = role === 'trainer' && needs && roleDeployment ? resizedTemplate(roleDeployment, job, needs) : null;
+  const resized =
+    role === 'trainer' && needs && roleDeployment
+      ? resizedTemplate(roleDeployment, job, needs, (await settings()).trainerDiskBytesMax)
+      : null;
   const overrides = role === 'coordinator' ? overridesTemplate(job, roleDeployment) : null;
   const template = await workloads.template(job, role, roleDeployment);
   return [template, resized, overrides].reduce<unknown>(

@@ -48,3 +48,12 @@ it('a job gets its policies before any pod, and all its pods pull with the Secre
   const secrets = api.all('Deployment').map((one) => Object(one).spec.template.spec.imagePullSecrets);
   assert.deepEqual(secrets, Array(3).fill([{ name: 'registry' }]));
 });
+
+it("a job keeps its broker's claim when the settings change, because a claim's class is immutable", async () => {
+  const api = new ApiServer();
+  const images = { image: 'a', trainerImage: 'b' };
+  await makeObjects(api, aJob(), { settings: settingsOf({ ...images, brokerSize: '1Gi' }, 'n'), key });
+  const claims = api.all('PersistentVolumeClaim');
+  await makeObjects(api, aJob(), { settings: settingsOf({ ...images, brokerStorageClass: 'blocks' }, 'n'), key });
+  assert.deepEqual(api.all('PersistentVolumeClaim'), claims);
+});

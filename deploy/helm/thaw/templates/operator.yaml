@@ -58,8 +58,10 @@ data:
   imagePullSecrets: {{ include "thaw.secretNames" . | quote }}
   workspaceSize: {{ .Values.workspace.size | quote }}
   workspaceAccess: {{ .Values.workspace.access | quote }}
-  brokerSize: {{ .Values.brokerSize | quote }}
   storageClass: {{ .Values.workspace.storageClass | quote }}
+  brokerSize: {{ .Values.brokerSize | quote }}
+  brokerStorageClass: {{ .Values.brokerStorageClass | quote }}
+  trainerDiskMax: {{ .Values.trainerDiskMax | quote }}
 ---
 apiVersion: apps/v1
 kind: Deployment
