@@ -9,34 +9,82 @@ groups:
           sum by (namespace, finetunejob, trainer) (rate(thaw_trainer_phase_seconds_total{phase=~"features|compute|apply"}[5m]))
             / on (namespace, finetunejob, trainer) (thaw_coordinator_trainer_shards > 0)
 
+      # Exists while requests to the bucket keep failing. The rate bridges the gaps in which single requests succeed.
+      - record: thaw:bucket_failing
+        expr: |
+          max by (namespace, finetunejob) (thaw_coordinator_operation_info{operation="WaitingForBucket"})
+            or max by (namespace, finetunejob) (rate(thaw_trainer_bucket_wait_seconds_total[2m])) > 0.5
+
+      # Exists while no trainer is expected to work: for up to an hour of loading, compiling or exporting.
+      - record: thaw:starting_or_exporting
+        expr: |
+          max by (namespace, finetunejob) (
+            thaw_coordinator_operation_info{operation=~"Starting|Exporting"}
+              unless thaw_coordinator_operation_info offset 1h)
+
+      # Trainer seconds per second while the job computes. Trainers that the coordinator has made idle do not count.
+      - record: thaw:trainers_active:rate5m
+        expr: |
+          sum by (namespace, finetunejob) (rate(thaw_trainer_resource_seconds_total[5m]) or -avg_over_time(thaw_coordinator_trainers_idle[5m])) > 0
+            and on (namespace, finetunejob) thaw_coordinator_operation_info{operation=~"Extracting|Training|Testing"}
+
+      # The job fails after bucket.retrySeconds, by default 15 minutes. The alerts that an outage would also trigger
+      # are suppressed, so that one cause fires one alert.
+      - alert: ThawBucketFailing
+        expr: thaw:bucket_failing
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.finetunejob }} is waiting for a bucket that keeps failing'
+          runbook_url: docs/runbook.md#the-job-is-waiting-for-the-bucket
+
+      - alert: ThawGpuStarved
+        expr: |
+          sum by (namespace, finetunejob) (rate(thaw_trainer_resource_seconds_total{resource=~"bucket|decoding|cache"}[5m]))
+            / thaw:trainers_active:rate5m > 0.5
+            and on (namespace, finetunejob) thaw_coordinator_engine_info{device="GPU"}
+            unless on (namespace, finetunejob) thaw:bucket_failing
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.finetunejob }}: the GPUs wait for data {{ $value | humanizePercentage }} of the time'
+          runbook_url: docs/runbook.md#the-gpu-is-waiting-for-data
+
       - alert: ThawNoProgress
         expr: |
           thaw_coordinator_phase < 5
             unless on (namespace, finetunejob) sum by (namespace, finetunejob) (changes(thaw_trainer_ticks[5m])) > 0
+            unless on (namespace, finetunejob) (thaw:starting_or_exporting or thaw:bucket_failing)
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.finetunejob }} is stalled: no trainer is making progress'
           runbook_url: docs/runbook.md#training-is-stalled
 
-      # Trainers that the coordinator has made idle do not count.
+      # Without a GPU, the decoders use the same cores as the model, so decoding counts as computing.
       - alert: ThawGoodputLow
         expr: |
-          sum by (namespace, finetunejob) (rate(thaw_trainer_phase_seconds_total{phase=~"features|compute|apply|evaluate"}[5m]))
-            / sum by (namespace, finetunejob) (rate(thaw_trainer_phase_seconds_total[5m]) or -avg_over_time(thaw_coordinator_trainers_idle[5m])) < 0.3
-            and on (namespace, finetunejob) thaw_coordinator_phase > 0 < 4
+          sum by (namespace, finetunejob) (
+            rate(thaw_trainer_resource_seconds_total{resource="compute"}[5m])
+              or (rate(thaw_trainer_resource_seconds_total{resource="decoding"}[5m])
+                  unless on (namespace, finetunejob) thaw_coordinator_engine_info{device="GPU"}))
+            / thaw:trainers_active:rate5m < 0.3
+            unless on (namespace, finetunejob) (thaw:bucket_failing or ALERTS{alertname="ThawGpuStarved", alertstate="firing"})
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.finetunejob }}: only {{ $value | humanizePercentage }} of trainer time is spent computing'
           runbook_url: docs/runbook.md#trainer-utilization-is-low
 
+      # A trainer that extracts the features of its new shards, or waits for data, is not a straggler.
       - alert: ThawTrainerSlow
         expr: |
           thaw:trainer_work_per_shard:rate5m
             * on (namespace, finetunejob) group_left () (count by (namespace, finetunejob) (thaw:trainer_work_per_shard:rate5m) - 1)
             / ((0 - thaw:trainer_work_per_shard:rate5m)
                + on (namespace, finetunejob) group_left () sum by (namespace, finetunejob) (thaw:trainer_work_per_shard:rate5m)) > 1.5
+            unless on (namespace, finetunejob) (
+              thaw_coordinator_operation_info{operation!="Training"} or thaw:bucket_failing or ALERTS{alertname="ThawGpuStarved"})
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -62,7 +110,9 @@ groups:
           runbook_url: docs/runbook.md#training-diverged
 
       - alert: ThawSnapshotOld
-        expr: thaw_coordinator_snapshot_age_seconds > 3 * thaw_coordinator_snapshot_interval_seconds
+        expr: |
+          thaw_coordinator_snapshot_age_seconds > 3 * thaw_coordinator_snapshot_interval_seconds
+            unless on (namespace, finetunejob) thaw:bucket_failing
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -77,7 +127,9 @@ groups:
           runbook_url: docs/runbook.md#a-trainer-keeps-crashing
 
       - alert: ThawTooFewTrainers
-        expr: thaw_coordinator_trainers_ready < thaw_coordinator_trainers_min and thaw_coordinator_phase < 5
+        expr: |
+          thaw_coordinator_trainers_ready < thaw_coordinator_trainers_min and thaw_coordinator_phase < 5
+            unless on (namespace, finetunejob) (thaw:starting_or_exporting or thaw:bucket_failing)
         for: 5m
         labels: {severity: critical}
         annotations:

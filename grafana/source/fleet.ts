@@ -1,10 +1,61 @@
-// Dashboard of all jobs in a cluster, based on the operator's metrics.
+// Dashboard of all jobs in a cluster, based on the metrics of the operator and the coordinators.
 
-import { dashboard, labelVariable, row, stackedSeries, stat, table, timeSeries } from './panels.ts';
+import { runningOperations } from './first-screen.ts';
+import { dashboard, labelVariable, row, stackedSeries, stat, table, textMapping, timeSeries } from './panels.ts';
 
 const job = { finetunejob_namespace: 'Namespace', finetunejob: 'Job' };
 /** This variable needs a distinct name: links pass variables on, and the other dashboards accept only one namespace. */
 const chosen = 'finetunejob_namespace=~"$namespaces"';
+
+const byJob = 'namespace, finetunejob';
+const running = `thaw_coordinator_operation_info{namespace=~"$namespaces", operation=~"${runningOperations.join('|')}"}`;
+/** Every running job gets a value: -1 if it lacks the metric. */
+const column = (metric: string): string =>
+  `max by (${byJob}) (${metric} and on (${byJob}) ${running}) or -max by (${byJob}) (${running})`;
+const labelColumn = (metric: string, label: string): string =>
+  `max by (${byJob}, ${label}) (${metric} and on (${byJob}) ${running})`;
+const shownAs = (unit: string, texts: Readonly<Record<number, string>>) => [
+  { id: 'unit', value: unit },
+  { id: 'mappings', value: [textMapping(texts)] },
+];
+
+const jobLink = {
+  title: 'Open the job dashboard',
+  // biome-ignore lint/suspicious/noTemplateCurlyInString: Grafana fills it in
+  url: '/d/thaw-job?var-datasource=${datasource}&var-namespace=${__data.fields.Namespace}&var-job=${__data.fields.Job}&${__url_time_range}',
+};
+
+const runningJobs = table(
+  { title: 'Running jobs', unit: 'none', width: 24, description: "Click a job's name to open its dashboard." },
+  [
+    `max by (${byJob}, operation) (${running})`,
+    column('thaw_coordinator_progress_ratio'),
+    column('thaw_coordinator_samples_done'),
+    column('thaw_coordinator_samples_planned'),
+    column('thaw_coordinator_remaining_seconds'),
+    labelColumn('thaw_coordinator_bottleneck_info', 'resource'),
+    column('thaw_coordinator_doubling_saved_seconds'),
+    column('thaw_coordinator_trainers_ready'),
+  ],
+  {
+    namespace: 'Namespace',
+    finetunejob: 'Job',
+    operation: 'State',
+    'Value #B': 'Progress',
+    'Value #C': 'Samples done',
+    'Value #D': 'Samples planned',
+    'Value #E': 'Time left',
+    resource: 'Bottleneck',
+    'Value #G': 'Saved with 2× replicas',
+    'Value #H': 'Trainers',
+  },
+)
+  .height(12)
+  .overrideByName('Job', [{ id: 'links', value: [jobLink] }])
+  .overrideByName('Progress', [...shownAs('percentunit', { [-1]: 'Unknown' }), { id: 'decimals', value: 1 }])
+  .overrideByRegexp('^(Samples done|Samples planned|Trainers)$', shownAs('locale', { [-1]: 'Unknown' }))
+  .overrideByName('Time left', shownAs('s', { [-1]: 'Estimating' }))
+  .overrideByName('Saved with 2× replicas', shownAs('s', { [-1]: 'Estimating', 0: 'No gain' }));
 
 export const fleetDashboard = dashboard(
   'thaw-fleet',
@@ -36,6 +87,7 @@ export const fleetDashboard = dashboard(
       'sum(thaw_coordinator_trainers_ready{namespace=~"$namespaces"} and thaw_coordinator_phase < 5) or vector(0)',
     ),
   )
+  .withPanel(runningJobs)
   .withPanel(
     stackedSeries(
       { title: 'Jobs by state', unit: 'none', width: 24 },

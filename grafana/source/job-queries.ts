@@ -1,6 +1,6 @@
 // Query helpers that restrict metrics to the job selected in a dashboard.
 
-import type { DashboardBuilder } from '@grafana/grafana-foundation-sdk/dashboard';
+import type { DashboardBuilder, QueryVariableBuilder } from '@grafana/grafana-foundation-sdk/dashboard';
 import { dashboard, labelVariable } from './panels.ts';
 
 /** Outside a cluster, both the namespace variable and the namespace label are empty. */
@@ -15,18 +15,41 @@ export function rate(metric: string, more = ''): string {
   return `rate(${jobMetric(metric, more)}[$__rate_interval])`;
 }
 
-/**
- * Evaluates to 1 while the operator reports one of the states, and is empty outside a cluster. A stat panel keeps
- * showing its last value, and once the job's pods are gone, only the operator can report that the value is stale.
- */
+/** Evaluates to 1 while the operator reports one of the states, and is empty outside a cluster. */
 export function inState(...states: readonly string[]): string {
   return `max(thaw_operator_job_info{finetunejob_namespace="$namespace", finetunejob="$job", state=~"${states.join('|')}"})`;
 }
 
+/**
+ * The current series of a metric or, while there is none, the last value of the series that ended last. This bridges a
+ * coordinator's restart, and keeps a job's results on the screen after its pods are gone.
+ */
+export function latest(metric: string): string {
+  const series = jobMetric(metric);
+  const endedLast = `topk(1, max_over_time(timestamp(${series})[$__range:10s]))`;
+  return `${series} or on () (last_over_time(${series}[$__range]) and ${endedLast})`;
+}
+
 export function dashboardOfJob(uid: string, title: string, description: string): DashboardBuilder {
   return dashboard(uid, title, description)
-    .withVariable(labelVariable('namespace', 'Namespace', 'label_values(thaw_coordinator_phase, namespace)'))
-    .withVariable(
-      labelVariable('job', 'Job', 'label_values(thaw_coordinator_phase{namespace="$namespace"}, finetunejob)'),
-    );
+    .withVariable(jobVariable('namespace', 'Namespace', 'namespace', ''))
+    .withVariable(jobVariable('job', 'Job', 'finetunejob', 'namespace="$namespace"'));
+}
+
+/**
+ * Grafana replaces a selected value that leaves the list, so the list includes the jobs that only the operator knows:
+ * queued, suspended and ended ones. `label_values` cannot do that, because the operator has its own namespace label.
+ */
+function jobVariable(name: string, title: string, label: string, matcher: string): QueryVariableBuilder {
+  const seen = (series: string): string => `last_over_time(${series}[$__range])`;
+  const ofOperator = seen(`thaw_operator_job_info{${matcher && `finetunejob_${matcher}`}}`);
+  const jobs = [
+    seen(`thaw_coordinator_operation_info{${matcher}}`),
+    // A job that an earlier release started has no operation.
+    seen(`thaw_coordinator_phase{${matcher}}`),
+    `label_replace(${ofOperator}, "namespace", "$1", "finetunejob_namespace", "(.*)")`,
+  ];
+  return labelVariable(name, title, `query_result(max by (${label}) (${jobs.join(' or ')}))`).regex(
+    `/${label}="([^"]+)"/`,
+  );
 }

@@ -1,11 +1,11 @@
 // Dashboard of one job, on a cluster or a laptop.
 
 import { BigValueTextMode, ReduceDataOptionsBuilder } from '@grafana/grafana-foundation-sdk/common';
-import { phases } from '@thaw/common/results/phase.ts';
 import { taskNames } from '@thaw/common/task-names.ts';
 import { metricRules, objectiveOf } from '@thaw/common/tasks.ts';
-import { dashboardOfJob, inState, jobMetric, rate } from './job-queries.ts';
-import { annotation, quotient, row, stackedSeries, stat, table, timeSeries, valueMapping } from './panels.ts';
+import { withFirstScreen } from './first-screen.ts';
+import { dashboardOfJob, jobMetric, rate } from './job-queries.ts';
+import { annotation, quotient, row, stackedSeries, stat, table, timeSeries } from './panels.ts';
 
 const working = ', phase=~"features|compute|apply|evaluate"';
 /** Busy seconds per second and shard. Equally fast trainers have the same value. */
@@ -13,32 +13,16 @@ const workPerShard = quotient(
   `sum by (trainer) (${rate('thaw_trainer_phase_seconds_total', working)})`,
   `max by (trainer) (${jobMetric('thaw_coordinator_trainer_shards')})`,
 );
-const secondsPerStep = quotient(
-  `sum(${rate('thaw_trainer_step_seconds_sum')})`,
-  `sum(${rate('thaw_trainer_step_seconds_count', ', part="compute"')})`,
-);
 const exchangeShare = quotient(
   `sum by (trainer) (${rate('thaw_trainer_step_seconds_sum', ', part="exchange"')})`,
   `sum by (trainer) (${rate('thaw_trainer_step_seconds_sum')})`,
 );
-const unsavedSteps = `max(${jobMetric('thaw_coordinator_step')} - ${jobMetric('thaw_coordinator_restore_point_step')})`;
 
-const waiting = `sum(${rate('thaw_trainer_sample_wait_seconds_total')})`;
-const preparing = `sum(${rate('thaw_trainer_phase_seconds_total', ', phase="features"')})`;
-/** A wait is counted when it ends, so it can exceed the interval that it is counted in. */
-const waitingShare = `clamp_max(${quotient(waiting, preparing)}, 1)`;
-
-/** States in which a job has no pods, or soon has none. */
-const ended = ['Complete', 'Failed', 'Cancelled'];
-const stopped = [...ended, 'Suspended', 'Paused', 'Queued'];
-/** States in which no coordinator reports on the job. The panel's labels start with the coordinator's phases. */
-const statesWithoutCoordinator = [...stopped, 'Pending', 'Preparing', 'Unreachable'];
-const stateLabel = (state: string): string => (state === 'Complete' ? 'Succeeded' : state);
-const stateLabels = [...new Set([...phases, ...statesWithoutCoordinator.map(stateLabel)])];
-const state = [
-  ...statesWithoutCoordinator.map((one) => `${stateLabels.indexOf(stateLabel(one))} * ${inState(one)}`),
-  `max(${jobMetric('thaw_coordinator_phase')})`,
-].join(' or ');
+/** Trainers that the coordinator has made idle do not count. */
+const goodput = quotient(
+  `sum(${rate('thaw_trainer_resource_seconds_total', ', resource="compute"')})`,
+  `sum(${rate('thaw_trainer_resource_seconds_total')} or -avg_over_time(${jobMetric('thaw_coordinator_trainers_idle')}[$__rate_interval]))`,
+);
 
 /** Generation 1 is the initial trainer group, so it does not count as a change. */
 const generation = jobMetric('thaw_coordinator_generation');
@@ -53,19 +37,8 @@ const mainMetrics = [...new Set(taskNames.flatMap((task) => Object.keys(objectiv
   '|',
 );
 
-const colors: Readonly<Record<string, string>> = {
-  Training: 'blue',
-  Succeeded: 'green',
-  Failed: 'red',
-  Cancelled: 'orange',
-  Suspended: 'yellow',
-  Unreachable: 'red',
-};
-
-export const jobDashboard = dashboardOfJob(
-  'thaw-job',
-  'Thaw: job',
-  'Progress, training metrics and performance of one FineTuneJob.',
+export const jobDashboard = withFirstScreen(
+  dashboardOfJob('thaw-job', 'Thaw: job', 'Progress, training metrics and performance of one FineTuneJob.'),
 )
   .annotation(annotation('Stage', 'rgba(120, 120, 220, 0.5)', jobMetric('thaw_coordinator_stage_info'), '{{stage}}'))
   .annotation(
@@ -74,76 +47,6 @@ export const jobDashboard = dashboardOfJob(
       'orange',
       `changes(${generation}[30s]) > 0 and ${generation} > 1`,
       'new trainer group',
-    ),
-  )
-
-  .withRow(row('Status and progress'))
-  .withPanel(
-    stat({ title: 'State', unit: 'none' }, state, {
-      mappings: [valueMapping(stateLabels, colors)],
-    }),
-  )
-  .withPanel(
-    stat(
-      {
-        title: 'Progress',
-        unit: 'percentunit',
-        description: 'A lower bound. Progress jumps when a stage stops early.',
-      },
-      `max(${jobMetric('thaw_coordinator_progress_ratio')})`,
-    ),
-  )
-  .withPanel(
-    stat(
-      {
-        title: 'Feature extraction',
-        unit: 'percentunit',
-        description: 'Fraction of samples that the frozen layers have processed. Training steps start afterward.',
-      },
-      `max(${jobMetric('thaw_coordinator_features_ratio')})`,
-    ),
-  )
-  .withPanel(
-    stat(
-      { title: 'Estimated time left', unit: 's' },
-      `0 * ${inState(...ended)} or max(${jobMetric('thaw_coordinator_remaining_seconds')})`,
-    ),
-  )
-  .withPanel(
-    stat(
-      { title: 'Trainers ready', unit: 'none' },
-      `0 * ${inState(...stopped)} or max(${jobMetric('thaw_coordinator_trainers_ready')})`,
-    ),
-  )
-  .withPanel(
-    stat(
-      {
-        title: 'Test metric',
-        unit: 'percentunit',
-        description: 'Measured on the selected weights at the end of the job.',
-      },
-      `max by (metric) (${jobMetric('thaw_coordinator_metric', `, set="test", metric=~"${mainMetrics}"`)})`,
-      { legend: '{{metric}}' },
-    )
-      .textMode(BigValueTextMode.ValueAndName)
-      .reduceOptions(new ReduceDataOptionsBuilder().calcs(['lastNotNull']))
-      .overrideByRegexp(`^(${errors})$`, [{ id: 'unit', value: 'none' }]),
-  )
-  .withPanel(
-    stat(
-      {
-        title: 'Unsaved training time',
-        unit: 's',
-        description: 'Time that a crash would cost: the steps since the last checkpoint, at the current speed.',
-      },
-      `0 * ${inState(...stopped)} or ${unsavedSteps} == 0 or ${unsavedSteps} * ${secondsPerStep}`,
-      {
-        limits: [
-          [null, 'text'],
-          [600, 'yellow'],
-          [1800, 'red'],
-        ],
-      },
     ),
   )
 
@@ -191,6 +94,22 @@ export const jobDashboard = dashboardOfJob(
       { norm: jobMetric('thaw_trainer_gradient_norm') },
     ),
   )
+  .withPanel(
+    stat(
+      {
+        title: 'Test metric',
+        unit: 'percentunit',
+        width: 12,
+        description: 'Measured on the selected weights at the end of the job.',
+      },
+      `max by (metric) (last_over_time(${jobMetric('thaw_coordinator_metric', `, set="test", metric=~"${mainMetrics}"`)}[$__range]))`,
+      { legend: '{{metric}}' },
+    )
+      .height(8)
+      .textMode(BigValueTextMode.ValueAndName)
+      .reduceOptions(new ReduceDataOptionsBuilder().calcs(['lastNotNull']))
+      .overrideByRegexp(`^(${errors})$`, [{ id: 'unit', value: 'none' }]),
+  )
 
   .withRow(row('Performance'))
   .withPanel(
@@ -233,17 +152,14 @@ export const jobDashboard = dashboardOfJob(
     ),
   )
   .withPanel(
-    stackedSeries(
+    timeSeries(
       {
-        title: 'Feature extraction bottleneck',
-        unit: 'percentunit',
-        description: 'Share of the sample preparation time. If decoding dominates, add trainers or use smaller videos.',
+        title: 'Bucket retries per second',
+        unit: 'none',
+        description: 'Requests for samples or features that failed with a transient error, summed over all trainers.',
       },
-      {
-        decoding: waitingShare,
-        'frozen layers': `1 - ${waitingShare}`,
-      },
-    ).max(1),
+      { retries: `sum(${rate('thaw_trainer_bucket_retries_total')})` },
+    ),
   )
   .withPanel(
     timeSeries(
@@ -260,14 +176,10 @@ export const jobDashboard = dashboardOfJob(
       {
         title: 'Goodput',
         unit: 'percentunit',
-        description: 'Fraction of trainer time spent computing rather than waiting, loading or exchanging gradients.',
+        description:
+          'Fraction of trainer time spent computing rather than waiting for data, loading or exchanging gradients.',
       },
-      {
-        work: quotient(
-          `sum(${rate('thaw_trainer_phase_seconds_total', working)})`,
-          `sum(${rate('thaw_trainer_phase_seconds_total')})`,
-        ),
-      },
+      { work: `clamp_max(${goodput}, 1)` },
     ).max(1),
   )
 

@@ -45,7 +45,13 @@ export function dashboard(uid: string, title: string, description: string): Dash
     .refresh('10s')
     .time({ from: 'now-1h', to: 'now' })
     .tooltip(DashboardCursorSync.Crosshair)
-    .withVariable(new DatasourceVariableBuilder('datasource').label('Prometheus').type('prometheus'))
+    .withVariable(
+      new DatasourceVariableBuilder('datasource')
+        .label('Prometheus')
+        .type('prometheus')
+        // Without a value, Grafana selects the first data source instead of the default one.
+        .current({ text: 'default', value: 'default' }),
+    )
     .link(
       new DashboardLinkBuilder('Thaw')
         .type('dashboards' as never)
@@ -108,6 +114,7 @@ interface StatOptions {
   readonly legend?: string;
 }
 
+/** The query is instant. With a range query, the panel would keep the last value of a series that has ended. */
 export function stat(
   panelOptions: PanelOptions,
   query: string,
@@ -118,7 +125,7 @@ export function stat(
     .noValue('unknown')
     .thresholds(thresholds(limits))
     .mappings(mappings)
-    .withTarget(target(query).legendFormat(legend));
+    .withTarget(target(query).instant().legendFormat(legend));
 }
 
 /** A time series panel. `queries` is keyed by legend. */
@@ -148,7 +155,7 @@ function aggregateByLegend(legend: string, query: string): string {
 }
 
 /** Grafana identifies each query of a panel by a letter. */
-function target(query: string, index = 0): DataqueryBuilder {
+export function target(query: string, index = 0): DataqueryBuilder {
   return new DataqueryBuilder().refId(String.fromCharCode('A'.charCodeAt(0) + index)).expr(query);
 }
 
@@ -157,32 +164,34 @@ export function quotient(dividend: string, divisor: string): string {
   return `${dividend} / (${divisor} > 0)`;
 }
 
-/** A stacked time series panel. */
+/** A stacked time series panel. Without a minimum, Grafana would cut off most of the lowest series. */
 export function stackedSeries(
   panelOptions: PanelOptions,
   queries: Readonly<Record<string, string>>,
 ): TimeSeriesBuilder {
   return timeSeries(panelOptions, queries)
+    .min(0)
     .fillOpacity(40)
     .stacking(new StackingConfigBuilder().mode(StackingMode.Normal).group('parts'));
 }
 
-/** A table with one row per current series. `columns` maps labels to headers; the last column is the value. */
+/**
+ * A table with one row per current series. `columns` maps labels and `Value` to headers. Several queries are joined on
+ * their common labels, and their values are named `Value #A`, `Value #B` and so on.
+ */
 export function table(
   panelOptions: PanelOptions,
-  query: string,
+  queries: string | readonly string[],
   columns: Readonly<Record<string, string>>,
 ): TableBuilder {
   const names = Object.keys(columns);
-  return titled(new TableBuilder(), panelOptions)
-    .height(8)
-    .noValue('none')
-    .withTarget(target(query).instant().format(PromQueryFormat.Table))
-    .withTransformation({ id: 'filterFieldsByName', options: { include: { names } } })
-    .withTransformation({
-      id: 'organize',
-      options: { indexByName: Object.fromEntries(names.map((name, i) => [name, i])), renameByName: columns },
-    });
+  const targets = [queries].flat().map((query, i) => target(query, i).instant().format(PromQueryFormat.Table));
+  const panel = titled(new TableBuilder(), panelOptions).height(8).noValue('none').targets(targets);
+  if (targets.length > 1) panel.withTransformation({ id: 'merge', options: {} });
+  return panel.withTransformation({ id: 'filterFieldsByName', options: { include: { names } } }).withTransformation({
+    id: 'organize',
+    options: { indexByName: Object.fromEntries(names.map((name, i) => [name, i])), renameByName: columns },
+  });
 }
 
 /** Annotates all time series panels wherever the query has a value. `text` can refer to labels as {{name}}. */
@@ -192,7 +201,13 @@ export function annotation(name: string, color: string, query: string, text: str
   return { build: () => ({ ...known.build(), step: '10s', titleFormat: name, textFormat: text }) };
 }
 
-/** Maps numeric values to labels and colors. */
+/** Shows a text in place of each of these values. */
+export function textMapping(texts: Readonly<Record<number, string>>): ValueMapping {
+  const options = Object.entries(texts).map(([value, text], index) => [value, { text, index }]);
+  return { type: MappingType.ValueToText, options: Object.fromEntries(options) };
+}
+
+/** Maps the values from 0 on to labels and colors. */
 export function valueMapping(texts: readonly string[], colors: Readonly<Record<string, string>> = {}): ValueMapping {
   const options = texts.map((text, index) => [index, { text, index, ...(colors[text] && { color: colors[text] }) }]);
   return { type: MappingType.ValueToText, options: Object.fromEntries(options) };

@@ -7,19 +7,14 @@ import { promisify } from 'node:util';
 import { createRegistry } from '@thaw/common/metrics/metrics-server.ts';
 import { parse } from 'yaml';
 import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { skipWithoutPrometheus } from '../support/prometheus.ts';
 import { servedMetrics } from './served-metrics.ts';
 
 const run = promisify(execFile);
 const read = (name: string): Promise<string> => readFile(path.join(repositoryRoot, name), 'utf8');
 
-const promtool = await run('promtool', ['--version']).then(
-  () => true,
-  () => false,
-);
-if (!promtool) console.error('\nNOT TESTED: alerts, because there is no promtool on PATH (Debian: prometheus)\n');
-
 it('alerts fire on the metrics of their fault, and not on those of a healthy job', {
-  skip: !promtool,
+  skip: skipWithoutPrometheus(),
 }, async () => {
   await run('promtool', ['test', 'rules', path.join(repositoryRoot, 'grafana', 'alerts.test.yaml')]);
 });

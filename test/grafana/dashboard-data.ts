@@ -1,5 +1,9 @@
 // Runs every query of a Grafana dashboard against a real Prometheus, substituting variables as Grafana does.
 
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { repositoryRoot } from '../../services/setup/locations.mjs';
+
 export interface Target {
   readonly refId?: string;
   readonly expr: string;
@@ -11,10 +15,16 @@ export interface Panel {
   readonly id?: number;
   readonly type: string;
   readonly title: string;
+  readonly gridPos?: { readonly y: number; readonly h: number };
   readonly targets?: readonly Target[];
   readonly panels?: readonly Panel[];
   readonly fieldConfig?: {
-    readonly defaults?: { readonly unit?: string; readonly mappings?: readonly { readonly options: Options }[] };
+    readonly defaults?: {
+      readonly unit?: string;
+      readonly min?: number;
+      readonly custom?: { readonly stacking?: object };
+      readonly mappings?: readonly { readonly options: Options }[];
+    };
   };
 }
 type Options = Readonly<Record<string, { readonly text: string }>>;
@@ -23,6 +33,9 @@ type Names = Readonly<Record<string, string>>;
 export interface Dashboard {
   readonly title: string;
   readonly panels: readonly Panel[];
+  readonly templating: {
+    readonly list: readonly { readonly name: string; readonly query: string; readonly current?: object }[];
+  };
   readonly annotations: {
     readonly list?: readonly { readonly name: string; readonly expr?: string; readonly textFormat?: string }[];
   };
@@ -43,15 +56,17 @@ export interface Look {
   readonly from: number;
   readonly to: number;
   readonly variables: Names;
+  /** By default, a range query has about 300 points. */
+  readonly stepSeconds?: number;
 }
 
 const pointsWanted = 300;
 
-function stepOf({ from, to }: Look): number {
-  return Math.max(1, Math.ceil((to - from) / pointsWanted));
+function stepOf({ from, to, stepSeconds }: Look): number {
+  return stepSeconds ?? Math.max(1, Math.ceil((to - from) / pointsWanted));
 }
 
-function filled(text: string, look: Look): string {
+export function filled(text: string, look: Look): string {
   const step = stepOf(look);
   const values: Names = {
     // Grafana uses at least four scrape intervals.
@@ -59,7 +74,7 @@ function filled(text: string, look: Look): string {
     __range: `${Math.ceil(look.to - look.from)}s`,
     ...look.variables,
   };
-  return text.replace(/\$\{?(\w+)(?::\w+)?\}?/g, (whole, name: string) => values[name] ?? whole);
+  return text.replace(/\$(\w+)|\$\{(\w+)(?::\w+)?\}/g, (whole, bare, braced) => values[bare ?? braced] ?? whole);
 }
 
 /** Throws Prometheus' error for an invalid query. */
@@ -96,6 +111,23 @@ interface Answer {
       readonly value?: [number, string];
     }[];
   };
+}
+
+export async function readDashboard(name: string): Promise<Dashboard> {
+  return JSON.parse(await readFile(path.join(repositoryRoot, 'grafana', `${name}.json`), 'utf8')) as Dashboard;
+}
+
+/** A grid row has 38 pixels. A screen of 1,080 pixels shows 21, below the headers of the browser and of Grafana. */
+const rowsOnScreen = 21;
+
+/** The panels that are entirely visible without scrolling. */
+export function firstScreen({ panels }: Dashboard): readonly Panel[] {
+  return panels.filter(({ type, gridPos }) => type !== 'row' && gridPos && gridPos.y + gridPos.h <= rowsOnScreen);
+}
+
+/** The text that a panel's value mapping shows in place of a value. */
+export function mappedText({ fieldConfig }: Panel, value: number): string | undefined {
+  return fieldConfig?.defaults?.mappings?.[0]?.options[value]?.text;
 }
 
 /** Rows are panels too, and collapsed rows contain their panels. */

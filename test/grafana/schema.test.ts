@@ -86,7 +86,9 @@ it('the schema refuses a dashboard that is spoiled', async (context) => {
 it('the schema is that of the Grafana which the monitoring component installs', async () => {
   const { version } = JSON.parse(await read('node_modules/@grafana/schema/package.json'));
   const objects = await read('deploy/k8s/components/monitoring/grafana.yaml');
-  assert.equal(/image: grafana\/grafana:(.*)/.exec(objects)?.[1], version);
+  // Patch releases of Grafana fix security holes, and keep the schema.
+  const minorRelease = (release = ''): string => release.split('.').slice(0, 2).join('.');
+  assert.equal(minorRelease(/image: grafana\/grafana:(.*)/.exec(objects)?.[1]), minorRelease(version));
 });
 
 it('no two panels of a dashboard have the same id, and no two queries of a panel', () => {

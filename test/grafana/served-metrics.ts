@@ -2,11 +2,13 @@
 
 import { servingMetrics } from '@thaw/cli/serving/serving-metrics.ts';
 import { coordinatorMetrics } from '@thaw/coordinator/metrics/coordinator-metrics.ts';
+import { progressMetrics } from '@thaw/coordinator/metrics/progress-metrics.ts';
 import { blobMetrics, callMetrics, sampleMetrics } from '@thaw/coordinator/metrics/traffic-metrics.ts';
 import type { Coordinator } from '@thaw/coordinator/runtime/coordinator.ts';
 import { type MetricSources, operatorMetrics } from '@thaw/operator/metrics.ts';
 import type { ProgressBoard } from '@thaw/trainer/comms/progress-board.ts';
-import { bucketMetrics, trainerMetrics } from '@thaw/trainer/metrics.ts';
+import type { ResourceLedger } from '@thaw/trainer/comms/resource-ledger.ts';
+import { bucketMetrics, resourceMetrics, trainerMetrics } from '@thaw/trainer/metrics.ts';
 import { Registry } from 'prom-client';
 
 /**
@@ -16,10 +18,12 @@ import { Registry } from 'prom-client';
 export function servedMetrics(): string[] {
   const registry = new Registry();
   coordinatorMetrics(registry, {} as Coordinator);
+  progressMetrics(registry, () => ({}));
   blobMetrics(registry);
   sampleMetrics(registry);
   callMetrics(registry);
   bucketMetrics(registry, { retries: 0, waitSeconds: 0 });
+  resourceMetrics(registry, {} as ResourceLedger);
   trainerMetrics(registry, {} as ProgressBoard);
   operatorMetrics(registry, {} as MetricSources);
   servingMetrics(registry, () => 0);

@@ -16,10 +16,10 @@ import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { parse } from 'yaml';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { runPrometheus } from '../../support/prometheus.ts';
 import { apply, clusterEnvironment, kubectl, readJob, until, untilCondition } from '../kubectl.ts';
 import { failingJob, sweep, waitingJob, writeData } from './dashboards/jobs.ts';
 import { faultsAt, type Moment } from './dashboards/panel-checks.ts';
-import { runPrometheus } from './dashboards/prometheus.ts';
 
 const namespace = 'proof-dashboards';
 const out = path.resolve(process.argv[2] ?? 'out/dashboards');
@@ -96,7 +96,7 @@ async function firstPass(): Promise<void> {
   console.log(said);
   const shows = {
     ...others,
-    'job/State': 'Training',
+    'job/State': 'Extracting',
     'job/Feature extraction': spanOf(seen, share, 0.01),
     'job/Trainers ready': 2,
     'fleet/Training': 1,
@@ -242,7 +242,7 @@ async function watch(): Promise<void> {
 try {
   if (!isAgain) await watch();
   for (const moment of moments) {
-    const { queries, faults } = await faultsAt(moment);
+    const { queries, faults } = await faultsAt(prometheus.server, moment);
     const figures = Object.keys(moment.shows).length;
     console.log(`${moment.name}: ${queries} queries, ${figures} values checked, ${faults.length} failures`);
     for (const fault of faults) console.log(`  FAILED ${fault}`);

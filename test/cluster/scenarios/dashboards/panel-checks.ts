@@ -5,7 +5,6 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { repositoryRoot } from '../../../../services/setup/locations.mjs';
 import { allPanels, ask, type Dashboard, type Look, type Panel, type Series } from '../../../grafana/dashboard-data.ts';
-import { server } from './prometheus.ts';
 
 type Reasons = Readonly<Record<string, string>>;
 
@@ -20,10 +19,7 @@ const nobodyGone: Reasons = {
 };
 const untested: Reasons = { 'job/Test metric': 'the test comes at the end' };
 const noResult: Reasons = { 'fleet/Test metrics': 'no job is complete' };
-const noPass: Reasons = { 'job/Feature extraction bottleneck': 'no features are extracted between passes' };
-const shortPass: Reasons = {
-  'job/Feature extraction bottleneck': 'a few images are processed before the first scrape',
-};
+const noneRunning: Reasons = { 'fleet/Running jobs': 'every job has ended or is waiting' };
 const noStep = 'no step has completed';
 
 /** For each phase: the dashboards to open, whether their series are live, and which panels may be empty and why. */
@@ -48,24 +44,24 @@ const expectations = {
   training: {
     files: ['job', 'internals', 'fleet'],
     isLive: true,
-    mayBeEmpty: { ...ofCpuClassifier, ...nobodyGone, ...untested, ...noResult, ...noPass },
+    mayBeEmpty: { ...ofCpuClassifier, ...nobodyGone, ...untested, ...noResult },
   },
   'fewer trainers': {
     files: ['job', 'internals'],
     isLive: true,
-    mayBeEmpty: { ...ofCpuClassifier, ...untested, ...noPass },
+    mayBeEmpty: { ...ofCpuClassifier, ...untested },
   },
-  end: { files: ['job', 'internals', 'fleet'], isLive: false, mayBeEmpty: ofCpuClassifier },
+  end: { files: ['job', 'internals', 'fleet'], isLive: false, mayBeEmpty: { ...ofCpuClassifier, ...noneRunning } },
   sweep: {
     files: ['sweep', 'fleet'],
     isLive: true,
     mayBeEmpty: { 'sweep/Trials by latest validation metric': 'no trial has reached its first comparison' },
   },
-  'end of the sweep': { files: ['sweep', 'fleet'], isLive: false, mayBeEmpty: {} },
+  'end of the sweep': { files: ['sweep', 'fleet'], isLive: false, mayBeEmpty: noneRunning },
   'stopped trial': {
     files: ['job'],
     isLive: false,
-    mayBeEmpty: { ...ofCpuClassifier, ...nobodyGone, ...untested, ...shortPass },
+    mayBeEmpty: { ...ofCpuClassifier, ...nobodyGone, ...untested },
   },
 } satisfies Record<string, { files: readonly string[]; isLive: boolean; mayBeEmpty: Reasons }>;
 
@@ -80,7 +76,10 @@ export interface Moment extends Omit<Look, 'server'> {
 /** A live series has a point in the last few seconds. */
 const liveSeconds = 15;
 
-export async function faultsAt(moment: Moment): Promise<{ readonly queries: number; readonly faults: string[] }> {
+export async function faultsAt(
+  server: string,
+  moment: Moment,
+): Promise<{ readonly queries: number; readonly faults: string[] }> {
   const { files, isLive, mayBeEmpty } = expectations[moment.name];
   // Grafana's rate interval is four scrapes.
   const look = { ...moment, server, variables: { ...moment.variables, __rate_interval: '40s' } };
@@ -126,7 +125,10 @@ async function panelsOf(file: string): Promise<readonly Panel[]> {
 const shareMax = 1.05;
 
 function senseless({ type, fieldConfig }: Panel, series: readonly Series[]): readonly string[] {
-  const values = series.flatMap(({ points }) => points.map(([, value]) => value));
+  // Mappings show these values as text, such as "Estimating". A table's mappings are in its overrides.
+  const isMapped = (value: number): boolean =>
+    type === 'table' ? value === -1 : fieldConfig?.defaults?.mappings?.[0]?.options[value] !== undefined;
+  const values = series.flatMap(({ points }) => points.map(([, value]) => value)).filter((value) => !isMapped(value));
   const names = series.map(({ name }) => name);
   const isShare = fieldConfig?.defaults?.unit === 'percentunit';
   return [

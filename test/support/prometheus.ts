@@ -1,14 +1,22 @@
-// Runs a real local Prometheus that scrapes the pods of the test cluster.
+// Runs a real Prometheus on a free loopback port.
 
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { freePorts } from './free-ports.ts';
 
-const address = '127.0.0.1:9490';
-export const server = `http://${address}`;
+/** Returns the reason to skip tests that need Prometheus or promtool, or false. */
+export function skipWithoutPrometheus(): false | string {
+  if (['prometheus', 'promtool'].every((program) => spawnSync(program, ['--version']).status === 0)) return false;
+  const reason = 'prometheus and promtool are not on PATH (Debian: prometheus)';
+  console.error(`\nNOT TESTED: dashboard queries and alerts, because ${reason}\n`);
+  return reason;
+}
 
 export interface Prometheus {
+  /** http://host:port */
+  readonly server: string;
   /** Labels of all series that the query finds now, with their values. */
   ask(query: string): Promise<readonly { readonly metric: Readonly<Record<string, string>>; readonly value: number }[]>;
   stop(): Promise<void>;
@@ -19,6 +27,8 @@ export async function runPrometheus(folder: string, config: object): Promise<Pro
   await mkdir(folder, { recursive: true });
   const file = path.join(folder, 'prometheus.yml');
   await writeFile(file, JSON.stringify(config));
+  const address = `127.0.0.1:${await freePorts()}`;
+  const server = `http://${address}`;
   const child = spawn(
     'prometheus',
     [`--config.file=${file}`, `--storage.tsdb.path=${folder}/data`, `--web.listen-address=${address}`],
@@ -32,6 +42,7 @@ export async function runPrometheus(folder: string, config: object): Promise<Pro
     if (child.exitCode !== null) throw new Error(`prometheus exited: ${lastWords}`);
   }
   return {
+    server,
     async ask(query) {
       const response = await fetch(`${server}/api/v1/query?${new URLSearchParams({ query })}`);
       const { data } = (await response.json()) as {

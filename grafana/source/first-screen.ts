@@ -1,0 +1,232 @@
+// The first screen of the job dashboard: what the job is doing, how far it is, when it will end, what limits it, and
+// what more replicas would gain. No query may be empty: each ends in a negative value that a mapping shows as text.
+
+import { BigValueTextMode, ReduceDataOptionsBuilder } from '@grafana/grafana-foundation-sdk/common';
+import type { DashboardBuilder } from '@grafana/grafana-foundation-sdk/dashboard';
+import { type Bottleneck, operations } from '@thaw/common/results/outlook.ts';
+import { isTerminalPhase, phases } from '@thaw/common/results/phase.ts';
+import { inState, jobMetric, latest, rate } from './job-queries.ts';
+import {
+  type Limits,
+  type PanelOptions,
+  quotient,
+  row,
+  stackedSeries,
+  stat,
+  target,
+  textMapping,
+  timeSeries,
+  valueMapping,
+} from './panels.ts';
+
+export const runningOperations = operations.filter((one) => one !== 'Suspended' && !isTerminalPhase(one));
+
+const operation = (...names: readonly string[]): string =>
+  `max(${jobMetric('thaw_coordinator_operation_info', `, operation=~"${names.join('|')}"`)})`;
+const current = (metric: string): string => `max(${jobMetric(metric)})`;
+
+/** The operator's states in which a job has no pods, or soon has none. */
+const ended = ['Complete', 'Failed', 'Cancelled'];
+const stopped = [...ended, 'Suspended', 'Paused', 'Queued'];
+/** The operator's states that apply only while the coordinator reports nothing. */
+const unreported = ['Pending', 'Preparing', 'Unreachable'];
+
+const hasEnded = `(${inState(...ended)} or ${operation('Succeeded', 'Failed', 'Cancelled')})`;
+const isRunning = `(${operation(...runningOperations)} or ${inState(...unreported)})`;
+
+const stateLabel = (state: string): string =>
+  state === 'Complete' ? 'Succeeded' : state.replace(/For([A-Z])/, (_, first) => ` for ${first.toLowerCase()}`);
+/** Starts with the phases, which are all that the coordinator of an earlier release reports. */
+const stateLabels = [
+  ...new Set([...phases, ...operations, ...stopped, ...unreported, 'Not reporting'].map(stateLabel)),
+];
+const coded = (state: string, query: string): string => `${stateLabels.indexOf(stateLabel(state))} * ${query}`;
+const state = [
+  ...stopped.map((one) => coded(one, inState(one))),
+  ...operations.map((one) => coded(one, operation(one))),
+  current('thaw_coordinator_phase'),
+  ...unreported.map((one) => coded(one, inState(one))),
+  coded('Not reporting', 'vector(1)'),
+].join(' or ');
+
+const stateColors: Readonly<Record<string, string>> = {
+  Extracting: 'blue',
+  Training: 'blue',
+  Testing: 'blue',
+  'Waiting for trainers': 'yellow',
+  'Waiting for bucket': 'red',
+  Succeeded: 'green',
+  Failed: 'red',
+  Cancelled: 'orange',
+  Suspended: 'yellow',
+  Unreachable: 'red',
+};
+
+/** The values of `thaw_coordinator_bottleneck_info`, and their labels. */
+const bottlenecks: Readonly<Record<Bottleneck, string>> = {
+  none: 'None',
+  bucket: 'Bucket',
+  decoding: 'Decoding',
+  cache: 'Feature cache',
+  gpu: 'GPU',
+  cpu: 'CPU',
+  exchange: 'Gradient exchange',
+  disk: 'Disk',
+  startup: 'Startup',
+  trainers: 'Too few trainers',
+};
+const bottleneck = Object.keys(bottlenecks)
+  .map((one, i) => `${i} * max(${jobMetric('thaw_coordinator_bottleneck_info', `, resource="${one}"`)})`)
+  .join(' or ');
+
+const progress = `${inState('Complete')} or max(${latest('thaw_coordinator_progress_ratio')})`;
+const remaining = current('thaw_coordinator_remaining_seconds');
+const speed = current('thaw_coordinator_samples_per_second');
+
+const secondsPerStep = quotient(
+  `sum(${rate('thaw_trainer_step_seconds_sum')})`,
+  `sum(${rate('thaw_trainer_step_seconds_count', ', part="compute"')})`,
+);
+const unsavedSteps = `max(${jobMetric('thaw_coordinator_step')} - ${jobMetric('thaw_coordinator_restore_point_step')})`;
+
+const unknown = textMapping({ [-1]: 'Unknown' });
+
+/** A value that is unknown at times. */
+function fact(options: PanelOptions, query: string, limits?: Limits) {
+  return stat(options, `${query} or vector(-1)`, { mappings: [unknown], ...(limits && { limits }) });
+}
+
+/** A value that only a running job has, and only once the coordinator has measured enough. */
+function estimate(options: PanelOptions, query: string, texts: Readonly<Record<number, string>> = {}) {
+  const mapping = textMapping({ ...texts, [-1]: 'Estimating', [-2]: 'Not running' });
+  return stat(options, `${query} or -${isRunning} or vector(-2)`, { mappings: [mapping] });
+}
+
+const whileRunning = (query: string): string => `(${query} and ${isRunning})`;
+
+const answers = [
+  stat(
+    {
+      title: 'State',
+      unit: 'none',
+      description: 'Not reporting: the job has been deleted, its local run has exited, or Prometheus cannot scrape it.',
+    },
+    state,
+    { mappings: [valueMapping(stateLabels, stateColors)] },
+  ),
+  fact(
+    {
+      title: 'Progress',
+      unit: 'percentunit',
+      description: 'Covers the whole job. Progress jumps when a stage stops early.',
+    },
+    progress,
+  ).decimals(1),
+  stat(
+    { title: 'Samples', unit: 'locale', description: 'Samples done and planned in the current operation.' },
+    `max by (action) (${latest('thaw_coordinator_samples_done')}) or on () label_replace(vector(-1), "action", "done", "", "")`,
+    { legend: '{{action}}', mappings: [unknown] },
+  )
+    .withTarget(
+      target(
+        `max(${latest('thaw_coordinator_samples_planned')}) unless on () ${jobMetric('thaw_coordinator_samples_done', ', action="listed"')} or vector(-1)`,
+        1,
+      )
+        .instant()
+        .legendFormat('planned'),
+    )
+    .textMode(BigValueTextMode.ValueAndName)
+    .reduceOptions(new ReduceDataOptionsBuilder().calcs(['lastNotNull'])),
+  estimate(
+    { title: 'Estimated time left', unit: 's', description: 'Assumes that no stage stops early.' },
+    `0 * ${hasEnded} or ${whileRunning(remaining)}`,
+  ),
+  estimate(
+    {
+      title: 'Bottleneck',
+      unit: 'none',
+      description: 'The resource that limits the job now. "Trainer time by resource" shows the shares.',
+    },
+    bottleneck,
+    { ...Object.values(bottlenecks) },
+  ),
+  estimate(
+    {
+      title: 'Saved with 2× replicas',
+      unit: 's',
+      description: 'How much sooner the job would end with twice as many trainers.',
+    },
+    whileRunning(current('thaw_coordinator_doubling_saved_seconds')),
+    { 0: 'No gain' },
+  ),
+];
+
+const details = [
+  estimate({ title: 'Samples per second', unit: 'none' }, whileRunning(speed)).decimals(1),
+  fact(
+    {
+      title: 'Feature extraction',
+      unit: 'percentunit',
+      description: 'Fraction of samples that the frozen layers have processed. Training steps start afterward.',
+    },
+    `max(${latest('thaw_coordinator_features_ratio')}) or 0 * ${operation('Indexing')}`,
+  ),
+  fact(
+    {
+      title: 'Unsaved training time',
+      unit: 's',
+      description: 'Time that a crash would cost: the steps since the last checkpoint, at the current speed.',
+    },
+    `0 * ${inState(...stopped)} or ${unsavedSteps} == 0 or ${unsavedSteps} * ${secondsPerStep} or 0 * ${operation('Indexing')}`,
+    [
+      [null, 'text'],
+      [600, 'yellow'],
+      [1800, 'red'],
+    ],
+  ),
+  estimate(
+    { title: 'Estimated end', unit: 'dateTimeAsLocalNoDateIfToday' },
+    `1000 * (time() + ${whileRunning(remaining)})`,
+  ),
+  fact(
+    { title: 'Trainers ready', unit: 'none' },
+    `0 * ${inState(...stopped)} or ${current('thaw_coordinator_trainers_ready')} or 0 * ${operation('Indexing')}`,
+  ),
+  estimate(
+    { title: 'Trainers advised', unit: 'none', description: 'Change the number with `kubectl scale` or `thaw scale`.' },
+    whileRunning(current('thaw_coordinator_trainers_advised')),
+  ),
+];
+
+const resourceSeconds = rate('thaw_trainer_resource_seconds_total');
+
+const charts = [
+  timeSeries(
+    {
+      title: 'Speed',
+      unit: 'none',
+      width: 8,
+      description: 'Samples per second in the current operation, over all trainers. 0 until it is measured.',
+    },
+    { 'samples per second': `${speed} or vector(0)` },
+  ).min(0),
+  stackedSeries(
+    {
+      title: 'Trainer time by resource',
+      unit: 'percentunit',
+      width: 16,
+      description:
+        'compute: running the model. bucket, decoding, cache: waiting for downloads, decoders or the feature cache. ' +
+        'exchange: sending gradients or waiting for a slower trainer.',
+    },
+    {
+      '{{resource}}': `sum by (resource) (${resourceSeconds}) / on () group_left () (sum(${resourceSeconds}) > 0) or on () label_replace(vector(0), "resource", "idle", "", "")`,
+    },
+  ).max(1),
+];
+
+export function withFirstScreen(board: DashboardBuilder): DashboardBuilder {
+  board.withRow(row('Status and progress'));
+  for (const panel of [...answers, ...details, ...charts]) board.withPanel(panel);
+  return board;
+}
