@@ -1,6 +1,7 @@
 // The coordinator process of the control-plane benchmark: the real coordinator, with a job that never finishes.
 
 import { createLogger } from '@thaw/common/system/logger.ts';
+import { openMetricsEndpoint } from '@thaw/coordinator/metrics/metrics-endpoint.ts';
 import { type Announcement, runJob } from '@thaw/coordinator/run-job.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
@@ -32,7 +33,7 @@ await runJob(
     },
     ...{ stagesSince: Date.now(), resume: false, takeOver: false, taken: async () => undefined },
     ...{ uid: '01BENCH', runToken: 'ab'.repeat(8), coordinatorId: 'cd'.repeat(8), listen: '127.0.0.1:0' },
-    ...{ metricsListen: '127.0.0.1:0', secured: null, token: null },
+    ...{ metrics: await openMetricsEndpoint('127.0.0.1:0'), secured: null, token: null },
     log: createLogger({ name: 'coordinator', file: `${out}/coordinator.jsonl` }),
     ready: (announcement: Announcement) => process.send?.(announcement),
     started: () => undefined,

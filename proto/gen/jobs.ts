@@ -4,6 +4,7 @@ import type { MessageTypeDefinition } from '@grpc/proto-loader';
 import type { CancelJobRequest as _thaw_v1_CancelJobRequest, CancelJobRequest__Output as _thaw_v1_CancelJobRequest__Output } from './thaw/v1/CancelJobRequest.ts';
 import type { GetJobRequest as _thaw_v1_GetJobRequest, GetJobRequest__Output as _thaw_v1_GetJobRequest__Output } from './thaw/v1/GetJobRequest.ts';
 import type { IdleTrainers as _thaw_v1_IdleTrainers, IdleTrainers__Output as _thaw_v1_IdleTrainers__Output } from './thaw/v1/IdleTrainers.ts';
+import type { JobOutlook as _thaw_v1_JobOutlook, JobOutlook__Output as _thaw_v1_JobOutlook__Output } from './thaw/v1/JobOutlook.ts';
 import type { JobProgress as _thaw_v1_JobProgress, JobProgress__Output as _thaw_v1_JobProgress__Output } from './thaw/v1/JobProgress.ts';
 import type { JobStatus as _thaw_v1_JobStatus, JobStatus__Output as _thaw_v1_JobStatus__Output } from './thaw/v1/JobStatus.ts';
 import type { JobUpdate as _thaw_v1_JobUpdate, JobUpdate__Output as _thaw_v1_JobUpdate__Output } from './thaw/v1/JobUpdate.ts';
@@ -30,6 +31,7 @@ export interface ProtoGrpcType {
       CancelJobRequest: MessageTypeDefinition<_thaw_v1_CancelJobRequest, _thaw_v1_CancelJobRequest__Output>
       GetJobRequest: MessageTypeDefinition<_thaw_v1_GetJobRequest, _thaw_v1_GetJobRequest__Output>
       IdleTrainers: MessageTypeDefinition<_thaw_v1_IdleTrainers, _thaw_v1_IdleTrainers__Output>
+      JobOutlook: MessageTypeDefinition<_thaw_v1_JobOutlook, _thaw_v1_JobOutlook__Output>
       JobProgress: MessageTypeDefinition<_thaw_v1_JobProgress, _thaw_v1_JobProgress__Output>
       JobStatus: MessageTypeDefinition<_thaw_v1_JobStatus, _thaw_v1_JobStatus__Output>
       JobUpdate: MessageTypeDefinition<_thaw_v1_JobUpdate, _thaw_v1_JobUpdate__Output>

@@ -55,6 +55,7 @@ import type { Tokens as _thaw_v1_Tokens, Tokens__Output as _thaw_v1_Tokens__Outp
 import type { Train as _thaw_v1_Train, Train__Output as _thaw_v1_Train__Output } from './thaw/v1/Train.ts';
 import type { Trained as _thaw_v1_Trained, Trained__Output as _thaw_v1_Trained__Output } from './thaw/v1/Trained.ts';
 import type { TrainerMessage as _thaw_v1_TrainerMessage, TrainerMessage__Output as _thaw_v1_TrainerMessage__Output } from './thaw/v1/TrainerMessage.ts';
+import type { TrainerUsage as _thaw_v1_TrainerUsage, TrainerUsage__Output as _thaw_v1_TrainerUsage__Output } from './thaw/v1/TrainerUsage.ts';
 import type { Wait as _thaw_v1_Wait, Wait__Output as _thaw_v1_Wait__Output } from './thaw/v1/Wait.ts';
 import type { Welcome as _thaw_v1_Welcome, Welcome__Output as _thaw_v1_Welcome__Output } from './thaw/v1/Welcome.ts';
 
@@ -119,6 +120,7 @@ export interface ProtoGrpcType {
       Train: MessageTypeDefinition<_thaw_v1_Train, _thaw_v1_Train__Output>
       Trained: MessageTypeDefinition<_thaw_v1_Trained, _thaw_v1_Trained__Output>
       TrainerMessage: MessageTypeDefinition<_thaw_v1_TrainerMessage, _thaw_v1_TrainerMessage__Output>
+      TrainerUsage: MessageTypeDefinition<_thaw_v1_TrainerUsage, _thaw_v1_TrainerUsage__Output>
       Wait: MessageTypeDefinition<_thaw_v1_Wait, _thaw_v1_Wait__Output>
       Welcome: MessageTypeDefinition<_thaw_v1_Welcome, _thaw_v1_Welcome__Output>
     }

@@ -26,7 +26,7 @@ import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
 import { exchangeSize, networkBytesPerStep } from '@thaw/plan/stage-exchange.ts';
 import { cachedSamples, stageBytes, type TrainerNeeds, trainerNeeds, viewsUsed } from '@thaw/plan/trainer-needs.ts';
 import { type TrainingMethod, trainingMethods } from '@thaw/plan/training-methods.ts';
-import { maxJobSeconds } from './core/stages/remaining-time.ts';
+import { maxJobSeconds } from './core/progress/remaining-time.ts';
 
 export interface PlanSummary {
   readonly name: string;

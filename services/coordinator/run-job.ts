@@ -10,7 +10,6 @@ import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type PackFolder, packFolder } from '@thaw/common/features/pack-folder.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
-import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
 import type { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
@@ -42,7 +41,7 @@ import { continueLog } from './core/state/event-log.ts';
 import { initialState } from './core/state/initial-state.ts';
 import type { JobState } from './core/state/state.ts';
 import { serveLivePage } from './live/serve-live-page.ts';
-import { coordinatorMetrics } from './metrics/coordinator-metrics.ts';
+import type { MetricsEndpoint } from './metrics/metrics-endpoint.ts';
 import { blobMetrics, callMetrics, sampleMetrics } from './metrics/traffic-metrics.ts';
 import { resultExporter } from './output/export-result.ts';
 import { removeExport } from './output/output-folder.ts';
@@ -72,8 +71,8 @@ export interface RunOptions {
   readonly stagesSince: number;
   /** Address that gRPC listens on, as host:port; port 0 takes a free one. */
   readonly listen: string;
-  /** Address where metrics are served, as host:port. */
-  readonly metricsListen: string;
+  /** The process's metrics port, which the caller closes. */
+  readonly metrics: MetricsEndpoint;
   /** Loopback host:port of the unauthenticated status server. Omit to disable it. */
   readonly viewListen?: string | null;
   /** The live page's host:port. Omit to disable it. */
@@ -353,10 +352,9 @@ interface Services {
 
 async function serve(coordinator: Coordinator, services: Services): Promise<JobState> {
   const { options, prepared, sessions, blobs, jobs } = services;
-  const { out, uid, listen, viewListen, metricsListen, pageListen, secured, token, log, ready, replaced } = options;
+  const { out, uid, listen, viewListen, metrics, pageListen, secured, token, log, ready, replaced } = options;
   const certificates = secured?.certificates ?? null;
-  const registry = createRegistry({ finetunejob: prepared.job.name });
-  coordinatorMetrics(registry, coordinator);
+  const { registry } = metrics;
   const traffic = {
     ...blobMetrics(registry),
     failed: ({ message }: Error) => coordinator.post({ kind: 'broken', code: 'StorageFailed', message }),
@@ -378,13 +376,7 @@ async function serve(coordinator: Coordinator, services: Services): Promise<JobS
     const grpc = await startGrpcServer(listen, served, { ...access, certificates, token });
     opened.push(grpc);
     if (viewListen) opened.push(await startViewServer(viewListen, served, access));
-    // From here on the pod counts as ready for as long as the coordinator is healthy.
-    const metrics = await startMetricsServer({
-      registry,
-      listen: metricsListen,
-      unhealthy: () => coordinator.unhealthy,
-    });
-    opened.push(metrics);
+    metrics.serving(prepared.job.name, coordinator);
     const page = pageListen
       ? await serveLivePage({
           ...{ job: coordinator, listen: pageListen, out, clock: systemClock, log },

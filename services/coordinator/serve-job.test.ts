@@ -21,6 +21,7 @@ import { diskBlobStore } from './adapters/blob-store.ts';
 import { connectBroker } from './adapters/broker.ts';
 import { openJobKey } from './adapters/job-key.ts';
 import type { JobState } from './core/state/state.ts';
+import { openMetricsEndpoint } from './metrics/metrics-endpoint.ts';
 import { requireJobMarker, writeJobMarker } from './output/output-folder.ts';
 import type { Announcement, ShutdownHandle } from './run-job.ts';
 import { type ServeOptions, serveJob } from './serve-job.ts';
@@ -36,19 +37,22 @@ function start(run: string, changes: Partial<ServeOptions> = {}) {
   const endable = once(news, 'endable');
   const announced = once(news, 'ready');
   const own = (++processes).toString(16).padStart(16, '0');
-  const ended = serveJob({
-    given: { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: folder },
-    ...{ out: path.join(folder, run), cacheDirectory: path.join(folder, 'cache'), hasTensorflow: true },
-    ...{ listen: '127.0.0.1:0', metricsListen: '127.0.0.1:0', secured: null, token: access.token },
-    ...{ launched: true, overwrite: false, resume: false, takeOver: false, stageBytes: 0, stagesSince: 0 },
-    // A run with a pause point starts no near-duplicate search.
-    ...{ pause: { stage: 0, epochs: 1 }, runToken: own, coordinatorId: own, newUid: () => run },
-    openLog: () => createLogger({ name: 'test', level: 'silent' }),
-    openNats: async () => ({ coordinator: natsUrl, trainer: `${natsUrl}#trainer` }),
-    onShutdownHandle: (ways) => news.emit('endable', ways),
-    ready: (announcement) => news.emit('ready', announcement),
-    ...changes,
-  });
+  const endpoint = openMetricsEndpoint('127.0.0.1:0');
+  const ended = endpoint.then((metrics) =>
+    serveJob({
+      given: { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: folder },
+      ...{ out: path.join(folder, run), cacheDirectory: path.join(folder, 'cache'), hasTensorflow: true },
+      ...{ listen: '127.0.0.1:0', metrics, secured: null, token: access.token },
+      ...{ launched: true, overwrite: false, resume: false, takeOver: false, stageBytes: 0, stagesSince: 0 },
+      // A run with a pause point starts no near-duplicate search.
+      ...{ pause: { stage: 0, epochs: 1 }, runToken: own, coordinatorId: own, newUid: () => run },
+      openLog: () => createLogger({ name: 'test', level: 'silent' }),
+      openNats: async () => ({ coordinator: natsUrl, trainer: `${natsUrl}#trainer` }),
+      onShutdownHandle: (ways) => news.emit('endable', ways),
+      ready: (announcement) => news.emit('ready', announcement),
+      ...changes,
+    }).finally(metrics.close),
+  );
   const ready = Promise.race([announced, ended.then(() => announced)]).then(([one]) => one as Announcement);
   ready.catch(() => undefined);
   const ways = endable.then(([given]) => given as ShutdownHandle);
@@ -57,7 +61,7 @@ function start(run: string, changes: Partial<ServeOptions> = {}) {
     (await ways).cancel('seen enough');
     return ended;
   };
-  return { ready, ended, ways, cancel };
+  return { ready, ended, ways, cancel, endpoint };
 }
 
 /** Leaves a run as a coordinator does that was killed in such a state. */
@@ -90,17 +94,31 @@ async function logged(jobs: JobsClient, kind: string): Promise<void> {
   assert.fail(`the job has ended without ${kind}`);
 }
 
+const endings: (() => Promise<void>)[] = [];
+before(async () => {
+  folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
+  await writeTinyJob(folder, { images: { classes: ['circle', 'square'], perClass: 10 } });
+  const nats = await startNatsServer(natsServerFile() as string, ['-js', '-sd', path.join(folder, 'broker')]);
+  endings.unshift(nats.stop);
+  natsUrl = nats.url;
+});
+after(async () => {
+  for (const ending of endings) await ending();
+});
+
 describe('a coordinator', () => {
-  const endings: (() => Promise<void>)[] = [];
-  before(async () => {
-    folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
-    await writeTinyJob(folder, { images: { classes: ['circle', 'square'], perClass: 10 } });
-    const nats = await startNatsServer(natsServerFile() as string, ['-js', '-sd', path.join(folder, 'broker')]);
-    endings.unshift(nats.stop);
-    natsUrl = nats.url;
-  });
-  after(async () => {
-    for (const ending of endings) await ending();
+  it('serves metrics before it has claimed its job', async () => {
+    let whilePreparing = '';
+    const run = start('scraped', {
+      async openNats() {
+        whilePreparing = await (await run.endpoint).registry.metrics();
+        return { coordinator: natsUrl, trainer: natsUrl };
+      },
+    });
+    await run.ready;
+    assert.match(whilePreparing, /_operation_info\{operation="Indexing",finetunejob="\w+"\} 1/);
+    assert.match(await (await run.endpoint).registry.metrics(), /_operation_info\{operation="Starting"/);
+    await run.cancel();
   });
 
   it('that is stopped while it prepares the job leaves no folder', async () => {

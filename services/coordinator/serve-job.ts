@@ -9,6 +9,7 @@ import { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { engineTimes } from '@thaw/plan/engine-times.ts';
 import { cacheWarning } from '@thaw/plan/feature-space.ts';
 import { stageSecondsByTrainers } from '@thaw/plan/gpu-step-time.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
@@ -61,19 +62,14 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   const savedJob = resume || takeOver ? await readSavedJob(out) : null;
   const text = options.given ?? (savedJob && { ...savedJob, baseDir: jobFolder(savedJob, out) });
   invariant(text !== null, 'a new run must have a job file');
-  let isPreparing = true;
-  // A running job reports its waits itself.
-  const patience = new BucketPatience((problem) => isPreparing && reportWait(options, problem));
-  const { bucket } = parseJobFile(text.jobText, text.fileName, text.set).job.spec;
-  if (bucket) patience.retrySeconds = bucket.retrySeconds;
-  const s3 = { ...options.s3, outages: { patience, isEndpointConfirmed: savedJob !== null } };
+  const { s3, patience, endPreparation } = watchedPreparation(options, text, savedJob);
   const given = { ...options, ...text, s3, isFailover: takeOver && !(await wasSuspended(out)) };
   const preparing = savedJob ? prepareAgain(given, savedJob) : prepareJob({ ...given, ...(await servedDefaults(out)) });
   const withServedModel = preparing.then((alone) => withServed(alone, out));
   const prepared = await Promise.race([withServedModel, early.requested]).catch((thrown: unknown) => {
     throw savedJob && !options.given ? withMovedHint(thrown, out) : thrown;
   });
-  isPreparing = false;
+  endPreparation();
   if (savedJob) requireSameJob(savedJob, prepared);
   const tooSmall = cacheWarning(prepared, { ...options, isWorkspace: options.dismissed !== undefined });
   const plan = planWithOptions(prepared, { ...options, cacheWarning: tooSmall });
@@ -139,6 +135,28 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   }
 }
 
+/** Returns the bucket settings through which the metrics, the operator and the terminal follow the dataset's indexing. */
+function watchedPreparation(options: ServeOptions, text: JobText, savedJob: SavedJob | null) {
+  const { metadata, spec } = parseJobFile(text.jobText, text.fileName, text.set).job;
+  let [isPreparing, listed] = [true, 0];
+  // A running job reports its waits itself.
+  const patience = new BucketPatience((problem) => isPreparing && reportWait(options, problem));
+  if (spec.bucket) patience.retrySeconds = spec.bucket.retrySeconds;
+  options.metrics.indexing(savedJob?.resolved.name ?? metadata.name, () => ({
+    isRemote: /^(s3|https?):/.test(spec.data.source),
+    isWaitingForBucket: patience.problem !== null,
+    listed: savedJob ? null : listed,
+  }));
+  const onListed = (objects: number): void => {
+    listed += objects;
+  };
+  const endPreparation = (): void => {
+    isPreparing = false;
+  };
+  const outages = { patience, isEndpointConfirmed: savedJob !== null };
+  return { s3: { ...options.s3, outages, onListed }, patience, endPreparation };
+}
+
 /** Reports a wait for the bucket to the operator or the terminal, before the job has a status of its own. */
 function reportWait({ waiting, warn }: ServeOptions, problem: string | null): void {
   if (problem === null) waiting?.report({ reason: 'Preparing', message: 'the coordinator is loading the dataset' });
@@ -167,6 +185,7 @@ function planWithOptions(prepared: PreparedJob, options: ServeOptions): Prepared
     ...(job.trainers.gpus > 0 && {
       stageSeconds: stageSecondsByTrainers(prepared, options.launched ? 'machine' : 'nodes'),
     }),
+    ...(!plan.usualTimes && { engineTimes: engineTimes(prepared) }),
     ...(useAllTrainers && { usesAllTrainers: true }),
     ...(pause && { pause }),
     ...(finish && { isToFinish: true }),

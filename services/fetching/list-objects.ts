@@ -59,6 +59,7 @@ export async function* listObjects(
       etag: textOf(object, 'ETag'),
     }));
     const folders = findElements(page, 'CommonPrefixes').map((prefix) => relativeKey(textOf(prefix, 'Prefix')));
+    root.onListed?.(objects.length);
     // S3 consoles make an empty object for each folder.
     yield { objects: objects.filter(({ path }) => path !== '' && !path.endsWith('/')), folders };
     next = textOf(page, 'IsTruncated') === 'true' ? textOf(page, 'NextContinuationToken') : null;

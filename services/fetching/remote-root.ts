@@ -14,7 +14,7 @@ export interface RemoteRoot {
   fileAt(path: string): RemoteFile;
 }
 
-export interface BucketRoot extends RemoteRoot {
+export interface BucketRoot extends RemoteRoot, Pick<S3Environment, 'onListed'> {
   readonly bucket: S3Bucket;
   /** The key prefix of all objects below the root: empty, or ending with a slash. */
   readonly prefix: string;
@@ -32,7 +32,10 @@ export function bucketRoot(folder: string, field: string, environment: S3Environ
   const shown = `s3://${name}${prefix && `/${prefix}`}`;
   const keyPrefix = prefix && `${prefix}/`;
   return {
-    ...{ bucket, shown, prefix: keyPrefix },
+    bucket,
+    shown,
+    prefix: keyPrefix,
+    onListed: environment.onListed,
     fileAt: (path) => ({
       server: bucket.server,
       url: new URL(bucket.url.href + (keyPrefix + path).split('/').map(percentEncoded).join('/')),

@@ -40,7 +40,7 @@ export interface Slowdown {
   readonly backward: number;
 }
 
-const defaultHardware: Hardware = {
+export const defaultHardware: Hardware = {
   topology: defaultTopology,
   machine: { cores: defaultTopology.coresPerTrainer, gpus: 1 },
 };

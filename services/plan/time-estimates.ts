@@ -7,6 +7,8 @@ import { totalTestViews } from '@thaw/common/job/total-test-views.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { isCachedEarlier, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
+import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
+import { jobCosts } from '@thaw/common/schedule/cost-constants.ts';
 import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
 import { forwardMacs, stepMacs, typicalMacsPerThreadSecond } from '@thaw/models/mac-count.ts';
 import { mixesInput } from './mixing.ts';
@@ -27,9 +29,15 @@ export const probedBlocks = 3;
 
 /** The plan's time estimates; absent for GPUs and for engines other than TensorFlow, whose speed is unknown. */
 export function estimateTimes(planned: Planned): Pick<JobPlan, 'usualTimes'> {
+  return hasTypicalSpeed(planned.job) ? { usualTimes: timesAt(planned, typicalMacsPerSecond(planned.job)) } : {};
+}
+
+/** The time estimates for a trainer that computes this many multiply-accumulates (MACs) per second. */
+export function timesAt(planned: Planned, macsPerSecond: number): EstimatedTimes {
   const { job, graph, weights, stages, samples, windows } = planned;
-  if (!hasTypicalSpeed(job)) return {};
-  const forward = (paths: readonly string[]): number => estimateForwardSeconds({ job, graph, weights }, paths);
+  const scale = typicalMacsPerSecond(job) / macsPerSecond;
+  const forward = (paths: readonly string[] = []): number =>
+    scale * estimateForwardSeconds({ job, graph, weights }, paths);
   const cuts = stageCuts(
     graph,
     job.stages.map((stage) => withEveryBlock(stage, graph)),
@@ -38,7 +46,10 @@ export function estimateTimes(planned: Planned): Pick<JobPlan, 'usualTimes'> {
   const otherWindows = windows ? windows.test - samples.test : 0;
   const otherWindowsCost = otherWindows * forward(stages.at(-1)?.partition.prefix ?? []);
   const testPasses = job.data.testViews ? totalTestViews(job, samples) : samples.test;
-  const times: EstimatedTimes = {
+  return {
+    cachedTestSeconds: testPasses * forward(stages.at(-1)?.partition.suffix),
+    rowSeconds: forward(stages[0]?.partition.prefix),
+    exportSeconds: 4 * parametersOf(graph.layers) * jobCosts.exportSecondsPerWeightByte,
     testSeconds: testPasses * forward(graph.layers.map(({ path }) => path)) + otherWindowsCost,
     probeSeconds:
       probedBlocks * blockSizeOf(graph) * Math.max(...stages.map(({ partition }) => forward(partition.prefix))),
@@ -52,11 +63,11 @@ export function estimateTimes(planned: Planned): Pick<JobPlan, 'usualTimes'> {
       const uncachedPrefixSeconds = mixesInput(job) ? stage.microBatch * prefix : 0;
       return {
         passSeconds: extractedSamples * (windows?.ofSample ?? 1) * prefix,
-        shardSeconds: estimateShardSeconds({ job, graph }, prepared) + uncachedPrefixSeconds,
+        shardSeconds: scale * estimateShardSeconds({ job, graph }, prepared) + uncachedPrefixSeconds,
+        validationSeconds: samples.validation * forward(partition.suffix),
       };
     }),
   };
-  return { usualTimes: times };
 }
 
 /** Whether the typical CPU speed applies. It does not for GPUs or other engines. */

@@ -128,8 +128,9 @@ test('the usual times count test views, and the frozen layers in each step where
   const shard = estimateShardSeconds(prepared, head);
   const { testSeconds, probeSeconds, stages } = times({}) ?? assert.fail('no times');
   assert.deepEqual([testSeconds, probeSeconds], [7 * whole, 3 * 32 * frozen]);
-  assert.deepEqual(stages[0], { passSeconds: 110 * frozen, shardSeconds: shard });
+  const validationSeconds = 10 * estimateForwardSeconds(prepared, head.partition.suffix);
+  assert.deepEqual(stages[0], { passSeconds: 110 * frozen, shardSeconds: shard, validationSeconds });
   assert.equal(times({ data: { ...job.data, testViews: { clips: 1, crops: 3 } } })?.testSeconds, 21 * whole);
   const mixed = times({ train: { ...job.train, mixup: { at: 'pixels' } } });
-  assert.deepEqual(mixed?.stages[0], { passSeconds: 10 * frozen, shardSeconds: shard + 4 * frozen });
+  assert.deepEqual(mixed?.stages[0], { passSeconds: 10 * frozen, shardSeconds: shard + 4 * frozen, validationSeconds });
 });

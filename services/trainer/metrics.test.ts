@@ -87,7 +87,7 @@ test('the time and the samples of the first pass are served, and no phase seems 
   const board = progressBoard(newBoardBuffer());
   let featureSeconds = 5;
   trainerMetrics(registry, { ...board, seconds: (phase) => (phase === 'features' ? featureSeconds : 1) });
-  board.set({ ticks: 2, prepared: 64, waitedSeconds: 0.25, featureWaitSeconds: 1.5 });
+  board.set({ ticks: 2, prepared: 64, featureWaitSeconds: 1.5 });
   const expected = {
     ticks: 2,
     samples_prepared_total: 64,

@@ -2,9 +2,11 @@
 
 import { callbackCounters, callbackGauges, labeledCallbackCounter } from '@thaw/common/metrics/callback-metrics.ts';
 import type { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
+import { resources } from '@thaw/common/results/outlook.ts';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { Observation } from './comms/messages.ts';
 import { type BoardField, type ProgressBoard, phases } from './comms/progress-board.ts';
+import type { ResourceLedger } from './comms/resource-ledger.ts';
 import type { GpuMonitor } from './nvml.ts';
 
 export interface TrainerMetrics {
@@ -257,6 +259,15 @@ export function bucketMetrics(registry: Registry, patience: Pick<BucketPatience,
     'Seconds spent waiting for a bucket that kept failing.',
     () => patience.waitSeconds,
   );
+}
+
+export function resourceMetrics(registry: Registry, ledger: Pick<ResourceLedger, 'seconds'>): void {
+  labeledCallbackCounter(registry, {
+    name: 'thaw_trainer_resource_seconds_total',
+    help: `Seconds spent computing or waiting, summing to the uptime, by resource: ${resources.join(', ')}.`,
+    labelNames: ['resource'],
+    read: () => Object.entries(ledger.seconds()).map(([resource, seconds]) => [{ resource }, seconds]),
+  });
 }
 
 function engineMetrics(registers: Registry[]) {

@@ -19,6 +19,7 @@ import { readFloatTensors, readSafetensors, writeSafetensors } from '@thaw/commo
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobState } from '@thaw/coordinator/core/state/state.ts';
+import { openMetricsEndpoint } from '@thaw/coordinator/metrics/metrics-endpoint.ts';
 import { finalWeights, weightsDigest } from '@thaw/coordinator/output/final-weights.ts';
 import { type Announcement, runJob } from '@thaw/coordinator/run-job.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
@@ -70,13 +71,14 @@ async function startRun(
   const out = path.join(folder, `out-${runs}`);
   let cancel = (_reason: string): void => undefined;
   let final: Promise<JobState> | undefined;
+  const metrics = await openMetricsEndpoint('127.0.0.1:0');
   const announcement = await new Promise<Announcement>((resolve, reject) => {
     final = runJob(prepared, {
       out,
       natsUrls: { coordinator: natsUrl, trainer: natsUrl },
       brokerMilliseconds,
       listen: '127.0.0.1:0',
-      metricsListen: '127.0.0.1:0',
+      metrics,
       secured: null,
       token: null,
       uid: `01TEST${runs}`,
@@ -95,7 +97,7 @@ async function startRun(
         cancel = ways.cancel;
       },
     });
-    final.catch(reject);
+    final.catch(reject).finally(metrics.close);
   });
   assert.ok(final);
   const address = `127.0.0.1:${announcement.grpcPort}`;

@@ -47,7 +47,7 @@ const releasedNames: readonly (readonly [name: RegExp, files: RegExp])[] = [
   [/^proved$/, /results\/report|feature-gain|section\/feature-cache/],
   [/^place$/, /export-check/],
   // The status of jobs and sweeps
-  [/^trainersAsked$/, /operator\/|autoscaler|advice-text|stages\/progress/],
+  [/^trainersAsked$/, /operator\/|autoscaler|advice-text|progress\/status|progress-metrics/],
   [/^asked$/, /fine-tune-job|repeats\//],
   [/^(?:figure|_?places)$/, /sweep|job-facts|status-lines/],
   // The public API, an environment variable and a program's name

@@ -22,7 +22,7 @@ const printedColumns = [
     name: 'ETA',
     type: 'string',
     jsonPath: '.status.progress.estimatedRemaining',
-    description: 'Upper estimate of the remaining time, such as 1h20m.',
+    description: 'Estimated remaining time, such as 1h20m.',
   },
   {
     name: 'Reason',
@@ -30,6 +30,7 @@ const printedColumns = [
     jsonPath: '.status.reason',
     description: 'Why the job is blocked. See the conditions for details.',
   },
+  { name: 'Bottleneck', type: 'string', jsonPath: '.status.progress.bottleneck', priority: 1 },
   { name: 'Served', type: 'string', jsonPath: '.status.repeat.served', priority: 1 },
   { name: 'Next', type: 'string', jsonPath: '.status.repeat.nextRunTime', priority: 1 },
   { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },

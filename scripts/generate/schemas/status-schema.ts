@@ -41,9 +41,10 @@ const progress: FieldsOf<JobProgressStatus> = {
   step: count('Training steps completed across all stages.'),
   percent: count('Percentage of the job that is complete.'),
   now: text('Current trainer activity, such as "features 15%".'),
+  bottleneck: text('What limits the speed: bucket, decoding, feature cache, GPU, CPU or exchange.'),
   loss: text('Latest training loss.'),
   metrics: texts('Latest metrics, by name.'),
-  estimatedRemainingSeconds: count('Upper estimate of the remaining time, in seconds.'),
+  estimatedRemainingSeconds: count('Estimated remaining time, in seconds.'),
   estimatedRemaining: text('Remaining time in human-readable form, such as 1h20m.'),
   advice: text('Estimated effect of changing the number of trainers.'),
 };

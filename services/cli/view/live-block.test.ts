@@ -68,9 +68,9 @@ it('advises on trainers where there is room, and needs no progress to say what i
       paint(spans, false),
     );
   const advised = { trainersAsked: 2, advice: { trainers: 1, limit: 'exchange' } };
-  const usual = linesWith({ advice: null }, 120).at(-1);
+  const usual = linesWith({ advice: null }, 80).at(-1);
   assert.match(linesWith(advised, 120).at(-1) ?? '', new RegExp(`^${usual}  1 trainer .*: exchange$`));
-  assert.equal(linesWith(advised, 60).at(-1), usual);
+  assert.equal(linesWith(advised, 80).at(-1), usual);
   assert.deepEqual(linesWith({ progress: null }, 80).slice(1, -1), ['training']);
 });
 

@@ -2,7 +2,14 @@
 // truncated if needed. The number of lines is constant during training, so that the block does not jump.
 
 import { adviceText } from '@thaw/common/results/advice-text.ts';
-import { describePhase, isWaiting, trainersExpected } from '@thaw/common/results/describe-phase.ts';
+import {
+  describeBottleneck,
+  describePhase,
+  isInEpoch,
+  isWaiting,
+  percentDone,
+  trainersExpected,
+} from '@thaw/common/results/describe-phase.ts';
 import { metricsOfSplit } from '@thaw/common/results/metric-text.ts';
 import { epochInStage } from '@thaw/common/results/observed-run.ts';
 import { durationText, rateText } from '@thaw/common/text/number-text.ts';
@@ -36,7 +43,7 @@ function blockLines(state: ViewState, width: number, now: number): (readonly Lin
   if (!progress || stages.length === 0 || isWaiting(status.state)) return [[line(describePhase(status))], trainers];
   return [
     stageLine(status, progress),
-    [barLine(progress, width)],
+    [isInEpoch(progress) ? barLine(progress, width) : samplesLine(progress, width)],
     [withSparkline(trainVariants(progress), state.losses, width)],
     validationVariants(state, progress),
     trainers,
@@ -52,6 +59,7 @@ function wrappedLines(message: string, width: number): (readonly Line[])[] {
 function stageLine(status: JobStatus__Output, progress: JobProgress__Output): Line[] {
   const { stage, stages, stageName, epochInStage: epoch, epochsInStage } = progress;
   const phase = describePhase(status);
+  if (!isInEpoch(progress)) return [line(phase, 'bold')];
   return [
     [
       span(`stage ${stage + 1} of ${stages} "${stageName}"`, 'bold'),
@@ -75,6 +83,16 @@ function barLine({ stepInEpoch, stepsInEpoch, pace, paceUnit }: JobProgress__Out
   const room = (tail: string): number => width - lineWidth(line(tail));
   const tail = tails.find((one, i) => room(one) >= (i === 0 ? barCellsMax / 2 : barCellsMin)) ?? ` ${steps}`;
   const [done, open] = stepBar(stepInEpoch, stepsInEpoch, Math.min(barCellsMax, room(tail)));
+  return [span(done, 'good'), span(open, 'dim'), span(tail)];
+}
+
+/** The bar of the feature extraction and the test, which count samples instead of steps. */
+function samplesLine({ outlook }: JobProgress__Output, width: number): Line {
+  const { samplesDone = 0, samplesPlanned = 0, samplesPerSecond = 0, action = '' } = outlook ?? {};
+  const counts = ` ${samplesDone}/${samplesPlanned}`;
+  const wide = `${counts} ${action}${samplesPerSecond > 0 ? `  ${rateText(samplesPerSecond)} samples/s` : ''}`;
+  const tail = width - wide.length >= barCellsMax / 2 ? wide : counts;
+  const [done, open] = stepBar(samplesDone, samplesPlanned, Math.min(barCellsMax, width - tail.length));
   return [span(done, 'good'), span(open, 'dim'), span(tail)];
 }
 
@@ -120,12 +138,14 @@ function trainersLine(status: JobStatus__Output, elapsed: string): Line[] {
   const ready = `${trainersReady}/${trainersExpected(status)}`;
   const remaining = progress?.remainingSeconds ?? 0;
   const left = remaining > 0 ? durationText(remaining) : '';
-  const wide = `trainers ${ready} ready  elapsed ${elapsed}${left === '' ? '' : `  about ${left} left in total`}`;
-  const advice = adviceText(status);
+  const done = progress && progress.ratio > 0 ? `  ${percentDone(progress)} %` : '';
+  const wide = `trainers ${ready} ready  elapsed ${elapsed}${done}${left === '' ? '' : `  about ${left} left in total`}`;
+  const bottleneck = progress && describeBottleneck(progress);
+  const notes = [adviceText(status), bottleneck && `bottleneck: ${bottleneck}`];
   return [
-    ...(advice === null ? [] : [line(`${wide}  ${advice}`, 'dim')]),
+    ...notes.flatMap((note) => (note ? [line(`${wide}  ${note}`, 'dim')] : [])),
     line(wide, 'dim'),
-    line(`trainers ${ready}  ${elapsed}${left === '' ? '' : `  ~${left} left`}`, 'dim'),
+    line(`trainers ${ready}  ${elapsed}${done}${left === '' ? '' : `  ~${left} left`}`, 'dim'),
     line(`${ready} ${elapsed}${left === '' ? '' : ` ~${left}`}`, 'dim'),
   ];
 }

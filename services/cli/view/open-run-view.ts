@@ -22,7 +22,7 @@ export function createRunView({ mode, stdout, stderr, clock }: RunViewOptions): 
     case 'live':
       return createLiveView({ stdout, stderr, clock, frames: everyFrame });
     case 'plain':
-      return createPlainView({ stdout, stderr, clock });
+      return createPlainView({ stdout, stderr, clock, frames: everyFrame });
     case 'json':
       return createJsonView({ stdout, stderr });
     default:

@@ -14,12 +14,17 @@ function aView() {
   let now = 0;
   const [stdout, stderr] = [aPipe(), aPipe()];
   const clock = { monotonic: () => now, wall: () => run.began + now };
-  const view = createPlainView({ stdout: stdout.stream, stderr: stderr.stream, clock });
+  let frame = (): void => undefined;
+  const frames = (given: () => void) => {
+    frame = given;
+    return () => undefined;
+  };
+  const view = createPlainView({ stdout: stdout.stream, stderr: stderr.stream, clock, frames });
   const at = (time: number): typeof view => {
     now = time;
     return view;
   };
-  return { at, stdout, text: () => stderr.writes.join('') };
+  return { at, frame: () => frame(), stdout, text: () => stderr.writes.join('') };
 }
 
 function aPipe() {
@@ -69,10 +74,20 @@ it('writes a line of progress after ten seconds of silence, no sooner', () => {
   }
   assert.deepEqual(text().trimEnd().split('\n'), [
     'warning: something',
-    '   0:15  stage 1 of 2 "head", epoch 1 of at most 3, step 150/400, training, 2/2 trainers',
-    '   0:25  stage 1 of 2 "head", epoch 1 of at most 3, step 250/400, training, 2/2 trainers',
-    '   0:35  stage 1 of 2 "head", epoch 1 of at most 3, step 350/400, training, 2/2 trainers',
+    '   0:15  stage 1 of 2 "head", epoch 1 of at most 3, step 150/400, training, 2/2 trainers, 0 % done',
+    '   0:25  stage 1 of 2 "head", epoch 1 of at most 3, step 250/400, training, 2/2 trainers, 0 % done',
+    '   0:35  stage 1 of 2 "head", epoch 1 of at most 3, step 350/400, training, 2/2 trainers, 0 % done',
   ]);
+});
+
+it('keeps writing progress during an export, in which the coordinator sends no updates', () => {
+  const { at, frame, text } = aView();
+  at(0).update(overTheWire({ status: { state: 'Exporting', reason: 'writing the model' }, events: [] }));
+  for (const time of [9000, 10_000, 20_000]) {
+    at(time);
+    frame();
+  }
+  assert.equal(text(), '   0:10  exporting: writing the model\n   0:20  exporting: writing the model\n');
 });
 
 it('writes no progress before there is a status, nor of a run that is over', () => {

@@ -15,12 +15,14 @@ export interface PlainViewOptions {
   readonly stdout: NodeJS.WriteStream;
   readonly stderr: NodeJS.WriteStream;
   readonly clock: Clock;
+  /** Calls `frame` regularly until it is stopped. A coordinator sends no updates while its status stays the same. */
+  readonly frames: (frame: () => void) => () => void;
 }
 
 const progressMilliseconds = 10_000;
 const endedStates: ReadonlySet<string> = new Set(['Succeeded', 'Failed', 'Cancelled']);
 
-export function createPlainView({ stdout, stderr, clock }: PlainViewOptions): RunView {
+export function createPlainView({ stdout, stderr, clock, frames }: PlainViewOptions): RunView {
   let state = initialViewState({ monotonic: clock.monotonic(), wall: clock.wall() });
   let writtenAt = clock.monotonic();
   let ended = false;
@@ -36,17 +38,25 @@ export function createPlainView({ stdout, stderr, clock }: PlainViewOptions): Ru
     return historyLines({ seconds, minor: false, content }, Number.POSITIVE_INFINITY);
   };
 
+  const printProgress = (): void => {
+    const { status } = state;
+    const silent = clock.monotonic() - writtenAt >= progressMilliseconds;
+    if (status && silent && state.stopping === null && !endedStates.has(status.state))
+      print(timestamped(progressText(status)));
+  };
+  const stopFrames = frames(printProgress);
+
   return {
-    starting: (activity) => print(timestamped(activity)),
+    starting(activity) {
+      state = { ...state, status: null };
+      print(timestamped(activity));
+    },
     page: (link) => print(pageLines(link).flatMap(timestamped)),
     update(update) {
       const folded = foldUpdate(state, update);
       state = folded.state;
       print(folded.history.flatMap((entry) => historyLines(entry, Number.POSITIVE_INFINITY)));
-      const { status } = state;
-      const silent = clock.monotonic() - writtenAt >= progressMilliseconds;
-      if (status && silent && state.stopping === null && !endedStates.has(status.state))
-        print(timestamped(progressText(status)));
+      printProgress();
     },
     warn: (message) => print(message.split('\n').map((text, i) => line(i === 0 ? `warning: ${text}` : text))),
     stopping(how) {
@@ -56,6 +66,7 @@ export function createPlainView({ stdout, stderr, clock }: PlainViewOptions): Ru
     end(ending) {
       if (ended) return;
       ended = true;
+      stopFrames();
       writeEnding(ending, { stdout, stderr }, elapsedSeconds(state, clock.monotonic()));
     },
   };

@@ -6,7 +6,7 @@ import { progressText } from './progress-text.ts';
 const progress = {
   ...{ stage: 0, stages: 2, stageName: 'head', epochInStage: 0, epochsInStage: 5, stepInEpoch: 3, stepsInEpoch: 24 },
   ...{ phase: '', phaseDone: 0, phaseTotal: 0, phaseRemainingSeconds: 0 },
-  ...{ loss: 0.5, metrics: { accuracy: 0.75 }, pace: 5000, paceUnit: 'tokens', remainingSeconds: 61 },
+  ...{ loss: 0.5, metrics: { accuracy: 0.75 }, pace: 5000, paceUnit: 'tokens', remainingSeconds: 61, ratio: 0.129 },
 };
 const status = { state: 'Training', reason: '', trainersReady: 2, trainersWanted: 2, guests: 1, progress };
 
@@ -17,14 +17,22 @@ test('a line counts stages and epochs from one, and leaves out what is not known
   assert.equal(
     textOf(),
     'stage 1 of 2 "head", epoch 1 of at most 5, step 3/24, training, loss 0.5000, accuracy 75.0 %, ' +
-      '5000 tokens/s, 2/3 trainers, about 1:01 left in total',
+      '5000 tokens/s, 2/3 trainers, 12 % done, about 1:01 left in total',
   );
   assert.equal(
     textOf({}, { loss: 0, pace: 0, remainingSeconds: 0 }),
-    'stage 1 of 2 "head", epoch 1 of at most 5, step 3/24, training, 2/3 trainers',
+    'stage 1 of 2 "head", epoch 1 of at most 5, step 3/24, training, 2/3 trainers, 12 % done',
   );
   assert.equal(textOf({ state: 'Gathering', reason: '1 of 2 are there' }), 'gathering trainers: 1 of 2 are there');
   assert.equal(textOf({ state: 'Preparing', progress: null }), 'preparing');
+});
+
+test('the test is not called an epoch, even while it computes features', () => {
+  const outlook = { operation: 'Testing', action: 'tested', bottleneck: 'decoding' };
+  assert.equal(
+    textOf({ state: 'Evaluating', reason: 'testing' }, { outlook, phase: 'features', phaseDone: 3, phaseTotal: 9 }),
+    'testing: computing features 3/9, 2/3 trainers, bottleneck: decoding, 12 % done, about 1:01 left in total',
+  );
 });
 
 test('a page that needs a command reports it, with the command on a line of its own', () => {

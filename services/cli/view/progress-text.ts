@@ -1,6 +1,13 @@
 // Formats a job's status as one line: progress, phase, metrics and remaining time.
 
-import { describePhase, isWaiting, trainersExpected } from '@thaw/common/results/describe-phase.ts';
+import {
+  describeBottleneck,
+  describePhase,
+  isInEpoch,
+  isWaiting,
+  percentDone,
+  trainersExpected,
+} from '@thaw/common/results/describe-phase.ts';
 import { lossSummary } from '@thaw/common/results/metric-text.ts';
 import { durationText, rateText } from '@thaw/common/text/number-text.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
@@ -15,14 +22,20 @@ export function progressText(status: JobStatus__Output): string {
   if (!progress || isWaiting(status.state)) return plainText(phase);
   const { stage, stages, stageName, epochInStage, epochsInStage, stepInEpoch, stepsInEpoch } = progress;
   const { loss, metrics, pace, paceUnit, remainingSeconds } = progress;
-  return [
+  const epoch = [
     `stage ${stage + 1} of ${stages} "${stageName}"`,
     `epoch ${epochInStage + 1} of at most ${epochsInStage}`,
     `step ${stepInEpoch}/${stepsInEpoch}`,
     phase,
     ...(loss > 0 ? [lossSummary({ ...metrics, loss })] : []),
     ...(pace > 0 ? [`${rateText(pace)} ${paceUnit}/s`] : []),
+  ];
+  const bottleneck = describeBottleneck(progress);
+  return [
+    ...(isInEpoch(progress) ? epoch : [phase]),
     trainers,
+    ...(bottleneck ? [`bottleneck: ${bottleneck}`] : []),
+    `${percentDone(progress)} % done`,
     ...(remainingSeconds > 0 ? [`about ${durationText(remainingSeconds)} left in total`] : []),
   ].join(', ');
 }

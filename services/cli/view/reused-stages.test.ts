@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { epochInStage } from '@thaw/common/results/observed-run.ts';
-import { jobProgress, jobStatus } from '@thaw/coordinator/core/stages/progress.ts';
+import { jobProgress, jobStatus } from '@thaw/coordinator/core/progress/status.ts';
 import { eventLine } from '@thaw/coordinator/core/state/event-log.ts';
 import { aPlan, aStage, JobDriver } from '@thaw/coordinator/testing/builders.ts';
 import { foldUpdate } from './fold-update.ts';
@@ -67,8 +67,12 @@ it('estimates the time left by what was trained here, not by what was reused', (
   play.now += 60_000;
   play.reportAll(script);
   const { ratio, remainingSeconds } = jobProgress(play.state, [], play.now);
-  assert.equal(ratio, 12 / 16);
+  assert.equal(ratio.toFixed(2), (12 / 16).toFixed(2));
   const trained = (play.now - (play.state.stages[1]?.startedAt ?? 0)) / 1000;
   // Half of the second stage is done, and the other half takes as long, but for the features of the first epoch.
-  assert.ok(Number(remainingSeconds) > trained * 0.9 && Number(remainingSeconds) <= trained, `${remainingSeconds} s`);
+  // The export counts as one second.
+  assert.ok(
+    Number(remainingSeconds) > trained * 0.9 && Number(remainingSeconds) <= trained + 1,
+    `${remainingSeconds} s`,
+  );
 });

@@ -160,6 +160,8 @@ export interface JobProgressStatus {
   readonly percent: number;
   /** Current trainer activity, such as `features 15%`. */
   readonly now?: string;
+  /** What limits the job's speed, such as `decoding`. */
+  readonly bottleneck?: string;
   readonly loss?: string;
   readonly metrics?: Readonly<Record<string, string>>;
   readonly estimatedRemainingSeconds?: number;

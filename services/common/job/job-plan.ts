@@ -54,6 +54,8 @@ export interface JobPlan extends BadSampleLimit {
   readonly windows?: WindowCounts;
   /** Basis of the remaining-time estimate; absent for GPUs and engines of unknown speed, and in older plans. */
   readonly usualTimes?: EstimatedTimes;
+  /** Takes the place of `usualTimes` in a running job on GPUs or on another engine. Measurements calibrate it. */
+  readonly engineTimes?: EstimatedTimes;
   /** Number of samples in each class, for the event log; absent in plans made before they were counted. */
   readonly classSizes?: ClassSizes;
   /** Number of fixed partitions into which each split is divided for evaluation (data/evaluation-parts.ts). */
@@ -106,8 +108,17 @@ export interface EstimatedTimes {
     readonly passSeconds: number;
     /** One shard's part of a step. */
     readonly shardSeconds: number;
+    /** One validation from cached features. Absent in older plans, like the optional fields below. */
+    readonly validationSeconds?: number;
   }[];
   readonly testSeconds: number;
+  /** The part of the test that remains if its features are cached. */
+  readonly cachedTestSeconds?: number;
+  /** The first stage's frozen layers on one sample or window, with which a measured speed is compared. */
+  readonly rowSeconds?: number;
+  /** The host's time for each shard of a step, which does not depend on the speed of matrix multiplications. */
+  readonly shardOverheadSeconds?: number;
+  readonly exportSeconds?: number;
   /** The determinism check before training; absent in older plans. */
   readonly probeSeconds?: number;
 }

@@ -33,7 +33,7 @@ const cases: readonly (readonly [PhaseStatus, string])[] = [
   [{ state: 'Training', reason: '', progress: null }, 'training'],
   [training(''), 'training'],
   [evaluating('validating', 'evaluate'), 'validating 3/9'],
-  [evaluating('validating', 'features'), 'computing features 3/9'],
+  [evaluating('validating', 'features'), 'validating: computing features 3/9'],
   [evaluating('testing the chosen weights', 'evaluate'), 'testing the chosen weights 3/9'],
   [{ state: 'Storing', reason: 'a new best epoch', progress: null }, 'storing: a new best epoch'],
   [

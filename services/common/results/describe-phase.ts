@@ -3,6 +3,7 @@
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { durationText } from '../text/number-text.ts';
+import { bottleneckText } from './outlook.ts';
 
 /** Whether a job is waiting for trainers or is suspended, and so has no progress to show. */
 export function isWaiting(state: string): boolean {
@@ -12,6 +13,22 @@ export function isWaiting(state: string): boolean {
 /** How many trainers are expected: those that the job wants, and those that have joined it from elsewhere. */
 export function trainersExpected({ trainersWanted, guests }: JobStatus__Output): number {
   return trainersWanted + guests;
+}
+
+/** Whether the stage, epoch and step describe what the job is doing. A coordinator of 0.3.0 sends no outlook. */
+export function isInEpoch({ outlook }: Pick<JobProgress__Output, 'outlook'>): boolean {
+  return !outlook || (outlook.action === 'trained' && outlook.operation !== 'Starting');
+}
+
+/** Names the job's bottleneck, if a trainer's resource is one. */
+export function describeBottleneck({ outlook }: Pick<JobProgress__Output, 'outlook'>): string | null {
+  const isWorking = outlook && ['Extracting', 'Training', 'Testing'].includes(outlook.operation);
+  return isWorking && outlook.bottleneck !== 'startup' ? bottleneckText(outlook.bottleneck) : null;
+}
+
+/** The whole job's progress in percent. It reaches 100 only when the job has succeeded. */
+export function percentDone({ ratio }: Pick<JobProgress__Output, 'ratio'>): number {
+  return Math.floor(100 * ratio);
 }
 
 export interface PhaseStatus extends Pick<JobStatus__Output, 'state' | 'reason'> {
@@ -33,7 +50,7 @@ export function describePhase({ state, reason, progress }: PhaseStatus): string 
     case 'Training':
       return progress ? describeActivity(progress, 'training') : 'training';
     case 'Evaluating':
-      return progress ? describeActivity(progress, reason) : reason;
+      return progress ? describeActivity(progress, reason, `${reason}: `) : reason;
     case 'Storing':
       return `storing: ${reason}`;
     case 'Exporting':
@@ -49,20 +66,21 @@ export const bucketWaitReason = 'WaitingForBucket';
 /** Seconds below which the rest of a phase is not forecast. */
 const secondsShownMin = 10;
 
-/** Describes the slowest trainer's activity. `work`: the label for the phase's main activity. */
+/** Describes the slowest trainer's activity. `work` names the phase's main activity, and `prefix` precedes any other. */
 function describeActivity(
   { phase, phaseDone, phaseTotal, phaseRemainingSeconds: left }: PhaseProgress,
   work: string,
+  prefix = '',
 ): string {
   const time = left >= secondsShownMin ? `, ${durationText(left)} left` : '';
   const counts = phaseTotal > 0 ? ` ${Math.min(phaseDone, phaseTotal)}/${phaseTotal}${time}` : '';
   switch (phase) {
     case 'features':
-      return `computing features${counts}`;
+      return `${prefix}computing features${counts}`;
     case 'evaluate':
       return `${work}${counts}`;
     case 'loading':
-      return 'loading';
+      return `${prefix}loading`;
     default:
       return work;
   }

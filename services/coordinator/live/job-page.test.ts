@@ -72,7 +72,7 @@ const beat = (waitingFor: string) => ({
   bucketProblem: '',
   ...{ generation: 1, step: 1, phase: 'exchange', ticks: 1, waitingFor, metrics: {}, learningRate: 0 },
   ...{ gradientNorm: 0, samplesPerSecond: 1, stepSeconds: 1, done: 0, total: 0, phaseSeconds: 0 },
-  ...{ waitedSeconds: 0, ownSeconds: 0, exchangeSeconds: 0, gradientBytes: 0, activitySeconds: {} },
+  ...{ ownSeconds: 0, exchangeSeconds: 0, gradientBytes: 0, activitySeconds: {} },
 });
 
 it('names the straggler after enough observations', async () => {

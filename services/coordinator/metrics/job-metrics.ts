@@ -8,13 +8,13 @@ import type { Registry } from 'prom-client';
 import type { Coordinator } from '../runtime/coordinator.ts';
 
 export function jobMetrics(registry: Registry, coordinator: Coordinator): void {
-  progressMetrics(registry, coordinator);
+  positionMetrics(registry, coordinator);
   checkpointMetrics(registry, coordinator);
   badSampleMetrics(registry, coordinator);
   internalMetrics(registry, coordinator);
 }
 
-function progressMetrics(registry: Registry, coordinator: Coordinator): void {
+function positionMetrics(registry: Registry, coordinator: Coordinator): void {
   const gauge = callbackGauges(registry);
   const state = () => coordinator.state;
   const progress = () => coordinator.status().progress;
@@ -43,22 +43,15 @@ function progressMetrics(registry: Registry, coordinator: Coordinator): void {
   });
   gauge('thaw_coordinator_step', 'Latest step reported by any trainer.', () => Number(progress()?.step ?? 0));
   gauge('thaw_coordinator_steps_max', 'Maximum number of steps of the job.', () => totalSteps(state().plan));
-  gauge('thaw_coordinator_progress_ratio', 'Job progress as a fraction of the maximum steps, 0..1.', () => {
-    return progress()?.ratio ?? null;
-  });
   gauge(
     'thaw_coordinator_features_ratio',
     'Progress of feature extraction by the frozen layers, 0..1; 1 between passes.',
     () => {
-      const { phase = '', phaseDone = 0, phaseTotal = 0, step = 0 } = progress() ?? {};
-      if (phase === 'features' && phaseTotal > 0) return Math.min(1, phaseDone / phaseTotal);
-      return Number(step > 0);
+      const { action = '', samplesDone = 0, samplesPlanned = 0 } = progress()?.outlook ?? {};
+      if (action === 'extracted') return samplesDone / Math.max(1, samplesPlanned);
+      return Number(state().isPassOver === true || (progress()?.step ?? 0) > 0);
     },
   );
-  gauge('thaw_coordinator_remaining_seconds', 'Estimated remaining time. Absent until an estimate exists.', () => {
-    const { remainingSeconds: seconds = 0 } = progress() ?? {};
-    return seconds > 0 || progress()?.ratio === 1 ? seconds : null;
-  });
   labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_activity_seconds',
     help: `The job's wall time so far, by activity: ${activities.join(', ')}.`,
@@ -89,7 +82,7 @@ function checkpointMetrics(registry: Registry, coordinator: Coordinator): void {
   });
   gauge(
     'thaw_coordinator_snapshot_age_seconds',
-    'Time since the last checkpoint or the coordinator start. Absent unless the job is training or evaluating.',
+    'For how long the job has had unsaved steps. Absent unless the job is training or evaluating.',
     () => (['Training', 'Evaluating', 'Storing'].includes(state().phase) ? coordinator.checkpointAgeSeconds : null),
   );
   gauge(

@@ -57,7 +57,7 @@ test("the coordinator's metrics are read off its state", async () => {
   const play = new JobDriver(aPlan({ replicas: 3, shards: 8, stages, missingSamples: 9 })).gather(3);
   assertServed(await metricsOf(play), {
     ...{ phase: 1, stage: 0, stages: 2, stages_reused: 0, epoch: 0, stage_epochs_max: 3, step: 7, steps_max: 17 },
-    ...{ 'stage_info{stage="head"}': 1, progress_ratio: 0.25, remaining_seconds: 30, restore_point_step: 0 },
+    ...{ 'stage_info{stage="head"}': 1, restore_point_step: 0 },
     ...{ snapshots_stored_total: 3, snapshot_age_seconds: 4, snapshot_interval_seconds: 60, missing_samples: 9 },
     ...{ 'samples{set="train"}': 100, 'bad_samples{set="test"}': 0, term: 1, inbox_depth: 5 },
     ...{ directives_resent_total: 6, state_writes_total: 7, state_write_seconds_total: 8 },
@@ -97,14 +97,13 @@ test('a trainer that loads is not ready, and no rate is served before a step has
   assert.ok(!Object.keys(found).some((name) => name.startsWith('failure')));
 });
 
-test('a job that is trained has no stage and no time left, and reports what its stops have cost', async () => {
+test('a job that is trained has no stage, and reports what its stops have cost', async () => {
   const play = new JobDriver(aPlan()).gather(2).runToEnd();
   const restorePoints = [8, 4].map((step) => ({ digest: 'sha256:a' as const, stage: 0, epoch: 0, step, states: [] }));
   play.state = { ...play.state, restorePoints, resumed: { times: 2, stepsRedone: 5, at: null } };
   assertServed(await metricsOf(play, { status: () => ({ progress: { ratio: 1, remainingSeconds: 0 } }) }), {
     ...{
       'stage_info{stage="head"}': undefined,
-      remaining_seconds: 0,
       restore_point_step: 8,
       resumes: 2,
       steps_redone: 5,
@@ -116,11 +115,9 @@ test('a job that is trained has no stage and no time left, and reports what its 
 test('the pass of the frozen layers is served as the share of its samples that are through', async () => {
   const play = new JobDriver(aPlan()).gather(2);
   for (const [progress, share] of [
-    [{ phase: 'loading', step: 0 }, 0],
-    [{ phase: 'features', phaseDone: 0, phaseTotal: 0, step: 0 }, 0],
-    [{ phase: 'features', phaseDone: 32, phaseTotal: 80, step: 0 }, 0.4],
-    [{ phase: 'features', phaseDone: 96, phaseTotal: 80, step: 0 }, 1],
-    [{ phase: 'compute', phaseDone: 1, phaseTotal: 8, step: 1 }, 1],
+    [{ step: 0 }, 0],
+    [{ outlook: { action: 'extracted', samplesDone: 32, samplesPlanned: 80 }, step: 0 }, 0.4],
+    [{ outlook: { action: 'trained', samplesDone: 1, samplesPlanned: 8 }, step: 1 }, 1],
   ] as const) {
     assertServed(await metricsOf(play, { status: () => ({ progress }) }), { features_ratio: share });
   }

@@ -26,7 +26,7 @@ async function aCoordinator(context: TestContext) {
   return { ...played, root, at, least, optionsWith, ways };
 }
 
-function choicesOf(options: ServeOptions) {
+function choicesOf(options: Omit<ServeOptions, 'metrics'>) {
   const { overwrite, stagesSince, resume, takeOver, pause, finish, allowEngineChange, brokerMilliseconds } = options;
   return { overwrite, stagesSince, resume, takeOver, pause, finish, allowEngineChange, brokerMilliseconds };
 }

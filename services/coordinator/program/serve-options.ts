@@ -29,7 +29,10 @@ const podMilliseconds = 600_000;
  * Builds the options. On a cluster, also renames an earlier job's output folder. Throws SettingInvalid, AccessDenied,
  * SourceNotFound and StorageFailed.
  */
-export async function serveOptions(nodeProcess: NodeJS.Process, found: Environment): Promise<ServeOptions> {
+export async function serveOptions(
+  nodeProcess: NodeJS.Process,
+  found: Environment,
+): Promise<Omit<ServeOptions, 'metrics'>> {
   const { jobFile, logFile, logLevel, overrides, certificates: folder, ...environment } = found;
   const { isReplaced, uid, out } = environment;
   const secured = await readSecured(folder);

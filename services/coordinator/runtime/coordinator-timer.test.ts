@@ -52,7 +52,20 @@ it('a directive is sent again every second to who has not acknowledged it, and n
     journal.filter((line) => line.includes(' to ')),
     ['directive to 1', 'directive to 1'],
   );
-  assert.deepEqual([coordinator.directivesResent, coordinator.checkpointAgeSeconds], [2, 2.5]);
+  assert.equal(coordinator.directivesResent, 2);
+});
+
+it("the checkpoint's age counts from the first unsaved step, and not through feature extraction", async (context) => {
+  const { coordinator, pass, says } = await takenOver(context);
+  const ageAfter = async (seconds: number, heartbeat: object): Promise<number> => {
+    for (let ticks = 0; ticks < seconds; ticks++) {
+      for (const trainer of [0, 1]) says(trainer, { heartbeat: { ...heartbeat, ticks } });
+      await pass(1000);
+    }
+    return coordinator.checkpointAgeSeconds;
+  };
+  assert.equal(await ageAfter(5, { phase: 'features', step: 0 }), 0);
+  assert.equal(await ageAfter(3, { phase: 'compute', step: 1 }), 2);
 });
 
 it('the state is written every second, with the newest step of any heartbeat', async (context) => {

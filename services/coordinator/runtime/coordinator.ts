@@ -10,28 +10,24 @@ import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMess
 import { decide } from '../core/decide.ts';
 import { scaleProblem } from '../core/membership/members.ts';
 import { welcomeMessage } from '../core/membership/welcome.ts';
-import { displayedState } from '../core/pauses/pause-point.ts';
 import { resumeProblem, suspendProblem } from '../core/pauses/suspending.ts';
+import type { MetricsBySplit } from '../core/progress/status.ts';
 import { nextEpochsKey } from '../core/stages/longer-stage.ts';
-import { jobStatus, type MetricsBySplit, metricsBySplit } from '../core/stages/progress.ts';
 import { nextKey } from '../core/stages/stage-reuse.ts';
 import { outboxEventsMax } from '../core/state/event-log.ts';
 import type { CoreEvent, Effect } from '../core/state/events.ts';
 import { referenced } from '../core/state/references.ts';
 import type { Checkpoint, SeenBadSamples, StageResult } from '../core/state/state.ts';
-import { isTerminal, type JobState } from '../core/state/state.ts';
+import { hasUnsavedSteps, isTerminal, type JobState } from '../core/state/state.ts';
 import { sameStored } from '../core/state/stored-form.ts';
-import { activityLedger } from './activity-ledger.ts';
-import { createBucketWait } from './bucket-wait.ts';
 import { createDepartures, type Departure, type Departures } from './departures.ts';
 import { createDirectives } from './directives.ts';
-import { createHeartbeats } from './heartbeats.ts';
 import { createInbox } from './inbox.ts';
 import { coreEvent } from './incoming.ts';
+import { jobMonitor } from './job-monitor.ts';
 import { createLiveness } from './liveness.ts';
 import type { CoordinatorPorts } from './ports.ts';
 import { createPublisher, type Publisher, type PublisherHandlers } from './publisher.ts';
-import { scaleAdvisor } from './scale-advisor.ts';
 import { createSeenSamples } from './seen-samples.ts';
 
 /** The event with which the loop starts. */
@@ -59,10 +55,7 @@ export class Coordinator {
   readonly #inbox = createInbox();
   readonly #liveness = createLiveness();
   readonly #seenSamples;
-  readonly #heartbeats = createHeartbeats();
-  readonly #bucketWait;
-  readonly #activities;
-  readonly #advisor;
+  readonly #monitor;
   readonly #directives;
   readonly #publisher: Publisher;
   readonly #departures: Departures;
@@ -70,8 +63,8 @@ export class Coordinator {
   #storedAt: number;
   /** When the last checkpoint was asked for, or training started. */
   #checkpointAt: number;
-  /** When the last checkpoint was stored, or this process started. */
-  #checkpointStoredAt: number;
+  /** When the last checkpoint was stored, or the last time at which no step was unsaved. */
+  #savedAt: number;
   /** Whether the core has ended the job. `#ended` follows once publishing, export and cleanup are done. */
   #over = false;
   #ended = false;
@@ -99,11 +92,9 @@ export class Coordinator {
     this.#seenSamples = createSeenSamples(before.badSamples);
     this.#storedAt = ports.clock.monotonic();
     this.#checkpointAt = this.#storedAt;
-    this.#checkpointStoredAt = this.#storedAt;
-    this.#bucketWait = createBucketWait(this.#heartbeats, ports);
-    this.#activities = activityLedger(taken, ports.startedAt ?? this.#storedAt);
+    this.#savedAt = this.#storedAt;
+    this.#monitor = jobMonitor(taken, ports);
     this.#directives = createDirectives(ports.sessions);
-    this.#advisor = scaleAdvisor(ports.trainerSlots);
     const handlers: PublisherHandlers = {
       published: ({ sequence, entry }) => {
         ports.log.info(entry, entry.kind);
@@ -148,9 +139,7 @@ export class Coordinator {
 
   message(from: string, message: TrainerMessage__Output): void {
     this.#liveness.observe(from, this.#ports.clock.monotonic(), message.heartbeat);
-    if (message.heartbeat) this.#heartbeats.observe(from, message.heartbeat);
-    const { activitySeconds } = message.heartbeat ?? message.report ?? {};
-    if (activitySeconds) this.#activities.observe(this.#state, from, activitySeconds);
+    this.#monitor.observe(this.#state, from, message);
     if (message.ack) this.#directives.acknowledged(from, message.ack.revision);
     const event = coreEvent(from, message, this.#seenSamples.firstSeen);
     if (event) this.post(event);
@@ -210,39 +199,30 @@ export class Coordinator {
   }
 
   status(): JobStatus__Output {
-    return {
-      ...jobStatus(displayedState(this.#state), this.#beats(), this.#ports.clock.wall()),
-      ...this.#bucketWait.status(this.#state),
-      advice: this.#advisor.advice,
-      slowExchange: this.#advisor.slowExchange,
-    };
+    return this.#monitor.status(this.#state);
   }
 
   /** The last heartbeat of a trainer; null before its first one. */
   heartbeat(incarnation: string): Heartbeat__Output | null {
-    return this.#heartbeats.of(incarnation);
+    return this.#monitor.heartbeat(incarnation);
   }
 
   /** The latest training and evaluation metrics, by split and name. */
   metrics(): MetricsBySplit {
-    return metricsBySplit(displayedState(this.#state), this.#beats());
+    return this.#monitor.metrics(this.#state);
   }
 
   get departures(): readonly Departure[] {
     return this.#departures.all();
   }
 
-  /** Seconds since the last checkpoint was stored, or this process started. */
+  /** For how many seconds the job has had steps that no checkpoint includes. */
   get checkpointAgeSeconds(): number {
-    return (this.#ports.clock.monotonic() - this.#checkpointStoredAt) / 1000;
+    return hasUnsavedSteps(this.#state) ? (this.#ports.clock.monotonic() - this.#savedAt) / 1000 : 0;
   }
 
   eventLines(from: number): ReturnType<Publisher['lines']> {
     return this.#publisher.lines(from);
-  }
-
-  #beats(): Heartbeat__Output[] {
-    return this.#heartbeats.training(this.#state);
   }
 
   async #turn(events: readonly CoreEvent[]): Promise<void> {
@@ -285,8 +265,7 @@ export class Coordinator {
       this.#state = state;
       return;
     }
-    const activitySeconds = this.#activities.advance(this.#state, started);
-    const numbered = { ...state, write: state.write + 1, activitySeconds };
+    const numbered = { ...state, write: state.write + 1, ...this.#monitor.measured(this.#state, state) };
     await store.save(numbered);
     this.#state = numbered;
     this.#storedAt = clock.monotonic();
@@ -403,7 +382,7 @@ export class Coordinator {
     try {
       const digest = await this.#ports.checkpoints.keep(checkpoint, this.#seenSamples.all());
       this.checkpointsStored += 1;
-      this.#checkpointStoredAt = this.#ports.clock.monotonic();
+      this.#savedAt = this.#ports.clock.monotonic();
       this.post({ kind: 'checkpointStored', digest, checkpoint });
     } catch (thrown) {
       const { code, message } = toThawError(thrown);
@@ -454,23 +433,16 @@ export class Coordinator {
         resentAt = now;
         this.#directives.resend(this.#state);
       }
-      this.#bucketWait.observe(this.#state);
-      this.#advise();
+      for (const event of this.#monitor.tick(this.#state)) this.post(event);
+      if (!hasUnsavedSteps(this.#state)) this.#savedAt = now;
       if (now - this.#storedAt >= renewMilliseconds) this.#renew();
       if (now - this.#checkpointAt >= this.#state.plan.snapshotSeconds * 1000) this.#checkpointDue(now);
     }, tickMilliseconds);
   }
 
-  #advise(): void {
-    const size = this.#advisor.observe(this.#state, this.#beats(), this.#ports.clock.wall());
-    if (size) this.post({ kind: 'groupMeasured', size });
-    const found = this.#advisor.slowExchange;
-    if (found && !this.#state.hasSlowExchangeLogged) this.post({ kind: 'slowExchange', found });
-  }
-
   /** Triggers a state write every second, including the latest step in any heartbeat. */
   #renew(): void {
-    const step = Math.max(0, ...this.#beats().map((beat) => beat.step));
+    const step = this.#monitor.reachedStep(this.#state);
     if (step > this.#state.reachedStep) this.post({ kind: 'reached', step });
     else this.#inbox.wake();
   }

@@ -8,6 +8,8 @@ import { coreEvent } from './incoming.ts';
 import { scaleAdvisor } from './scale-advisor.ts';
 import { createSeenSamples } from './seen-samples.ts';
 
+const extraction = { secondsLeft: 10_000, limit: null };
+
 const bad = (split: string, id: string) => ({ split, id, reason: 'torn' });
 
 test('an unreadable sample counts once per split, even across a resume', () => {
@@ -94,20 +96,19 @@ test('a number of trainers is advised once all of them work, and never while the
       done: 100,
       total: 100_000,
       phaseSeconds: 10,
-      waitedSeconds: 0,
       ...given,
     }) as Heartbeat__Output;
   const advisor = scaleAdvisor();
   const advised = (): number | undefined => advisor.advice?.trainers;
-  advisor.observe(state, [beat()], 0);
+  advisor.observe(state, [beat()], 0, extraction);
   assert.equal(advised(), undefined);
-  advisor.observe(state, [beat(), beat({ phaseSeconds: 2 })], 0);
+  advisor.observe(state, [beat(), beat({ phaseSeconds: 2 })], 0, extraction);
   assert.equal(advised(), undefined);
-  advisor.observe(state, [beat(), beat()], 0);
+  advisor.observe(state, [beat(), beat()], 0, extraction);
   assert.equal(advised(), 64);
-  advisor.observe({ ...state, suspended: { reason: 'x' } } as never, [beat(), beat()], 0);
+  advisor.observe({ ...state, suspended: { reason: 'x' } } as never, [beat(), beat()], 0, extraction);
   assert.equal(advised(), undefined);
   const small = scaleAdvisor(5);
-  small.observe(state, [beat(), beat()], 0);
+  small.observe(state, [beat(), beat()], 0, extraction);
   assert.equal(small.advice?.trainers, 5);
 });

@@ -6,6 +6,8 @@ import { formGeneration } from '../core/membership/generation.ts';
 import { aPlan, aStage, JobDriver } from '../testing/builders.ts';
 import { scaleAdvisor } from './scale-advisor.ts';
 
+const extraction = { secondsLeft: 100, limit: null };
+
 /** A job of 1000 steps on 8 shards, whose two trainers took 4 s to start. */
 function aJob(plan: Partial<JobPlan> = {}): JobDriver {
   return new JobDriver(aPlan({ stages: [aStage({ stepsPerEpoch: 500, steps: 1000 })], ...plan })).gather(2);
@@ -19,7 +21,7 @@ function beats(changes: Partial<Heartbeat__Output> = {}): Heartbeat__Output[] {
 
 function adviceOn({ state }: Pick<JobDriver, 'state'>, observe: readonly Heartbeat__Output[], places?: number) {
   const advisor = scaleAdvisor(places);
-  advisor.observe(state, observe, 0);
+  advisor.observe(state, observe, 0, extraction);
   return advisor.advice;
 }
 
@@ -49,25 +51,24 @@ it('fewer are advised only if trainers share their features', () => {
 
 it('a pass is advised on after three seconds, and that advice ends with it', () => {
   const play = aJob({ chunks: 10 });
-  const passing = (phaseSeconds: number) =>
-    beats({ phase: 'features', done: 30, total: 1030, waitedSeconds: 0, phaseSeconds });
+  const passing = (phaseSeconds: number) => beats({ phase: 'features', done: 30, total: 1030, phaseSeconds });
   const advisor = scaleAdvisor();
-  advisor.observe(play.state, passing(2.9), 0);
+  advisor.observe(play.state, passing(2.9), 0, extraction);
   assert.equal(advisor.advice, null);
-  advisor.observe(play.state, passing(3), 0);
+  advisor.observe(play.state, passing(3), 0, extraction);
   // Each has 100 s left, of which eight would need a quarter once they have started.
   assert.deepEqual(advisor.advice, { trainers: 8, savedSeconds: 0.75 * (100 - 4), limit: 'frozen layers' });
-  advisor.observe(aJob().state, [], 0);
+  advisor.observe(aJob().state, [], 0, extraction);
   assert.equal(advisor.advice, null);
 });
 
 it('advice holds through an evaluation, and not through a suspension', () => {
   const play = aJob();
   const advisor = scaleAdvisor();
-  advisor.observe(play.state, beats(), 0);
-  advisor.observe(play.reportAll().state, beats({ phase: 'evaluate' }), 0);
+  advisor.observe(play.state, beats(), 0, extraction);
+  advisor.observe(play.reportAll().state, beats({ phase: 'evaluate' }), 0, extraction);
   assert.equal(advisor.advice?.trainers, 8);
-  advisor.observe({ ...play.state, suspended: 'asked for' }, beats(), 0);
+  advisor.observe({ ...play.state, suspended: 'asked for' }, beats(), 0, extraction);
   assert.equal(advisor.advice, null);
 });
 
@@ -85,21 +86,21 @@ it('one trainer that has not timed a step is waited for, and one that lags or co
 
 it('a pass is in progress as long as one trainer is in it', () => {
   const observe = unlike({ phase: 'features', total: 1030, done: 30 }).map((beat) => {
-    return { ...beat, done: beat.done ?? 0, phaseSeconds: 3, waitedSeconds: 0 };
+    return { ...beat, done: beat.done ?? 0, phaseSeconds: 3 };
   });
   assert.deepEqual(adviceOn(aJob(), observe), {
     trainers: 8,
-    savedSeconds: 0.75 * (50 - 4),
+    savedSeconds: 0.75 * (100 - 4),
     limit: 'frozen layers',
   });
 });
 
 it('a number of trainers that was faster before is advised again', () => {
   const advisor = scaleAdvisor(4);
-  advisor.observe(aJob().state, beats(), 0);
+  advisor.observe(aJob().state, beats(), 0, extraction);
   const four = new JobDriver({ ...aJob().state.plan, replicas: 4 }).gather(4);
   const slower = beats({ generation: 2, ownSeconds: 8 });
-  advisor.observe(formGeneration(four.state, four.state.members, 1), [...slower, ...slower], 0);
+  advisor.observe(formGeneration(four.state, four.state.members, 1), [...slower, ...slower], 0, extraction);
   assert.deepEqual(advisor.advice, { trainers: 2, savedSeconds: 900 * (8 - 4), limit: 'computing' });
 });
 
@@ -109,7 +110,7 @@ it('advice ends with its stage, and counts the steps that are left from the firs
   });
   const advisor = scaleAdvisor();
   const after = (observe: readonly Heartbeat__Output[]) => {
-    advisor.observe(play.state, observe, 0);
+    advisor.observe(play.state, observe, 0, extraction);
     return advisor.advice?.savedSeconds;
   };
   assert.equal(after(beats()), 400 * (4 - 1) - 4);
@@ -121,7 +122,7 @@ it('a slow exchange is reported after ten seconds, and holds until it recovers o
   const { state } = aJob();
   const advisor = scaleAdvisor();
   const shareAt = (seconds: number, exchangeSeconds: number, step = 100 + seconds) => {
-    advisor.observe(state, beats({ ownSeconds: 1, exchangeSeconds, step }), 1000 * seconds);
+    advisor.observe(state, beats({ ownSeconds: 1, exchangeSeconds, step }), 1000 * seconds, extraction);
     return advisor.slowExchange?.share;
   };
   assert.deepEqual([shareAt(0, 3), shareAt(5, 0.9), shareAt(6, 3), shareAt(15, 3)], new Array(4).fill(undefined));
@@ -129,7 +130,7 @@ it('a slow exchange is reported after ten seconds, and holds until it recovers o
   assert.deepEqual([shareAt(16, 3), shareAt(17, 9), shareAt(18, 0.9), shareAt(19, 0.5)], [0.75, 0.75, 0.75, undefined]);
   assert.deepEqual([shareAt(20, 3), shareAt(30, 3)], [undefined, 0.75]);
   const alone = new JobDriver({ ...state.plan, replicas: 1 }).gather(1);
-  advisor.observe(alone.state, beats({ ownSeconds: 1, exchangeSeconds: 3 }).slice(1), 31_000);
+  advisor.observe(alone.state, beats({ ownSeconds: 1, exchangeSeconds: 3 }).slice(1), 31_000, extraction);
   assert.equal(advisor.slowExchange, null);
 });
 
@@ -138,7 +139,7 @@ it("the advice on local steps starts from the stage's own", () => {
     const { state } = aJob({ stages: [aStage({ stepsPerEpoch: 512, steps: 5120, localSteps })] });
     const advisor = scaleAdvisor();
     for (const step of [1, 2])
-      advisor.observe(state, beats({ ownSeconds: 0.5, exchangeSeconds: 0.75, step }), 1e4 * step);
+      advisor.observe(state, beats({ ownSeconds: 0.5, exchangeSeconds: 0.75, step }), 1e4 * step, extraction);
     return advisor.slowExchange?.localSteps;
   };
   assert.deepEqual([advised(1), advised(2)], [32, 64]);
@@ -150,7 +151,7 @@ function observing(play: JobDriver) {
   const train = (from: number, to: number, changes: Partial<Heartbeat__Output>) =>
     Array.from({ length: to - from + 1 }, (_, i) => {
       const observed = beats({ ...changes, step: from + i }).slice(0, play.state.generation?.members.length);
-      return advisor.observe(play.state, observed, 1000 * (from + i));
+      return advisor.observe(play.state, observed, 1000 * (from + i), extraction);
     }).at(-1);
   return { play, advisor, train };
 }
@@ -181,9 +182,10 @@ it('a slow group shrinks after its trial, and autoscaling is then advised to rel
 
 it('idle trainers are called back when the group has many features to compute', () => {
   const { state } = aJob({ stageSeconds: [[10, 100]] }).reportAll();
-  const sizes = [100, 10_000].map((total) =>
-    scaleAdvisor().observe(state, beats({ phase: 'features', done: 50, total, phaseSeconds: 5 }).slice(1), 0),
-  );
+  const sizes = [5, 1000].map((secondsLeft) => {
+    const filling = beats({ phase: 'features', done: 50, total: 100, phaseSeconds: 5 }).slice(1);
+    return scaleAdvisor().observe(state, filling, 0, { secondsLeft, limit: null });
+  });
   assert.deepEqual(
     sizes.map((size) => size?.trainers),
     [undefined, 8],
@@ -193,11 +195,11 @@ it('idle trainers are called back when the group has many features to compute', 
 it('more replicas are not advised if they would stay idle', () => {
   const [advisor, { state }] = [scaleAdvisor(), aJob()];
   const eight = new JobDriver({ ...state.plan, replicas: 8 }).gather(8).state;
-  advisor.observe(eight, new Array(4).fill(beats({ ownSeconds: 6 })).flat(), 0);
+  advisor.observe(eight, new Array(4).fill(beats({ ownSeconds: 6 })).flat(), 0, extraction);
   const shrunk = {
     ...formGeneration(state, state.members, 1),
     groupSize: { stage: 0, trainers: 2, reason: 'measured' },
   };
-  advisor.observe(shrunk, beats({ generation: 2 }), 0);
+  advisor.observe(shrunk, beats({ generation: 2 }), 0, extraction);
   assert.equal(advisor.advice, null);
 });

@@ -14,13 +14,15 @@ import { hasUnsharedFeatures, limitedGroup, mayIdle, usableTrainers } from '../c
 import {
   adviseOnPass,
   adviseOnSteps,
+  type Extraction,
   type ScaleAdvice,
   type ScalingLimits,
   type StepBeat,
+  stepModel,
   stepTimeParts,
 } from '../core/membership/scale-advice.ts';
 import { exchangeShare, findSlowExchange, type RunningStage } from '../core/membership/slow-exchange.ts';
-import { likelySteps } from '../core/stages/likely-end.ts';
+import { likelySteps } from '../core/progress/likely-end.ts';
 import type { GroupSize } from '../core/state/state.ts';
 import { isDone, type JobState, type TrainWork } from '../core/state/state.ts';
 
@@ -29,7 +31,9 @@ export interface ScaleAdvisor {
    * Records the newest heartbeats, one for each trainer that trains. `now` is wall time in milliseconds. Returns a faster
    * size for the trainer group, if there is one.
    */
-  observe(state: JobState, beats: readonly Heartbeat__Output[], now: number): GroupSize | null;
+  observe(state: JobState, beats: readonly Heartbeat__Output[], now: number, extraction: Extraction): GroupSize | null;
+  /** The time of the current stage's step with twice the trainers, as a share of its time now. Null until measured. */
+  readonly doubledStepShare: number | null;
   /** The current advice; null while the number is right, or nothing is known. */
   readonly advice: ScaleAdvice | null;
   /** Null unless the exchange has been slow for a while. It does not change until it ends. */
@@ -61,16 +65,14 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
   let subject = '';
   let tried = new Map<number, number>();
   let slow: SlowPeriod | null = null;
-
+  let doubledStepShare: number | null = null;
   let trial: Trial | null = null;
 
-  const observeFeatures = ({ state, train, beats }: Observed): GroupSize | null => {
-    if (beats.some(({ phaseSeconds }) => phaseSeconds < settledSeconds)) return null;
-    advice = adviseOnPass(beats, scalingLimits(state, slots));
-    const isLong = beats.some(
-      ({ done, total, phaseSeconds }) => done > 0 && (phaseSeconds / done) * (total - done) > fillSecondsMax,
-    );
-    return state.idle && isLong
+  const observeFeatures = ({ state, train, beats, extraction }: Observed): GroupSize | null => {
+    if (beats.some(({ phaseSeconds }) => phaseSeconds < settledSeconds) || beats.every(({ done }) => done === 0))
+      return null;
+    advice = adviseOnPass(extraction, beats.length, scalingLimits(state, slots));
+    return state.idle && extraction.secondsLeft > fillSecondsMax
       ? { stage: train.stage, trainers: state.plan.shards, reason: 'features are missing' }
       : null;
   };
@@ -83,6 +85,7 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
     const median = medianStep(trial);
     tried.set(beats.length, sumOf(stepTimeParts(median)));
     const stage = runningStage(observed, tried);
+    doubledStepShare = doubledShare(stepModel(median, stage, limits.isOneMachine), beats.length, limits);
     slow = nextSlowPeriod(slow, { beats, now }, findSlowExchange(beats, limits, stage));
     const seconds = (now - trial.since) / 1000;
     const isJudged = mayIdle(state) && seconds >= trialSeconds && trial.steps.length >= trialSamples.min;
@@ -97,7 +100,7 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
   };
 
   return {
-    observe(state, beats, now) {
+    observe(state, beats, now, extraction) {
       const work = state.directive?.work;
       if (!work || state.suspended !== null) {
         [advice, slow] = [null, null];
@@ -108,19 +111,28 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
       const currentSubject = `${work.kind} ${work.train.stage}`;
       if (currentSubject !== subject) {
         [subject, advice, tried, slow] = [currentSubject, null, new Map(), null];
-        trial = null;
+        [trial, doubledStepShare] = [null, null];
       }
       // While trainers join or leave, the throughput does not reflect their number.
       if (state.generation?.members.length !== beats.length || !isGeneration(state, wantedMembers(state))) return null;
       const before = advice;
       const isExtracting = beats.some(({ phase, total }) => phase === 'features' && total > 0);
-      const size = (isExtracting ? observeFeatures : observeSteps)({ state, train: work.train, beats, now });
+      const size = (isExtracting ? observeFeatures : observeSteps)({
+        state,
+        train: work.train,
+        beats,
+        now,
+        extraction,
+      });
       // Replicas that are still starting are not counted, so the advice waits for them.
       if (!state.idle && beats.length < wantedNow(state)) advice = before;
       return size;
     },
     get advice() {
       return advice;
+    },
+    get doubledStepShare() {
+      return doubledStepShare;
     },
     get slowExchange() {
       return slow?.confirmed ?? null;
@@ -133,6 +145,12 @@ interface Observed {
   readonly train: TrainWork;
   readonly beats: readonly Heartbeat__Output[];
   readonly now: number;
+  readonly extraction: Extraction;
+}
+
+/** Trainers that would slow a stage down stay idle, so more of them never lengthen a step. */
+function doubledShare(stepSecondsWith: (trainers: number) => number, trainers: number, { max }: ScalingLimits): number {
+  return Math.min(1, stepSecondsWith(Math.max(trainers, Math.min(2 * trainers, max))) / stepSecondsWith(trainers));
 }
 
 /** Omits advice that would make trainers recompute unshared features, or that would only add idle trainers. */
@@ -213,7 +231,7 @@ function reachedStep(beats: readonly Heartbeat__Output[]): number {
   return Math.max(...beats.map(({ step }) => step));
 }
 
-function scalingLimits(state: JobState, localSlots: number | undefined): ScalingLimits {
+export function scalingLimits(state: JobState, localSlots: number | undefined): ScalingLimits {
   const slots = localSlots ?? Number.POSITIVE_INFINITY;
   const { plan, startedAt, stages } = state;
   const firstStageStartedAt = stages.find(({ reused }) => reused === null)?.startedAt ?? startedAt;

@@ -107,6 +107,7 @@ function coordinatorStatusOf(status: JobStatus__Output): CoordinatorStatus {
     progress: progress && {
       phase: progress.phase,
       phaseRatio: progress.phaseTotal > 0 ? progress.phaseDone / progress.phaseTotal : 0,
+      ...(progress.outlook && { outlook: progress.outlook }),
       stageName: progress.stageName,
       epochInStage: progress.epochInStage,
       step: progress.step,

@@ -3,6 +3,7 @@
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { PodRole } from '@thaw/common/cluster/names.ts';
 import type { IdleTrainers__Output } from '@thaw/proto/gen/thaw/v1/IdleTrainers.ts';
+import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
 import type { RunServing__Output } from '@thaw/proto/gen/thaw/v1/RunServing.ts';
 import type { ScaleAdvice__Output } from '@thaw/proto/gen/thaw/v1/ScaleAdvice.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
@@ -111,6 +112,8 @@ export interface CoordinatorProgress {
   readonly phase: string;
   /** Share of the phase that is done, 0 to 1; 0 if it is not counted. */
   readonly phaseRatio: number;
+  /** Absent for a coordinator of 0.3.0. */
+  readonly outlook?: JobOutlook__Output;
   readonly stageName: string;
   readonly epochInStage: number;
   readonly step: number;

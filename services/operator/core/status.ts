@@ -10,6 +10,7 @@ import { trainerSelector } from '@thaw/common/cluster/names.ts';
 import { resultUri } from '@thaw/common/cluster/result-location.ts';
 import { servingText } from '@thaw/common/repeat/serving.ts';
 import { adviceText } from '@thaw/common/results/advice-text.ts';
+import { describeBottleneck, percentDone } from '@thaw/common/results/describe-phase.ts';
 import { activeTime } from './active-time.ts';
 import { conditionsOf } from './conditions.ts';
 import { activeTrainers, type CoordinatorProgress, type Facts, isKnownToRun, podsOf } from './facts.ts';
@@ -87,15 +88,17 @@ function stateOf(facts: Facts, outcome: Outcome | null): string {
 const digits = 4;
 
 function progressOf(reported: CoordinatorProgress, outcome: Outcome | null): JobProgressStatus {
-  const { stageName, epochInStage, step, ratio, remainingSeconds, metrics, phase, phaseRatio } = reported;
+  const { stageName, epochInStage, step, ratio, remainingSeconds, metrics } = reported;
+  const [now, bottleneck] = [nowText(reported), describeBottleneck(reported)];
   const texts = Object.fromEntries(Object.entries(metrics).map(([name, value]) => [name, value.toFixed(digits)]));
   const remaining = Math.round(remainingSeconds);
   return {
     stage: stageName,
     epoch: epochInStage + 1,
     step,
-    percent: outcome?.type === 'Complete' ? 100 : Math.floor(ratio * 100),
-    ...(!outcome && phaseTexts[phase] && { now: phaseText(phase, phaseRatio) }),
+    percent: outcome?.type === 'Complete' ? 100 : percentDone({ ratio }),
+    ...(!outcome && now && { now }),
+    ...(!outcome && bottleneck && { bottleneck }),
     ...(texts.loss !== undefined && { loss: texts.loss }),
     ...(Object.keys(texts).length > 0 && { metrics: texts }),
     ...(!outcome && remaining > 0 && { estimatedRemainingSeconds: remaining, estimatedRemaining: timeText(remaining) }),
@@ -104,7 +107,7 @@ function progressOf(reported: CoordinatorProgress, outcome: Outcome | null): Job
 
 /** The last progress of a job whose coordinator is gone. Drops the time estimate once the job has ended. */
 function lastProgress(progress: JobProgressStatus, outcome: Outcome | null): JobProgressStatus {
-  const { now, estimatedRemaining, estimatedRemainingSeconds, advice, ...reached } = progress;
+  const { now, bottleneck, estimatedRemaining, estimatedRemainingSeconds, advice, ...reached } = progress;
   return outcome ? reached : progress;
 }
 
@@ -117,9 +120,11 @@ const phaseTexts: Readonly<Record<string, string>> = {
 };
 
 /** Formats the current phase. Feature extraction can take hours on a large dataset, so it shows a percentage. */
-function phaseText(phase: string, ratio: number): string {
-  const text = phaseTexts[phase] as string;
-  return phase === 'features' ? `${text} ${Math.floor(100 * ratio)}%` : text;
+function nowText({ phase, phaseRatio, outlook }: CoordinatorProgress): string | undefined {
+  if (outlook?.operation === 'Exporting') return 'export';
+  if (outlook?.operation === 'Testing') return 'test';
+  const text = phaseTexts[phase];
+  return phase === 'features' ? `${text} ${Math.floor(100 * phaseRatio)}%` : text;
 }
 
 /** A duration as in 45s, 12m, 1h20m. */

@@ -21,18 +21,21 @@ export interface LoadedBlock extends InputBlock {
 }
 
 export interface BlockFeed {
-  /** Returns the input of `plan[index]`, and prefetches the blocks after it. */
-  take(queue: readonly PlannedBlock[], index: number): Promise<LoadedBlock>;
+  /**
+   * Returns the input of `plan[index]`, and prefetches the blocks after it. On a GPU, `beforeWait` is called if that
+   * input is not loaded yet.
+   */
+  take(queue: readonly PlannedBlock[], index: number, beforeWait?: () => void): Promise<LoadedBlock>;
   /** Prefetches the blocks from `plan[index]` on, and discards all other prefetched blocks. */
   prefetch(queue: readonly PlannedBlock[], index: number): void;
   /** The blocks that are being prefetched, in order. */
   loading(): readonly PlannedBlock[];
 }
 
-type FeedOptions = Pick<FeatureSourceOptions, 'loadBlock' | 'store' | 'blockSize' | 'blocksAhead' | 'board' | 'wait'>;
+type FeedOptions = Pick<FeatureSourceOptions, 'loadBlock' | 'store' | 'blockSize' | 'blocksAhead' | 'wait'>;
 
 export function blockFeed(options: FeedOptions): BlockFeed {
-  const { blocksAhead, blockSize, board, wait } = options;
+  const { blocksAhead, blockSize, wait } = options;
   let planned: readonly PlannedBlock[] = [];
   let prefetched = new Map<string, Promise<LoadedBlock>>();
   const keyOf = ({ route, refs }: PlannedBlock): string => `${route.from?.key}:${refs.map(refKey).join()}`;
@@ -54,13 +57,14 @@ export function blockFeed(options: FeedOptions): BlockFeed {
   return {
     prefetch,
     loading: () => planned,
-    async take(queue, index) {
-      const started = performance.now();
-      const loading = prefetched.get(keyOf(queue[index] as PlannedBlock)) ?? load(queue, index);
-      if (blocksAhead) prefetch(queue, index + 1);
-      else if (queue[index]?.route.from) return wait(loading);
-      const loaded = await wait(loading);
-      board.waited((performance.now() - started) / 1000);
+    async take(queue, index, beforeWait) {
+      const block = queue[index] as PlannedBlock;
+      const loading = prefetched.get(keyOf(block)) ?? load(queue, index);
+      if (blocksAhead) {
+        prefetch(queue, index + 1);
+        if (!(await Promise.race([loading, turn()]))) beforeWait?.();
+      } else if (block.route.from) return wait(loading);
+      const loaded = await wait(loading, block.route.from ? 'cache' : 'samples');
       if (!blocksAhead) prefetch(queue, index + 1);
       // Computing blocks this thread, so yield to the event loop first to let the prefetch start.
       await turn();

@@ -31,7 +31,7 @@ export function blockPipeline(options: FeatureSourceOptions): BlockPipeline {
     try {
       for (const [index, { route, refs }] of blocks.slice(0, count).entries()) {
         const started = performance.now();
-        const loaded = await feed.take(blocks, index);
+        const loaded = await feed.take(blocks, index, runner?.synchronize);
         lost.push(...loaded.lost);
         if (!runner) board.tick(refs.length);
         else if (loaded.refs.length > 0) runner.run(route, loaded);

@@ -13,6 +13,8 @@ import { asStored } from './storage-dtype.ts';
 export interface BlockRunner {
   /** On a GPU, the block's rows are kept only during the next call. */
   run(route: Route, block: LoadedBlock): void;
+  /** Waits for the running block, so that a wait for input that follows is time in which the GPU is idle. */
+  synchronize(): void;
   /** Keeps the rows of the block that is still running, if any. */
   flush(): void;
 }
@@ -58,6 +60,10 @@ export function blockRunner(options: RunnerOptions, keep: (entries: readonly Ent
         keepPrevious();
       }
       if (!blocksAhead) flush();
+    },
+    synchronize() {
+      const outputs = running?.read();
+      if (running && outputs) running = { ...running, read: () => outputs };
     },
     flush,
   };

@@ -78,7 +78,7 @@ function blockToVerify(
 async function recompute(block: readonly SampleRef[], options: FeatureSourceOptions): Promise<Recomputed> {
   const { level, inputLevel, routes, counts } = options;
   const started = performance.now();
-  const { input, present } = await options.wait(options.loadBlock(block));
+  const { input, present } = await options.wait(options.loadBlock(block), 'samples');
   const rows = new Map(inputLevel ? [[inputLevel.key, input]] : []);
   if (level) {
     const route = routes.at(-1) as Route;

@@ -43,8 +43,11 @@ export interface FeatureSourceOptions extends BlockLayout {
   readonly board: ProgressBoard;
   /** Cancellation point, called between blocks; throws if the current work was superseded. */
   readonly checkCanceled: () => Promise<void>;
-  /** Awaits a download or a store, which can take minutes. Throws as soon as the current work is superseded. */
-  readonly wait: <T>(work: Promise<T>) => Promise<T>;
+  /**
+   * Awaits the cache or samples, which can take minutes, and counts the time on the board. Throws as soon as the current
+   * work is superseded.
+   */
+  readonly wait: <T>(work: Promise<T>, reason?: 'cache' | 'samples') => Promise<T>;
   /** Replaces the store's reserve(), for sources that share their budgets. */
   readonly reserve?: FeatureStore['reserve'];
   /** Called once, when a fill leaves samples out because the store is full. */

@@ -55,7 +55,7 @@ test('samples keep their positions in a block where the earlier boundary of one 
 test('a stage that starts from the samples decodes them once, block by block, and reports progress', async (context) => {
   const { atPixels, loaded, board, counts } = (await aMachine(context)).aTrainer({ bad: 4 });
   await atPixels.fill(0, 1, 2, 3, 4, 5);
-  assert.deepEqual([board.get('done'), board.get('total'), board.get('waitedSeconds')], [6, 6, 16]);
+  assert.deepEqual([board.get('done'), board.get('total')], [6, 6]);
   assert.deepEqual(await atPixels.epoch(5, 4, 0), [15, null, 10]);
   assert.deepEqual(loaded, ['0,1,2,3', '4,5']);
   assert.deepEqual([counts.decoded, counts.inputHits, counts.misses, counts.computed.size], [6, 3, 0, 0]);

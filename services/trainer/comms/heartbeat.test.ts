@@ -9,18 +9,26 @@ test("a heartbeat contains the board's metrics, with accuracy only if available"
   const board = { ...progressBoard(newBoardBuffer()), phaseSeconds: () => 1.5, activitySeconds: () => activitySeconds };
   const metrics = {
     ...{ generation: 2, step: 3, ticks: 4, learningRate: 5, gradientNorm: 6, samplesPerSecond: 7, stepSeconds: 8 },
-    ...{ done: 9, total: 10, waitedSeconds: 11, ownSeconds: 12, exchangeSeconds: 13, gradientBytes: 14 },
+    ...{ done: 9, total: 10, ownSeconds: 12, exchangeSeconds: 13, gradientBytes: 14 },
   };
   board.enter('exchange');
   board.set({ ...metrics, loss: 0.5, accuracy: 0 });
-  const told = { ...metrics, phase: 'exchange', phaseSeconds: 1.5, waitingFor: 'trainer-1', activitySeconds };
-  assert.deepEqual(heartbeat(board, 'trainer-1', null), {
+  board.set({ prepared: 40, reported: 16, chunkRows: 8 });
+  const resourceSeconds = { idle: 1, compute: 2, bucket: 3, decoding: 4, cache: 5, exchange: 6 };
+  const facts = { waitingFor: 'trainer-1', bucketProblem: null, revision: 7, resourceSeconds };
+  const usage = { revision: 7, resourceSeconds, rows: 40, unreportedRows: 24, chunkRows: 8 };
+  const told = { ...metrics, usage, phase: 'exchange', phaseSeconds: 1.5, waitingFor: 'trainer-1', activitySeconds };
+  assert.deepEqual(heartbeat(board, facts), {
     ...told,
     bucketProblem: '',
     metrics: { loss: 0.5, accuracy: 0 },
   });
   board.set({ accuracy: Number.NaN });
-  assert.deepEqual(heartbeat(board, 'trainer-1', '503'), { ...told, bucketProblem: '503', metrics: { loss: 0.5 } });
+  assert.deepEqual(heartbeat(board, { ...facts, bucketProblem: '503' }), {
+    ...told,
+    bucketProblem: '503',
+    metrics: { loss: 0.5 },
+  });
 });
 
 test('a trainer waits for a source only while transfers are pending and nothing ticks', () => {

@@ -1,11 +1,21 @@
 // The heartbeat that a trainer sends to its coordinator every second, with the values on its progress board.
 
+import type { ResourceSeconds } from '@thaw/common/results/outlook.ts';
 import type { ProgressBoard } from './progress-board.ts';
 
 export const heartbeatMilliseconds = 1000;
 
-/** `waitingFor` names the members or the data source that this trainer is blocked on. */
-export function heartbeat(board: ProgressBoard, waitingFor: string, bucketProblem: string | null) {
+/** What only the comms thread knows. */
+export interface CommsFacts {
+  /** The members or the data source that this trainer is blocked on. */
+  readonly waitingFor: string;
+  readonly bucketProblem: string | null;
+  /** The newest directive's revision. */
+  readonly revision: number;
+  readonly resourceSeconds: ResourceSeconds;
+}
+
+export function heartbeat(board: ProgressBoard, { waitingFor, bucketProblem, revision, resourceSeconds }: CommsFacts) {
   const accuracy = board.get('accuracy');
   return {
     generation: board.get('generation'),
@@ -22,11 +32,17 @@ export function heartbeat(board: ProgressBoard, waitingFor: string, bucketProble
     done: board.get('done'),
     total: board.get('total'),
     phaseSeconds: board.phaseSeconds(),
-    waitedSeconds: board.get('waitedSeconds'),
     ownSeconds: board.get('ownSeconds'),
     exchangeSeconds: board.get('exchangeSeconds'),
     gradientBytes: board.get('gradientBytes'),
     activitySeconds: board.activitySeconds(),
+    usage: {
+      revision,
+      resourceSeconds,
+      rows: board.get('prepared'),
+      unreportedRows: board.get('prepared') - board.get('reported'),
+      chunkRows: board.get('chunkRows'),
+    },
   };
 }
 

@@ -33,13 +33,11 @@ it('counts what a phase has done, and over all phases only what was prepared', (
   board.enter('features', 100);
   board.tick(30);
   board.tick();
-  board.waited(2);
-  assert.deepEqual(told('done', 'total', 'ticks', 'waitedSeconds', 'prepared'), [31, 100, 2, 2, 31]);
+  assert.deepEqual(told('done', 'total', 'ticks', 'prepared'), [31, 100, 2, 31]);
   board.enter('compute');
   board.tick(5);
-  board.waited(1);
-  assert.deepEqual(told('done', 'total', 'ticks', 'waitedSeconds'), [5, 0, 3, 1]);
-  assert.deepEqual([told('prepared', 'featureWaitSeconds'), board.phase()], [[31, 2], 'compute']);
+  assert.deepEqual(told('done', 'total', 'ticks'), [5, 0, 3]);
+  assert.deepEqual([told('prepared'), board.phase()], [[31], 'compute']);
 });
 
 it('reports the seconds in the current phase, and the total per phase', (context) => {

@@ -2,7 +2,7 @@
 // has one writer, one reader and no lock. Each field is a separate float64, and a heartbeat that mixes values from two
 // steps is harmless.
 
-import { type Activity, type ActivitySeconds, activities, activitySecondsOf } from '@thaw/common/results/activities.ts';
+import { type Activity, type ActivitySeconds, activities } from '@thaw/common/results/activities.ts';
 
 export const phases = ['loading', 'idle', 'features', 'compute', 'exchange', 'apply', 'evaluate'] as const;
 export type Phase = (typeof phases)[number];
@@ -15,6 +15,21 @@ const activityOf: Readonly<Partial<Record<Phase, Activity>>> = {
   exchange: 'exchange',
   apply: 'steps',
   evaluate: 'evaluation',
+};
+
+/** What the compute thread spends its time on. Only the comms thread knows whether `samples` are downloaded or decoded. */
+const uses = ['idle', 'compute', 'samples', 'cache', 'exchange'] as const;
+type Use = (typeof uses)[number];
+export type WaitReason = Extract<Use, 'idle' | 'samples' | 'cache'>;
+
+const useOf: Readonly<Record<Phase, Use>> = {
+  loading: 'idle',
+  idle: 'idle',
+  features: 'compute',
+  compute: 'compute',
+  exchange: 'exchange',
+  apply: 'compute',
+  evaluate: 'compute',
 };
 
 const metricFields = [
@@ -38,10 +53,11 @@ const metricFields = [
   // Progress of the current phase, out of `total`.
   'done',
   'total',
-  // Wait for data loading in the current phase.
-  'waitedSeconds',
   // Cumulative number of samples processed during feature extraction.
   'prepared',
+  // In the extraction pass: the value of `prepared` up to which chunks are reported, and the mean rows of a chunk.
+  'reported',
+  'chunkRows',
   // Cumulative wait for data loading during feature extraction.
   'featureWaitSeconds',
 ] as const;
@@ -49,7 +65,7 @@ export type BoardField = (typeof metricFields)[number];
 
 /**
  * All fields of the board: the metrics, the current phase, its start time, whether the engine is compiling, and the
- * milliseconds previously spent in each phase. The activity clock follows them.
+ * milliseconds previously spent in each phase. The activity clock and the use clock follow them.
  */
 const fields = [...metricFields, 'phase', 'since', 'compiling', ...phases] as const;
 
@@ -61,8 +77,10 @@ export interface ProgressBoard {
   activitySeconds(): ActivitySeconds;
   /** Counts one micro-batch, block or chunk, and advances the phase's `done` by `samples`. */
   tick(samples?: number): void;
-  /** Adds seconds that the engine spent idle, waiting for samples to be read and decoded. */
-  waited(seconds: number): void;
+  /** Counts the time until `work` settles as a wait. Of overlapping waits, the newest counts. */
+  waitFor<T>(awaited: WaitReason, work: Promise<T>): Promise<T>;
+  /** Seconds by use since the first phase, including a wait that is still running. */
+  useSeconds(): Readonly<Record<Use, number>>;
   /** While set, phase() is `loading`, in which the coordinator expects no ticks. Compilation can take minutes. */
   setCompiling(isCompiling: boolean): void;
   set(values: Partial<Record<BoardField, number>>): void;
@@ -75,77 +93,98 @@ export interface ProgressBoard {
 }
 
 export function newBoardBuffer(): SharedArrayBuffer {
-  return new SharedArrayBuffer((fields.length + activityClockLength) * Float64Array.BYTES_PER_ELEMENT);
+  return new SharedArrayBuffer(
+    (fields.length + clockLength(activities) + clockLength(uses)) * Float64Array.BYTES_PER_ELEMENT,
+  );
 }
 
 export function progressBoard(buffer: SharedArrayBuffer): ProgressBoard {
   const values = new Float64Array(buffer);
   const at = (field: (typeof fields)[number]): number => fields.indexOf(field);
   const [phaseAt, sinceAt, ticksAt, doneAt, totalAt] = [at('phase'), at('since'), at('ticks'), at('done'), at('total')];
-  const [waitedAt, featureWaitAt, preparedAt] = [at('waitedSeconds'), at('featureWaitSeconds'), at('prepared')];
+  const [featureWaitAt, preparedAt] = [at('featureWaitSeconds'), at('prepared')];
   const value = (index: number): number => values[index] ?? 0;
   const current = (): Phase => phases[value(phaseAt)] ?? 'loading';
   /** Milliseconds since the present phase was entered. */
   const running = (now: number): number => (value(sinceAt) === 0 ? 0 : now - value(sinceAt));
-  const clock = activityClock(values.subarray(fields.length));
+  const clock = sharedClock(activities, values.subarray(fields.length));
+  const useClock = sharedClock(uses, values.subarray(fields.length + clockLength(activities)));
+  const phase = (): Phase => (value(at('compiling')) ? 'loading' : current());
+  const waits: WaitReason[] = [];
+  const updateUse = (): void => useClock.enter(waits.at(-1) ?? useOf[phase()]);
   let interrupted: Activity = 'startup';
   return {
     spendOn: clock.enter,
     activitySeconds: clock.seconds,
-    enter(phase, total = 0) {
-      clock.enter(activityOf[phase] ?? clock.current());
+    useSeconds: useClock.seconds,
+    enter(next, total = 0) {
+      clock.enter(activityOf[next] ?? clock.current());
       const now = sharedNow();
       const before = at(current());
       values[before] = value(before) + running(now);
       values[sinceAt] = now;
-      values[phaseAt] = phases.indexOf(phase);
+      values[phaseAt] = phases.indexOf(next);
       values[doneAt] = 0;
       values[totalAt] = total;
-      values[waitedAt] = 0;
+      updateUse();
     },
     tick(samples = 1) {
       values[ticksAt] = value(ticksAt) + 1;
       values[doneAt] = value(doneAt) + samples;
       if (current() === 'features') values[preparedAt] = value(preparedAt) + samples;
     },
-    waited(seconds) {
-      values[waitedAt] = value(waitedAt) + seconds;
-      if (current() === 'features') values[featureWaitAt] = value(featureWaitAt) + seconds;
+    async waitFor(awaited, work) {
+      const started = sharedNow();
+      waits.push(awaited);
+      updateUse();
+      try {
+        return await work;
+      } finally {
+        waits.splice(waits.indexOf(awaited), 1);
+        updateUse();
+        if (awaited === 'samples' && current() === 'features')
+          values[featureWaitAt] = value(featureWaitAt) + (sharedNow() - started) / 1000;
+      }
     },
     setCompiling(isCompiling) {
       values[at('compiling')] = Number(isCompiling);
       if (isCompiling) interrupted = clock.current();
       clock.enter(isCompiling ? 'startup' : interrupted);
+      updateUse();
     },
     set(changes) {
       for (const [field, changed] of Object.entries(changes)) values[at(field as BoardField)] = changed;
     },
     get: (field) => value(at(field)),
-    phase: () => (value(at('compiling')) ? 'loading' : current()),
+    phase,
     phaseSeconds: () => running(sharedNow()) / 1000,
-    seconds: (phase) => (value(at(phase)) + (phase === current() ? running(sharedNow()) : 0)) / 1000,
+    seconds: (one) => (value(at(one)) + (one === current() ? running(sharedNow()) : 0)) / 1000,
   };
 }
 
-/** The milliseconds previously spent on each activity, then the current activity and its start time. */
-const activityClockLength = activities.length + 2;
+/** The milliseconds previously spent on each name, then the current name and its start time. */
+function clockLength(names: readonly string[]): number {
+  return names.length + 2;
+}
 
-function activityClock(values: Float64Array) {
-  const [currentAt, sinceAt] = [activities.length, activities.length + 1];
-  const current = (): Activity => activities[values[currentAt] ?? 0] ?? 'startup';
-  const milliseconds = (activity: Activity, now: number): number =>
-    (values[activities.indexOf(activity)] ?? 0) + (activity === current() ? now - (values[sinceAt] || now) : 0);
+/** Divides time among names. It starts with the first one. */
+function sharedClock<Name extends string>(names: readonly Name[], values: Float64Array) {
+  const [currentAt, sinceAt] = [names.length, names.length + 1];
+  const current = (): Name => names[values[currentAt] ?? 0] as Name;
+  const milliseconds = (name: Name, now: number): number =>
+    (values[names.indexOf(name)] ?? 0) + (name === current() ? now - (values[sinceAt] || now) : 0);
   return {
     current,
-    enter(activity: Activity): void {
+    enter(name: Name): void {
       const now = sharedNow();
       const spent = milliseconds(current(), now);
       // In this order, the reader may miss the running time for a moment, but never counts it twice.
       values[sinceAt] = now;
-      values[activities.indexOf(current())] = spent;
-      values[currentAt] = activities.indexOf(activity);
+      values[names.indexOf(current())] = spent;
+      values[currentAt] = names.indexOf(name);
     },
-    seconds: (): ActivitySeconds => activitySecondsOf((activity) => milliseconds(activity, sharedNow()) / 1000),
+    seconds: () =>
+      Object.fromEntries(names.map((name) => [name, milliseconds(name, sharedNow()) / 1000])) as Record<Name, number>,
   };
 }
 

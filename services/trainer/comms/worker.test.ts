@@ -131,17 +131,18 @@ async function heartbeatsTell({ link, hear }: Welcomed): Promise<void> {
   const metrics = { ...ofSteps, ownSeconds: 7, exchangeSeconds: 8, gradientBytes: 9 };
   link.board.enter('features', 40);
   link.board.tick(30);
-  link.board.waited(0.25);
   link.board.set({ ...metrics, loss: 0.5, accuracy: 0.75, step: 10 });
   // A heartbeat may have read its first metrics before they were written.
-  const { phaseSeconds, activitySeconds, ...told } = await hear(({ heartbeat: beat }) =>
+  const { phaseSeconds, activitySeconds, usage, ...told } = await hear(({ heartbeat: beat }) =>
     beat?.metrics.accuracy === 0.75 && beat.generation === 2 && beat.step === 10 ? beat : null,
   );
   assert.deepEqual(told, {
     ...{ ...metrics, step: 10, metrics: { loss: 0.5, accuracy: 0.75 }, waitingFor: '', bucketProblem: '' },
-    ...{ phase: 'features', ticks: 1, done: 30, total: 40, waitedSeconds: 0.25 },
+    _usage: 'usage',
+    ...{ phase: 'features', ticks: 1, done: 30, total: 40 },
   });
   assert.ok(phaseSeconds > 0);
+  assert.deepEqual([usage?.rows, Number(usage?.resourceSeconds.compute) > 0], [30, true]);
   assert.deepEqual([Number(activitySeconds.features) > 0, activitySeconds.steps], [true, 0]);
 }
 

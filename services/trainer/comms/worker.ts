@@ -17,7 +17,7 @@ import { thawProto } from '@thaw/proto/load.ts';
 import { loadMemoryFiles } from '../collective/memory-file.ts';
 import { startCollectiveServer } from '../collective/server.ts';
 import { type DownloadSettings, type SampleDownloads, sampleDownloads } from '../data/sample-downloads.ts';
-import { bucketMetrics, trainerMetrics } from '../metrics.ts';
+import { bucketMetrics, resourceMetrics, trainerMetrics } from '../metrics.ts';
 import { openGpuMonitor } from '../nvml.ts';
 import { type BlobExchange, openBlobExchange } from './blobs/blob-exchange.ts';
 import { bucketClient } from './bucket-client.ts';
@@ -29,6 +29,7 @@ import { PendingWork } from './pending-work.ts';
 import { progressBoard } from './progress-board.ts';
 import { coordinatorSeconds } from './reconnect-timeouts.ts';
 import { commsRequests, handleRequest } from './requests.ts';
+import { resourceLedger } from './resource-ledger.ts';
 import { sampleFetcher } from './sample-fetcher.ts';
 import { createSession } from './session.ts';
 import { keepSessionOpen } from './session-stream.ts';
@@ -47,6 +48,8 @@ const registry = createRegistry({ trainer: options.name });
 const metrics = trainerMetrics(registry, board, () =>
   openGpuMonitor((reason) => log.warn({ reason }, 'GPU metrics are unavailable')),
 );
+const ledger = resourceLedger(board);
+resourceMetrics(registry, ledger);
 const blobs = connectBlobs(options.coordinator, options);
 const bucketPatience = new BucketPatience((problem) =>
   problem === null ? log.info('no longer waiting for the bucket') : log.warn({ problem }, 'waiting for the bucket'),
@@ -136,7 +139,13 @@ const awaitedSource = sourceWatch(board, () =>
 );
 const heartbeats = setInterval(() => {
   const source = awaitedSource();
-  if (session.connected()) session.send({ heartbeat: heartbeat(board, waitingFor || source, bucketPatience.problem) });
+  const facts = {
+    waitingFor: waitingFor || source,
+    bucketProblem: bucketPatience.problem,
+    revision: Atomics.load(fence, 0),
+    resourceSeconds: ledger.seconds(),
+  };
+  if (session.connected()) session.send({ heartbeat: heartbeat(board, facts) });
 }, heartbeatMilliseconds);
 
 function startBlobExchange(job: string): Promise<BlobExchange> {
@@ -169,7 +178,8 @@ function startCollectives(ports: readonly MessagePort[], welcome: Welcome__Outpu
 }
 
 async function openDownloads(settings: DownloadSettings): Promise<void> {
-  downloads = await sampleDownloads(settings, (sample) => coordinatorCalls.during(fetchSample(sample)), log);
+  const fetch: typeof fetchSample = (sample) => coordinatorCalls.during(fetchSample(sample));
+  downloads = await sampleDownloads(settings, fetch, log, ledger.setDownloading);
 }
 
 const requests = commsRequests({

@@ -22,6 +22,7 @@ import type { FetchSample } from '../comms/sample-fetcher.ts';
 import { firstReads } from './detect-changes.ts';
 import { type DownloadedFile, DownloadScheduler, type DownloadStore, type WantedFile } from './download-scheduler.ts';
 import { type DownloadRequest, lend, type SampleLease } from './lease-channel.ts';
+import { requestWatch } from './request-watch.ts';
 import { type HashedFile, type SampleCache, sampleCache } from './sample-cache.ts';
 
 /** The folder under the cache directory that has a scratch folder for each trainer process. */
@@ -52,11 +53,12 @@ type SampleDownload = WantedFile & SamplePosition;
 
 const notDownloaded: SampleLease = { path: Promise.resolve(null), release: () => undefined };
 
-/** Throws StorageFailed. */
+/** `onDownloading` learns whether the oldest open request lacks a file. Throws StorageFailed. */
 export async function sampleDownloads(
   settings: DownloadSettings,
   fetch: FetchSample,
   log: Pick<Logger, 'warn'>,
+  onDownloading: (isDownloading: boolean) => void = () => undefined,
 ): Promise<SampleDownloads> {
   const { sets, servedRoot, fileBytesMax, cacheDirectory, scratchBytes, cacheBytes } = settings;
   const manifest = readManifest(settings.manifest);
@@ -75,9 +77,11 @@ export async function sampleDownloads(
       const columns = columnsOf(manifest, set);
       return { set, index, key: fileNameOf(columns, index), bytes: columns.byteLengths[index] };
     });
+  const watch = requestWatch(onDownloading);
   return {
     request({ groups, following }) {
-      const leases = scheduler.request(filesOf(groups.flatMap(({ positions }) => positions)), filesOf(following));
+      const files = filesOf(groups.flatMap(({ positions }) => positions));
+      const leases = watch(scheduler.request(files, filesOf(following)));
       const nextLease = (position: SamplePosition) => (isDownloaded(position) && leases.shift()) || notDownloaded;
       for (const { port, positions } of groups) lend(port, positions.map(nextLease));
     },

@@ -1,5 +1,6 @@
 // Original file: thaw/v1/session.proto
 
+import type { TrainerUsage as _thaw_v1_TrainerUsage, TrainerUsage__Output as _thaw_v1_TrainerUsage__Output } from '../../thaw/v1/TrainerUsage.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface Heartbeat {
@@ -16,12 +17,13 @@ export interface Heartbeat {
   'done'?: (number | string | Long);
   'total'?: (number | string | Long);
   'phaseSeconds'?: (number | string);
-  'waitedSeconds'?: (number | string);
   'ownSeconds'?: (number | string);
   'exchangeSeconds'?: (number | string);
   'gradientBytes'?: (number | string | Long);
   'activitySeconds'?: ({[key: string]: number | string});
   'bucketProblem'?: (string);
+  'usage'?: (_thaw_v1_TrainerUsage | null);
+  '_usage'?: "usage";
 }
 
 export interface Heartbeat__Output {
@@ -38,10 +40,11 @@ export interface Heartbeat__Output {
   'done': (number);
   'total': (number);
   'phaseSeconds': (number);
-  'waitedSeconds': (number);
   'ownSeconds': (number);
   'exchangeSeconds': (number);
   'gradientBytes': (number);
   'activitySeconds': ({[key: string]: number});
   'bucketProblem': (string);
+  'usage'?: (_thaw_v1_TrainerUsage__Output | null);
+  '_usage'?: "usage";
 }

@@ -1,5 +1,6 @@
 // Original file: thaw/v1/jobs.proto
 
+import type { JobOutlook as _thaw_v1_JobOutlook, JobOutlook__Output as _thaw_v1_JobOutlook__Output } from '../../thaw/v1/JobOutlook.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface JobProgress {
@@ -27,6 +28,8 @@ export interface JobProgress {
   'phaseRemainingSeconds'?: (number | string);
   'pace'?: (number | string);
   'paceUnit'?: (string);
+  'outlook'?: (_thaw_v1_JobOutlook | null);
+  '_outlook'?: "outlook";
 }
 
 export interface JobProgress__Output {
@@ -54,4 +57,6 @@ export interface JobProgress__Output {
   'phaseRemainingSeconds': (number);
   'pace': (number);
   'paceUnit': (string);
+  'outlook'?: (_thaw_v1_JobOutlook__Output | null);
+  '_outlook'?: "outlook";
 }

@@ -4,7 +4,7 @@
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { Report } from '@thaw/common/results/report.ts';
-import { jobStatus } from '@thaw/coordinator/core/stages/progress.ts';
+import { jobStatus } from '@thaw/coordinator/core/progress/status.ts';
 import { eventLine } from '@thaw/coordinator/core/state/event-log.ts';
 import { buildReport } from '@thaw/coordinator/output/build-report.ts';
 import { aHello, aPlan, aReady, aStage, incarnationOf, JobDriver } from '@thaw/coordinator/testing/builders.ts';
@@ -169,7 +169,6 @@ function aHeartbeat(changes: Partial<Heartbeat__Output>): Heartbeat__Output {
     done: 0,
     total: 0,
     phaseSeconds: 0,
-    waitedSeconds: 0,
     ownSeconds: 0,
     exchangeSeconds: 0,
     gradientBytes: 0,

@@ -5,7 +5,7 @@ import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { membersOf } from '../../testing/driver-actions.ts';
 import { chunksFor } from '../membership/directive.ts';
-import { jobStatus } from '../stages/progress.ts';
+import { jobStatus } from '../progress/status.ts';
 
 const extracting: Partial<JobPlan> = { chunks: 8, shards: 1, trainersMax: 4 };
 const allChunks = [0, 1, 2, 3, 4, 5, 6, 7];

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { membersOf } from '../../testing/driver-actions.ts';
-import { jobStatus } from '../stages/progress.ts';
+import { jobStatus } from '../progress/status.ts';
 import { directiveFor } from './directive.ts';
 import { fasterGroup } from './fastest-group.ts';
 

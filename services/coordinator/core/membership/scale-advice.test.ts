@@ -4,45 +4,26 @@ import { adviseOnPass, adviseOnSteps } from './scale-advice.ts';
 
 const room = { min: 1, max: 64, startSeconds: 30, isOneMachine: false };
 
-describe('a pass over the samples', () => {
-  const beat = (changes = {}) => ({
-    phase: 'features',
-    done: 100,
-    total: 1000,
-    phaseSeconds: 100,
-    waitedSeconds: 80,
-    ...changes,
+describe('feature extraction', () => {
+  it('gets more trainers as long as each works longer than its startup time', () => {
+    const advice = adviseOnPass({ secondsLeft: 900, limit: 'decoding' }, 1, room);
+    assert.deepEqual([advice?.trainers, advice?.limit, Math.round(advice?.savedSeconds ?? 0)], [29, 'decoding', 840]);
   });
 
-  it('adds trainers as long as each works longer than its startup time', () => {
-    // 900 s of one trainer are left.
-    const advice = adviseOnPass([beat()], room);
-    assert.deepEqual([advice?.trainers, advice?.limit], [29, 'decoding']);
-    assert.equal(Math.round(advice?.savedSeconds ?? 0), 840);
+  it('respects the maximum, and names the bottleneck', () => {
+    const advise = (limit: 'compute' | 'bucket') => adviseOnPass({ secondsLeft: 900, limit }, 2, { ...room, max: 4 });
+    assert.deepEqual(advise('compute'), { trainers: 4, savedSeconds: 435, limit: 'frozen layers' });
+    assert.equal(advise('bucket')?.limit, 'bucket');
   });
 
-  it('reports the bottleneck and respects the maximum', () => {
-    const beats = [beat({ waitedSeconds: 10 }), beat({ waitedSeconds: 10 })];
-    assert.deepEqual(adviseOnPass(beats, { ...room, max: 4 }), {
-      trainers: 4,
-      savedSeconds: 435,
-      limit: 'frozen layers',
-    });
+  it('rounds the number of trainers down', () => {
+    // 930 s of one trainer are left, which are 23.25 starts.
+    const advice = adviseOnPass({ secondsLeft: 465, limit: null }, 2, { ...room, startSeconds: 40 });
+    assert.deepEqual(advice, { trainers: 21, savedSeconds: (1 - 2 / 21) * (465 - 40), limit: 'frozen layers' });
   });
 
-  it('measures throughput only on trainers in the pass, and rounds the count down', () => {
-    for (const other of [{ phase: 'exchange' }, { phaseSeconds: 0 }]) {
-      const beats = [beat({ total: 1030, waitedSeconds: 50 }), beat({ done: 5, total: 5, ...other })];
-      // 930 s of one trainer are left, which are 23.25 starts.
-      const advice = adviseOnPass(beats, { ...room, startSeconds: 40 });
-      assert.deepEqual(advice, { trainers: 21, savedSeconds: (1 - 2 / 21) * (465 - 40), limit: 'frozen layers' });
-    }
-  });
-
-  it('is left alone where it is over before others have started, or nothing was done yet', () => {
-    assert.equal(adviseOnPass([beat({ total: 140 })], room), null);
-    assert.equal(adviseOnPass([beat({ total: 160 })], room), null);
-    assert.equal(adviseOnPass([beat({ done: 0 })], room), null);
+  it('gets no advice if it ends before new trainers have started', () => {
+    for (const secondsLeft of [40, 60]) assert.equal(adviseOnPass({ secondsLeft, limit: null }, 1, room), null);
   });
 });
 

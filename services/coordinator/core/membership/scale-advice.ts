@@ -2,6 +2,7 @@
 // works for longer than it takes to start. It speeds up training steps only until gradient exchange dominates. The
 // recommendation never affects the trained weights.
 
+import type { Resource } from '@thaw/common/results/outlook.ts';
 import { defaultTopology, exchangeParts } from '@thaw/common/schedule/scale-estimate.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 
@@ -9,11 +10,11 @@ export interface ScaleAdvice {
   readonly trainers: number;
   /** Seconds saved on the rest of the feature pass or stage. */
   readonly savedSeconds: number;
-  readonly limit: Bottleneck;
+  readonly limit: AdviceLimit;
 }
 
-/** The work that limits throughput: the first two in feature extraction, the last two in training steps. */
-export type Bottleneck = 'decoding' | 'frozen layers' | 'computing' | 'exchange';
+/** The work that limits throughput: the last two in training steps, the others in feature extraction. */
+type AdviceLimit = 'bucket' | 'decoding' | 'feature cache' | 'frozen layers' | 'computing' | 'exchange';
 
 export interface ScalingLimits {
   readonly min: number;
@@ -24,25 +25,30 @@ export interface ScalingLimits {
   readonly isOneMachine: boolean;
 }
 
-type PassBeat = Pick<Heartbeat__Output, 'phase' | 'done' | 'total' | 'phaseSeconds' | 'waitedSeconds'>;
+/** The rest of a feature extraction on the current trainers, and what limits it. */
+export interface Extraction {
+  readonly secondsLeft: number;
+  readonly limit: Resource | null;
+}
 
-/** Recommends a trainer count for a feature pass, given all trainers' heartbeats. Null if no other count is better. */
-export function adviseOnPass(beats: readonly PassBeat[], { max, startSeconds }: ScalingLimits): ScaleAdvice | null {
-  const counting = beats.filter(
-    ({ phase, done, phaseSeconds }) => phase === 'features' && done > 0 && phaseSeconds > 0,
-  );
-  if (counting.length === 0) return null;
-  const throughput = sum(counting, ({ done, phaseSeconds }) => done / phaseSeconds) / counting.length;
-  const remainingSeconds = sum(beats, ({ total, done }) => Math.max(0, total - done)) / throughput;
-  const currentTrainers = beats.length;
-  const trainers = Math.min(max, Math.floor(remainingSeconds / startSeconds) - currentTrainers);
+const extractionLimits: Readonly<Partial<Record<Resource, AdviceLimit>>> = {
+  bucket: 'bucket',
+  decoding: 'decoding',
+  cache: 'feature cache',
+};
+
+/** Recommends a trainer count for feature extraction. Null if no other count is better. */
+export function adviseOnPass(
+  { secondsLeft, limit }: Extraction,
+  currentTrainers: number,
+  { max, startSeconds }: ScalingLimits,
+): ScaleAdvice | null {
+  const trainers = Math.min(max, Math.floor((currentTrainers * secondsLeft) / startSeconds) - currentTrainers);
   if (trainers <= currentTrainers) return null;
-  const waitingShare =
-    sum(counting, ({ waitedSeconds }) => waitedSeconds) / sum(counting, ({ phaseSeconds }) => phaseSeconds);
   return {
     trainers,
-    savedSeconds: (1 - currentTrainers / trainers) * (remainingSeconds / currentTrainers - startSeconds),
-    limit: waitingShare > 0.5 ? 'decoding' : 'frozen layers',
+    savedSeconds: (1 - currentTrainers / trainers) * (secondsLeft - startSeconds),
+    limit: (limit && extractionLimits[limit]) ?? 'frozen layers',
   };
 }
 
@@ -137,8 +143,4 @@ export function stepTimeParts(beats: readonly StepBeat[]): readonly [own: number
     Math.max(...beats.map(({ ownSeconds }) => ownSeconds)),
     Math.min(...beats.map((beat) => beat.exchangeSeconds)),
   ];
-}
-
-function sum<T>(all: readonly T[], of: (one: T) => number): number {
-  return all.reduce((total, one) => total + of(one), 0);
 }

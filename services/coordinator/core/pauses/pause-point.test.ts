@@ -6,7 +6,7 @@ import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aCheckpointReport, aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { lose } from '../../testing/driver-actions.ts';
 import { isLostWithProcess } from '../checkpoints/take-over.ts';
-import { metricsBySplit } from '../stages/progress.ts';
+import { metricsBySplit } from '../progress/status.ts';
 import type { JobState, Paused } from '../state/state.ts';
 import { decodeState, encodeState } from '../state/stored-form.ts';
 import { displayedState, pausedAt, scoreAtPause, withPause } from './pause-point.ts';

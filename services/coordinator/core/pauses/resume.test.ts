@@ -17,8 +17,8 @@ import {
   sumsAfter,
 } from '../../testing/builders.ts';
 import { logged, training } from '../../testing/driver-actions.ts';
+import { jobProgress } from '../progress/status.ts';
 import { noFeatureGain } from '../stages/feature-gain.ts';
-import { jobProgress } from '../stages/progress.ts';
 import { decodeCheckpoint, encodeCheckpoint, scheduleOf } from '../state/checkpoint.ts';
 import type { CoreEvent } from '../state/events.ts';
 import { initialState } from '../state/initial-state.ts';

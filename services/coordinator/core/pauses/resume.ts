@@ -26,7 +26,7 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
   const fresh = initialState(plan, { uid: state.uid, runToken, coordinatorId: state.coordinatorId, term: state.term });
   const { term, write, engine, generation, directivesIssued, syncPointsIssued, eventSequence, outbox, featureGain } =
     state;
-  const { engineChange } = state;
+  const { engineChange, progress } = state;
   // The new engine repeats every step after the checkpoint.
   const firstStep = (checkpoint?.step ?? 0) + 1;
   // A new run token means that the user has resumed the run.
@@ -35,6 +35,7 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
     ...fresh,
     ...{ write, engine, generation, directivesIssued, syncPointsIssued, eventSequence, outbox },
     ...(featureGain && { featureGain }),
+    ...(progress && { progress }),
     ...(engineChange && { engineChange: { ...engineChange, step: Math.min(engineChange.step, firstStep) } }),
     ...(isSameProcess && passProgress(state)),
     ...(isSameProcess && state.hasSlowExchangeLogged && { hasSlowExchangeLogged: true }),

@@ -20,6 +20,7 @@ import { formGeneration, recordGeneration } from '../membership/generation.ts';
 import { isPassDue } from '../membership/group-size.ts';
 import { isPauseDue } from '../pauses/pause-point.ts';
 import { pauseHere } from '../pauses/suspending.ts';
+import { epochStart } from '../progress/position.ts';
 import { acceptedValue, chosenEpoch, chosenWeights, entryOf, lastAcceptedStage } from '../state/accepted-stages.ts';
 import { holdsBest, isBestKeptForTest, unstoredBestEpoch } from '../state/best-epoch.ts';
 import { cacheStage } from '../state/cached-stage.ts';
@@ -38,7 +39,6 @@ import {
   type Work,
 } from '../state/state.ts';
 import { initialPlateau } from './judge.ts';
-import { epochStart } from './progress.ts';
 
 /** Forms a generation from the ready trainers and enters the first untrained stage. */
 export function startTraining(state: JobState, now: number): Decision {

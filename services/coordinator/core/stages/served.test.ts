@@ -7,8 +7,8 @@ import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aPlan, aStage, JobDriver, someParts } from '../../testing/builders.ts';
 import { logged } from '../../testing/driver-actions.ts';
 import { directiveMessage } from '../membership/directive.ts';
+import { jobStatus } from '../progress/status.ts';
 import { servingOf } from '../state/accepted-stages.ts';
-import { jobStatus } from './progress.ts';
 
 const alone = aPlan({ replicas: 2, stages: [aStage({ steps: 4 })] });
 const repeat = { serve: 'ifBetter', metric: 'loss', served: { run: 'last-night' } } as const;

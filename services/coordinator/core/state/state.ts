@@ -124,10 +124,23 @@ export interface JobState {
   readonly hasSlowExchangeLogged?: true;
   /** Wall time by activity, over all runs of the job. The runtime sets it with each write. Absent in older states. */
   readonly activitySeconds?: ActivitySeconds;
+  /** The runtime sets it with each write. Absent in older states. */
+  readonly progress?: StoredProgress;
   readonly eventSequence: number;
   /** Events that the event stream has not acknowledged yet. */
   readonly outbox: readonly OutboxEvent[];
   readonly pending: Pending;
+}
+
+/** The furthest that the job has come. No value ever falls. */
+export interface StoredProgress {
+  /** The fraction of the whole job. */
+  readonly ratio: number;
+  /** The index of a stage plus the extracted fraction of its features. */
+  readonly features: number;
+  readonly trainedSamples: number;
+  /** The fraction of the test set. */
+  readonly tested: number;
 }
 
 /** The most trainers that train a stage. */
@@ -367,6 +380,14 @@ export function isWaiting({ phase }: Pick<JobState, 'phase'>): boolean {
 /** Whether the job needs no trainers any more. */
 export function isDone({ phase }: Pick<JobState, 'phase'>): boolean {
   return isTerminal({ phase }) || phase === 'Exporting';
+}
+
+/** Whether the job is taking steps that its newest checkpoint lacks. The extraction pass and the test have nothing to save. */
+export function hasUnsavedSteps({ directive, reachedStep, restorePoints }: JobState): boolean {
+  const work = directive?.work;
+  const isBeforeTest =
+    work !== undefined && work.kind !== 'pass' && !(work.kind === 'evaluate' && work.split === 'test');
+  return isBeforeTest && reachedStep > (restorePoints[0]?.step ?? 0);
 }
 
 /** The record of the stage that the cursor is in. */

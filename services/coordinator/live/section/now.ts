@@ -1,6 +1,13 @@
 // The top of the page during a run: current activity, progress, metrics, remaining time and bottlenecks.
 
-import { describePhase, isWaiting, trainersExpected } from '@thaw/common/results/describe-phase.ts';
+import {
+  describeBottleneck,
+  describePhase,
+  isInEpoch,
+  isWaiting,
+  percentDone,
+  trainersExpected,
+} from '@thaw/common/results/describe-phase.ts';
 import { mainMetric, metricsOfSplit, metricText, namedMetricText } from '@thaw/common/results/metric-text.ts';
 import {
   durationWithUnits,
@@ -8,7 +15,6 @@ import {
   metricValueText,
   none,
   rateText,
-  shareText,
   shortText,
 } from '@thaw/common/text/number-text.ts';
 import { type Insert, type Markup, markup } from '@thaw/pages/markup.ts';
@@ -25,14 +31,14 @@ export function nowMarkup(data: LiveData): Markup {
 export function pageTitle({ status, isOver }: LiveData): string {
   const { name, progress, state } = status;
   if (isOver || isWaiting(state)) return `${name}: ${state.toLowerCase()}`;
-  return progress && progress.ratio > 0 ? `${Math.floor(100 * progress.ratio)} % ${name}` : name;
+  return progress && progress.ratio > 0 ? `${percentDone(progress)} % ${name}` : name;
 }
 
 function stateText({ status }: LiveData): string {
   const words = describePhase(status);
   const sentence = words.charAt(0).toUpperCase() + words.slice(1);
   const { progress } = status;
-  if (!progress || isWaiting(status.state) || status.generation === 0) return sentence;
+  if (!progress || isWaiting(status.state) || status.generation === 0 || !isInEpoch(progress)) return sentence;
   const { stage, stages, stageName, epochInStage, epochsInStage, stepInEpoch, stepsInEpoch } = progress;
   const step = `step ${groupedText(Math.min(stepInEpoch, stepsInEpoch))} of ${groupedText(stepsInEpoch)}`;
   return `Stage ${stage + 1} of ${stages} “${stageName}”, epoch ${epochInStage + 1} of at most ${epochsInStage}, ${step}: ${words}`;
@@ -47,12 +53,17 @@ function progressMarkup({ status }: LiveData): Insert {
   const validation = metricsOfSplit(metrics, 'validation');
   const [trained, validated] = [mainMetric(metrics), validation && mainMetric(validation)];
   const known = (value: number, text: string): string => (value > 0 ? text : none);
-  const percent = (100 * ratio).toFixed(1);
+  const percent = (Math.floor(1000 * ratio) / 10).toFixed(1);
+  const bottleneck = describeBottleneck(progress);
   return [
     markup`<progress max="100" value="${percent}" aria-label="done">${percent} %</progress>`,
     tiles([
-      ['done', shareText(ratio), 'of the maximum steps'],
-      ['time left', known(remainingSeconds, durationWithUnits(remainingSeconds)), 'at the current speed'],
+      ['done', `${percent} %`, 'of the whole job'],
+      [
+        'time left',
+        known(remainingSeconds, durationWithUnits(remainingSeconds)),
+        bottleneck ? `bottleneck: ${bottleneck}` : 'at the current speed',
+      ],
       ['training loss', known(loss, metricValueText(loss)), trained && loss > 0 ? namedMetricText(trained) : ''],
       validation && validated
         ? [

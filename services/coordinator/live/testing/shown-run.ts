@@ -3,7 +3,7 @@
 import { appendFile } from 'node:fs/promises';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
-import { jobStatus } from '../../core/stages/progress.ts';
+import { jobStatus } from '../../core/progress/status.ts';
 import { eventLine } from '../../core/state/event-log.ts';
 import { isTerminal } from '../../core/state/state.ts';
 import { aPlan, JobDriver } from '../../testing/builders.ts';

@@ -22,7 +22,7 @@ type Rows = ReadonlyMap<string, Row>;
 
 /** `source` fills the cache of decoded samples. */
 export function sampleBatches(source: FeatureSource, options: SampleBatchOptions): BatchSource {
-  const { rowBytes, board } = options;
+  const { rowBytes } = options;
   const keyOf = (refs: readonly SampleRef[]): string => refs.map(refKey).join();
   let prepared: Rows = new Map();
   let next: { readonly key: string; readonly rows: Promise<Rows> } | null = null;
@@ -41,9 +41,7 @@ export function sampleBatches(source: FeatureSource, options: SampleBatchOptions
   return {
     ...source,
     async prepare(refs, upcoming = []) {
-      const started = performance.now();
-      prepared = await options.wait(next?.key === keyOf(refs) ? next.rows : readRows(refs, options));
-      board.waited((performance.now() - started) / 1000);
+      prepared = await options.wait(next?.key === keyOf(refs) ? next.rows : readRows(refs, options), 'samples');
       next = { key: keyOf(upcoming), rows: readRows(upcoming, options) };
       next.rows.catch(() => {}); // the next call throws the error, if it needs these rows
       // Computing blocks this thread, so yield to the event loop first to let the reads start.

@@ -41,13 +41,14 @@ export async function extractChunks({ link, revision, extractor, featureWork }: 
   const report = (features: FeatureWork | null): void =>
     link.send({ extracted: { revision, finished: [...finished], capacity, room: extractor.room(), features } });
   board.enter('features');
+  board.set({ chunkRows, reported: board.get('prepared') });
   report(featureWork());
   for (;;) {
     const assigned = link.chunks();
     const [chunk, ...upcoming] =
       assigned?.revision === revision ? assigned.chunks.filter((one) => !started.has(one)) : [];
     if (!assigned || chunk === undefined) {
-      await link.interruptible(link.nextChunks());
+      await board.waitFor('idle', link.interruptible(link.nextChunks()));
       // The assignment is repeated every second, so a trainer that waits for the others does not appear to hang.
       board.tick(0);
       // A lost trainer may have stored a chunk without reporting it.
@@ -57,10 +58,11 @@ export async function extractChunks({ link, revision, extractor, featureWork }: 
     started.add(chunk);
     board.set({ total: board.get('done') + Math.round(chunkRows * (1 + upcoming.length + assigned.laterChunks)) });
     await extractor.extract(chunk, upcoming);
-    const features = featureWork();
+    const [features, reported] = [featureWork(), board.get('prepared')];
     extractor.flush().then(
       () => {
         finished.push(chunk);
+        board.set({ reported });
         report(features);
       },
       (thrown: unknown) => link.fail(toThawError(thrown)),

@@ -88,7 +88,9 @@ export interface StagePrograms {
 }
 
 export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
-  const options = { wait: <T>(work: Promise<T>) => work, ...given };
+  const wait: FeatureSourceOptions['wait'] = (work, reason = 'cache') =>
+    given.board.waitFor(reason, given.wait?.(work) ?? work);
+  const options = { ...given, wait };
   const { context, model, engineClass, store, reader } = options;
   const { graph, job } = context;
   const modality = modalityOf(job.task);

@@ -7,7 +7,7 @@ import { thawProto } from '@thaw/proto/load.ts';
 import { aHello, aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import { training } from '../../testing/driver-actions.ts';
 import type { JobState, TestResult } from '../state/state.ts';
-import { jobProgress, jobStatus, metricsBySplit } from './progress.ts';
+import { jobProgress, jobStatus, metricsBySplit } from './status.ts';
 
 /** The progress as whoever asks the coordinator gets it. */
 function received(state: JobState, heartbeats: readonly Heartbeat__Output[] = []): JobProgress__Output {
@@ -54,13 +54,10 @@ describe('while nobody has done a step', () => {
   const beat = (changes: object): Heartbeat__Output =>
     ({ step: -1, metrics: {}, phase: 'features', done: 0, total: 400, phaseSeconds: 20, stepSeconds: 0, ...changes }) as unknown as Heartbeat__Output; // biome-ignore format: one line
 
-  it('the time left is that of the first pass, also as long as nothing of it is done', () => {
-    const left = (done: number): readonly number[] => {
-      const { remainingSeconds, phaseRemainingSeconds } = received(state, [beat({ done })]);
-      return [remainingSeconds, phaseRemainingSeconds];
-    };
-    assert.deepEqual(left(100), [60, 60]);
-    assert.deepEqual(left(0), [20, 20]);
+  it("the time left includes the slowest trainer's feature extraction", () => {
+    const { remainingSeconds, phaseRemainingSeconds } = received(state, [beat({ done: 100 }), beat({ done: 200 })]);
+    // Eight steps, two epochs and the export have their default times.
+    assertNear([remainingSeconds, phaseRemainingSeconds], [60 + 8 * 0.02 + 2 * 0.1 + 1, 60]);
   });
 
   it('a trainer that waits for the features of another one does not train', () => {
@@ -82,9 +79,12 @@ it('counts the steps of the fastest trainer, and reports the throughput of the s
   assert.deepEqual([first.epochInStage, first.epochsInStage, first.stage, first.stages], [0, 2, 0, 2]);
   assert.deepEqual([first.samplesPerSecond, first.pace, first.paceUnit, first.phase], [10, 640, 'tokens', 'exchange']);
   assert.deepEqual([first.phaseDone, first.phaseTotal, first.phaseRemainingSeconds], [3, 8, 6]);
-  // Three of eight steps and six: what a trainer reports beyond the epoch does not count yet.
-  assert.equal(first.ratio, 3 / 14);
-  assert.equal(received(play.state, [beat(9, 1)]).ratio, 4 / 14);
+  // What a trainer reports beyond the epoch does not count yet.
+  const { outlook } = received(play.state, [beat(9, 1)]);
+  assert.deepEqual(
+    [first.outlook?.samplesDone, outlook?.samplesDone, outlook?.samplesPlanned],
+    [3 * 25, 4 * 25, 14 * 25],
+  );
   const guests = play.state.members.map((member, i) => ({ ...member, isGuest: i === 0, ready: i === 0 }));
   const status = jobStatus({ ...play.state, members: guests } as never, [], 0);
   assert.deepEqual([status.trainersReady, status.guests, status.trainersAsked], [1, 1, 2]);
@@ -116,10 +116,10 @@ it('a status reports how many trainers are ready, and how the job has ended', ()
 it('the slowest trainer determines the phase and the step time', () => {
   const beats = [
     aBeat({ step: 2, stepSeconds: 2, phase: 'exchange' }),
-    aBeat({ step: 3, stepSeconds: 7, phase: 'features', total: 4 }),
+    aBeat({ step: 3, stepSeconds: 1, phase: 'apply' }),
   ];
   const { phase, remainingSeconds } = jobProgress(training(2).state, beats, 0);
-  assert.deepEqual([phase, remainingSeconds], ['exchange', 5 * 2]);
+  assert.deepEqual([phase, remainingSeconds], ['exchange', 5 * 2 + 2 * 0.1 + 1]);
   const begun = aBeat({ total: 4, phaseSeconds: 2 });
   assert.equal(jobProgress(training(2).state, [begun], 0).phaseRemainingSeconds, 0);
 });
@@ -139,7 +139,7 @@ it('a heartbeat reports the metrics only of steps that are being trained, and el
   }
 });
 
-it('a stage that has ended early counts in full, and steps count from the beginning of their epoch', () => {
+it('the steps that early stopping has skipped are no longer planned, and steps count from the start of their epoch', () => {
   const advanceOn = { metric: 'accuracy', mode: 'max', patience: 1, minDelta: 0 } as const;
   const stages = [aStage({ steps: 40, advanceOn }), aStage({ name: 'all', stepsPerEpoch: 6, steps: 10 })];
   const play = new JobDriver(aPlan({ stages })).gather(0);
@@ -147,23 +147,25 @@ it('a stage that has ended early counts in full, and steps count from the beginn
   play.join(2);
   while (play.state.cursor.epoch < 3) play.reportAll();
   // The first stage has taken eight steps, and the first epoch of the second one six.
-  const { stageName, stepInEpoch, stepsInEpoch, ratio } = jobProgress(play.state, [aBeat({ step: 15 })], 0);
-  assert.deepEqual([stageName, stepInEpoch, stepsInEpoch, ratio], ['all', 1, 4, (40 + 7) / 50]);
-  assert.equal(jobProgress(training(1, { stages: stages.slice(0, 1) }).runToEnd().state, [], 0).ratio, 1);
+  const { stageName, stepInEpoch, stepsInEpoch, outlook } = jobProgress(play.state, [aBeat({ step: 15 })], 0);
+  assert.deepEqual([stageName, stepInEpoch, stepsInEpoch], ['all', 1, 4]);
+  assert.deepEqual(
+    [outlook?.samplesDone, outlook?.samplesPlanned],
+    [8 * 25 + Math.round(700 / 6), 8 * 25 + Math.round(1000 / 6)],
+  );
 });
 
 it('the time left has the first pass in it until trainers are past it', () => {
   const { state, now } = training(2, {
     usualTimes: { stages: [{ passSeconds: 60, shardSeconds: 0 }], testSeconds: 10 },
   });
-  const steps = 8 * 0.02 + 2 * 0.1;
+  const rest = 8 * 0.02 + 2 * 0.1 + 5 + 1;
   const passing = (done: number, phaseSeconds: number) => aBeat({ phase: 'features', total: 100, done, phaseSeconds });
   for (const [beats, seconds] of [
-    [[], 30 - 4 + steps + 5],
-    ...['', 'loading', 'idle'].map((phase) => [[aBeat({ phase })], 30 - 4 + steps + 5] as const),
-    [[aBeat({})], steps + 5],
-    // The slower pass takes (20 + 30 / 4) / (1 / 4 + 1 / 4) = 55 s where 30 are usual, and the test is as slow.
-    [[aBeat({ step: -1, phase: 'idle' }), passing(50, 15), passing(25, 20)], 55 - 20 + steps + (5 * 55) / 30],
+    [[], 30 + rest],
+    ...['', 'loading', 'idle'].map((phase) => [[aBeat({ phase })], 30 + rest] as const),
+    [[aBeat({})], rest],
+    [[aBeat({ step: -1, phase: 'idle' }), passing(50, 15), passing(25, 20)], 60 + rest],
   ] as const) {
     assertNear([jobProgress(state, beats, now + 4000).remainingSeconds], [seconds]);
   }

@@ -3,8 +3,8 @@
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { AdvanceRule } from '@thaw/common/schedule/resolved-stage.ts';
 import { expectedSteps } from '@thaw/common/schedule/steps.ts';
+import { nextPlateau } from '../stages/judge.ts';
 import type { PlateauState, StageRecord } from '../state/state.ts';
-import { nextPlateau } from './judge.ts';
 
 export interface OpenStage {
   readonly plan: StagePlan;

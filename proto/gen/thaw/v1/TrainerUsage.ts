@@ -1,0 +1,19 @@
+// Original file: thaw/v1/session.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface TrainerUsage {
+  'revision'?: (number | string | Long);
+  'resourceSeconds'?: ({[key: string]: number | string});
+  'rows'?: (number | string);
+  'unreportedRows'?: (number | string);
+  'chunkRows'?: (number | string);
+}
+
+export interface TrainerUsage__Output {
+  'revision': (number);
+  'resourceSeconds': ({[key: string]: number});
+  'rows': (number);
+  'unreportedRows': (number);
+  'chunkRows': (number);
+}

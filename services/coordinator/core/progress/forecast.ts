@@ -1,0 +1,115 @@
+// The job's one model of progress: the time that its remaining work takes at the measured rates. The time left, the
+// percentage and the gain from more trainers all follow from it.
+
+import { sumOf } from '@thaw/common/data/sum.ts';
+import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
+import { isPassDue } from '../membership/group-size.ts';
+import { isTerminal, type JobState, type StoredProgress } from '../state/state.ts';
+import { noPace, type Pace } from './pace.ts';
+import { evaluating, isFilling, type Position, positionOf, samplesPerStep } from './position.ts';
+import { availableTrainers, type PartTimes, partTimes } from './remaining-time.ts';
+
+type Beats = readonly Heartbeat__Output[];
+
+export interface Forecast {
+  readonly position: Position;
+  /** The time of each part. That of the features is measured, as soon as that is possible. */
+  readonly parts: PartTimes;
+  /** The rest of the current stage's feature extraction, and of the whole job. */
+  readonly featureSecondsLeft: number;
+  readonly secondsLeft: number;
+}
+
+/** An export that overruns its estimate is still not over. */
+const exportSecondsMin = 1;
+
+/** `now` is wall time in milliseconds. */
+export function forecast(state: JobState, beats: Beats, now: number, pace: Pace = noPace): Forecast {
+  const position = positionOf(state, beats);
+  const { betweenSeconds, stageFirstStep } = state.cursor;
+  // A new trainer group has no mean yet, and a stage's first step takes longer than those after it.
+  const stepSeconds =
+    pace.stepSeconds || Math.max(0, ...beats.map((beat) => (beat.step > stageFirstStep ? beat.stepSeconds : 0)));
+  const estimated = partTimes(state, { ...pace, ...position, stepSeconds, betweenSeconds });
+  const measured = isPassDue(state) ? measuredPass(state, beats, { ...pace, ...position }) : measuredFill(state, beats);
+  const parts = measured ? { ...estimated, isKnown: true, features: measured.whole } : estimated;
+  const featureSecondsLeft = measured?.left ?? parts.features * (1 - position.extracted);
+  const probeLeft = state.stages.length === 0 ? Math.max(0, parts.probe - (now - state.startedAt) / 1000) : 0;
+  const exportLeft = Math.max(exportSecondsMin, parts.export - (state.activitySeconds?.export ?? 0));
+  const left =
+    probeLeft +
+    featureSecondsLeft +
+    sumOf(parts.stages.map(({ seconds }) => seconds)) +
+    testSecondsLeft(state, beats, { parts, position }) +
+    exportLeft;
+  return { position, parts, featureSecondsLeft, secondsLeft: isTerminal(state) ? 0 : left };
+}
+
+interface FeatureTime {
+  readonly whole: number;
+  readonly left: number;
+}
+
+function measuredPass(
+  state: JobState,
+  beats: Beats,
+  { rowsPerSecond, extracted }: Pace & Position,
+): FeatureTime | null {
+  const usages = beats.flatMap(({ usage }) => usage ?? []);
+  const rows = (state.plan.chunks ?? 0) * Math.max(0, ...usages.map(({ chunkRows }) => chunkRows));
+  if (rows === 0 || rowsPerSecond === 0) return null;
+  const rowsLeft = rows * (1 - extracted) - sumOf(usages.map(({ unreportedRows }) => unreportedRows));
+  const rate = rowsPerSecond * availableTrainers(state);
+  return { whole: rows / rate, left: Math.max(0, rowsLeft) / rate };
+}
+
+/** Each trainer fills its own cache, so the slowest one determines the time. */
+function measuredFill({ directive }: JobState, beats: Beats): FeatureTime | null {
+  const filling = directive?.work.kind === 'train' ? beats.filter((beat) => isFilling(beat) && beat.done > 0) : [];
+  if (filling.length === 0) return null;
+  return {
+    whole: Math.max(...filling.map(({ phaseSeconds, done, total }) => (phaseSeconds / done) * total)),
+    left: Math.max(...filling.map(phaseSecondsLeft)),
+  };
+}
+
+function testSecondsLeft(
+  state: JobState,
+  beats: Beats,
+  { parts, position }: Pick<Forecast, 'parts' | 'position'>,
+): number {
+  const planned = parts.test * (1 - position.tested);
+  if (position.operation !== 'Testing') return planned;
+  const running = Math.max(0, ...[...evaluating(state, beats), ...beats.filter(isFilling)].map(phaseSecondsLeft));
+  // The test follows the calibration and the test of a served model.
+  return position.tested === 0 ? running + planned : running || Math.min(planned, exportSecondsMin);
+}
+
+/** Remaining seconds of a trainer's current phase, at its throughput so far. 0 if unknown. */
+export function phaseSecondsLeft({ done, total, phaseSeconds }: Heartbeat__Output): number {
+  return done > 0 && done < total ? (phaseSeconds / done) * (total - done) : 0;
+}
+
+export const noProgress: StoredProgress = { ratio: 0, features: 0, trainedSamples: 0, tested: 0 };
+
+/**
+ * Advances the job's ratio by the work that is new since `state.progress`: the rest of the ratio shrinks by the factor by
+ * which that work has shortened the time left. Repeated work is not new, and a changed estimate is no work, so the ratio
+ * neither falls nor jumps when trainers come and go.
+ */
+export function advanceProgress(state: JobState, { position, parts, secondsLeft }: Forecast): StoredProgress {
+  const { progress: before = noProgress, cursor, plan, stages } = state;
+  if (isTerminal(state)) return state.phase === 'Succeeded' ? { ...before, ratio: 1 } : before;
+  if (stages.length === 0) return before;
+  const features = Math.max(before.features, cursor.stage + position.extracted);
+  const trainedSamples = Math.max(before.trainedSamples, position.trainedSamples);
+  const tested = Math.max(before.tested, position.tested);
+  const steps = (trainedSamples - before.trainedSamples) / samplesPerStep(plan, cursor.stage);
+  const seconds =
+    (features - Math.max(before.features, cursor.stage)) * parts.features +
+    steps * (parts.stages[cursor.stage]?.stepSeconds ?? 0) +
+    (tested - before.tested) * parts.test;
+  // A stored NaN would stay for good.
+  const ratio = before.ratio + (1 - before.ratio) * (seconds / (seconds + secondsLeft) || 0);
+  return { ratio, features, trainedSamples, tested };
+}

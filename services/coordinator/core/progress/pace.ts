@@ -1,0 +1,124 @@
+// Measures a job's speed and its bottleneck from the heartbeats of the last minute. Times are on each trainer's own
+// clock, so a delayed heartbeat distorts nothing.
+
+import { sumOf } from '@thaw/common/data/sum.ts';
+import { type Resource, resources } from '@thaw/common/results/outlook.ts';
+import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
+
+/** A value of 0 is not measured yet. */
+export interface Pace {
+  /** The mean throughput of one trainer in the extraction pass, and the compute time of a row, without waits. */
+  readonly rowsPerSecond: number;
+  readonly computeSecondsPerRow: number;
+  /** The mean step time of the current trainer group. */
+  readonly stepSeconds: number;
+  /** The resource on which the trainer that the others wait for spends the most time. */
+  readonly limit: Resource | null;
+  /** The expected speedup of the pass with twice the trainers, from 1 to 2. */
+  readonly passDoubling: number;
+}
+
+export const noPace: Pace = { rowsPerSecond: 0, computeSecondsPerRow: 0, stepSeconds: 0, limit: null, passDoubling: 2 };
+
+interface Reading extends Pick<Heartbeat__Output, 'step' | 'stepSeconds' | 'generation' | 'phase'> {
+  readonly clock: number;
+  readonly rows: number;
+  readonly seconds: Readonly<Record<string, number>>;
+}
+
+/** One trainer's recent heartbeats within one operation. */
+export interface History {
+  readonly recent: readonly Reading[];
+  /** The heartbeats that showed new rows. A rate between these does not depend on how long a block takes. */
+  readonly advances: readonly Reading[];
+}
+
+const windowSeconds = 60;
+/** Slow blocks stretch the window to this many advances. */
+const advancesMin = 5;
+
+export function nextHistory(before: History | undefined, beat: Heartbeat__Output): History {
+  const { recent, advances } = before ?? { recent: [], advances: [] };
+  const { usage, step, stepSeconds, generation, phase, bucketProblem } = beat;
+  if (!usage) return { recent, advances };
+  const { rows, resourceSeconds: seconds } = usage;
+  const reading: Reading = {
+    clock: sumOf(Object.values(seconds)),
+    rows,
+    seconds,
+    step,
+    stepSeconds,
+    generation,
+    phase,
+  };
+  const isRecent = ({ clock }: Reading): boolean => clock >= reading.clock - windowSeconds;
+  const all = rows > (recent.at(-1)?.rows ?? rows) ? [...advances, reading] : advances;
+  return {
+    recent: [...recent.filter(isRecent), reading],
+    // An outage says nothing about the speed after it.
+    advances: bucketProblem ? [] : all.filter((one, i) => isRecent(one) || i >= all.length - advancesMin),
+  };
+}
+
+export interface PassRate extends Pick<Pace, 'rowsPerSecond' | 'computeSecondsPerRow'> {
+  /** The age of the oldest heartbeat that the rate depends on. */
+  readonly ageSeconds: number;
+}
+
+/** Null until a trainer has advanced twice. */
+export function passRate(histories: readonly History[]): PassRate | null {
+  const spans = histories.flatMap(({ advances, recent }) => {
+    const [first, last] = [advances[0], advances.at(-1)];
+    if (!first || !last || last.clock <= first.clock) return [];
+    const [rows, compute] = [last.rows - first.rows, spent(first, last, 'compute')];
+    return [
+      { rows, compute, rate: rows / (last.clock - first.clock), age: (recent.at(-1) ?? last).clock - first.clock },
+    ];
+  });
+  if (spans.length === 0) return null;
+  return {
+    rowsPerSecond: sumOf(spans.map(({ rate }) => rate)) / spans.length,
+    computeSecondsPerRow: sumOf(spans.map(({ compute }) => compute)) / sumOf(spans.map(({ rows }) => rows)),
+    ageSeconds: Math.max(...spans.map(({ age }) => age)),
+  };
+}
+
+/**
+ * Trainers are assumed to be independent, until the pass has run with two numbers of them. The speedup between those
+ * then shows whether they share a limit, such as the bucket's bandwidth. `rates` has the job's rate by trainer count.
+ */
+export function passDoubling(rates: ReadonlyMap<number, number>, trainers: number): number {
+  const distance = (count: number): number => (count > trainers ? count : 1e6 - count);
+  // A larger count is direct evidence. Otherwise, the next smaller one shows the trend.
+  const [other] = [...rates.keys()].filter((count) => count !== trainers).sort((a, b) => distance(a) - distance(b));
+  const [own, otherRate] = [rates.get(trainers), rates.get(other ?? 0)];
+  if (!other || !own || !otherRate) return noPace.passDoubling;
+  return 2 ** Math.min(1, Math.max(0, Math.log(otherRate / own) / Math.log(other / trainers)));
+}
+
+/** The mean time of the steps after `afterStep` that one generation has taken. */
+export function meanStepSeconds(histories: readonly History[], generation: number, afterStep: number): number {
+  const readings = histories.flatMap(({ recent }) => recent);
+  const isOwn = (one: Reading): boolean => one.generation === generation && one.step > afterStep && one.stepSeconds > 0;
+  const byStep = new Map(readings.filter(isOwn).map(({ step, stepSeconds }) => [step, stepSeconds]));
+  return byStep.size === 0 ? 0 : sumOf([...byStep.values()]) / byStep.size;
+}
+
+/** The others spend a slow trainer's time in the exchange, so only the trainer that waits least for peers counts. */
+export function limitingResource(histories: readonly History[]): Resource | null {
+  const shares = histories.flatMap(({ recent }) => {
+    const [first, last] = [recent[0], recent.at(-1)];
+    if (!first || !last || last.clock <= first.clock) return [];
+    const shareOf = (resource: Resource): number => spent(first, last, resource) / (last.clock - first.clock);
+    return [{ shareOf, waiting: shareOf('exchange') + shareOf('idle'), isLoading: last.phase === 'loading' }];
+  });
+  const [busiest] = shares.sort((a, b) => a.waiting - b.waiting);
+  if (!busiest) return null;
+  // Idle time is a limit only while the trainer loads or compiles the model.
+  const candidates = resources.filter((resource) => resource !== 'idle' || busiest.isLoading);
+  return candidates.reduce((most, one) => (busiest.shareOf(one) > busiest.shareOf(most) ? one : most));
+}
+
+function spent(from: Reading, to: Reading, resource: Resource): number {
+  return (to.seconds[resource] ?? 0) - (from.seconds[resource] ?? 0);
+}

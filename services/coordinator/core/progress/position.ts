@@ -1,0 +1,121 @@
+// Where a job is: its operation, and how much of its extraction, training and test is done. A position can move back,
+// for example when steps are repeated after a failure.
+
+import { splitNames } from '@thaw/common/data/manifest.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
+import { type JobPlan, totalSteps } from '@thaw/common/job/job-plan.ts';
+import type { Operation } from '@thaw/common/results/outlook.ts';
+import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
+import { countUnfinished } from '../extraction/chunks.ts';
+import { isPassDue } from '../membership/group-size.ts';
+import { isDone, type JobState } from '../state/state.ts';
+
+type Beats = readonly Heartbeat__Output[];
+
+export interface Position {
+  readonly operation: Exclude<Operation, 'Indexing' | 'WaitingForBucket'>;
+  /** The fraction of the current stage's features that is extracted, and the number of their samples. */
+  readonly extracted: number;
+  readonly extractedSamples: number;
+  /** The last step that any trainer has applied. */
+  readonly step: number;
+  /** The fraction of the maximum steps that is done. Finished stages count in full, even if they ended early. */
+  readonly stepShare: number;
+  readonly trainedSamples: number;
+  /** The fraction of the test set that is evaluated. */
+  readonly tested: number;
+}
+
+export function positionOf(state: JobState, beats: Beats): Position {
+  const { plan, cursor, stages } = state;
+  const step = currentStep(state, beats);
+  const stepsInStage = stages.length === 0 ? 0 : Math.max(0, step - cursor.stageFirstStep + 1);
+  const stepsBefore = sumOf(plan.stages.slice(0, cursor.stage).map(({ steps }) => steps));
+  const operation = operationOf(state, beats);
+  const isTrained = operation === 'Testing' || operation === 'Exporting' || operation === 'Succeeded';
+  const trained = stages.map(
+    ({ stage, steps, endedAt }) => (endedAt === null ? stepsInStage : steps) * samplesPerStep(plan, stage),
+  );
+  return {
+    operation,
+    ...extraction(state, beats),
+    step,
+    stepShare: isTrained ? 1 : Math.min(1, (stepsBefore + stepsInStage) / totalSteps(plan)),
+    trainedSamples: Math.round(sumOf(trained)),
+    tested: testedShare(state, beats),
+  };
+}
+
+export function operationOf(state: JobState, beats: Beats): Position['operation'] {
+  const { phase, stages, directive, generation } = state;
+  const work = directive?.work;
+  switch (phase) {
+    case 'Gathering':
+      return generation === null ? 'Starting' : 'WaitingForTrainers';
+    case 'Training':
+    case 'Evaluating':
+    case 'Storing':
+      if (state.test) return 'Exporting';
+      // Baselines of the pretrained model come before the first stage.
+      if (stages.length === 0) return 'Starting';
+      if (work?.kind === 'evaluate' && (work.split === 'test' || work.temperatures.length > 0 || work.isForThresholds))
+        return 'Testing';
+      return work?.kind === 'pass' || (work?.kind === 'train' && beats.some(isFilling)) ? 'Extracting' : 'Training';
+    default:
+      return phase;
+  }
+}
+
+/** Whether a trainer computes features that its cache lacks, as it does for a stage that the pass does not cover. */
+export function isFilling({ phase, done, total }: Heartbeat__Output): boolean {
+  return phase === 'features' && done < total;
+}
+
+/** The pass counts stored chunks, so its share does not depend on the trainers. */
+function extraction(state: JobState, beats: Beats): Pick<Position, 'extracted' | 'extractedSamples'> {
+  const { plan, chunks, stages, directive } = state;
+  const extractedSamples = sumOf(splitNames.map((split) => (plan.windows ?? plan.samples)[split]));
+  if (isDone(state) || (directive?.work.kind === 'evaluate' && stages.length > 0))
+    return { extracted: 1, extractedSamples };
+  if (isPassDue(state))
+    return { extracted: chunks && plan.chunks ? 1 - countUnfinished(chunks) / plan.chunks : 0, extractedSamples };
+  const filling = beats.filter(isFilling);
+  if (filling.length > 0) {
+    const total = sumOf(filling.map((beat) => beat.total));
+    return { extracted: sumOf(filling.map(({ done }) => done)) / total, extractedSamples: total };
+  }
+  const hasPassed = state.isPassOver && stages.length <= 1;
+  const hasWorked = stages.at(-1)?.epochsDone || beats.some(({ phase }) => !['', 'loading', 'idle'].includes(phase));
+  return { extracted: Number(Boolean(hasPassed || (stages.length > 0 && hasWorked))), extractedSamples };
+}
+
+function testedShare(state: JobState, beats: Beats): number {
+  const { test, directive, stages, pending, generation, plan } = state;
+  if (test) return 1;
+  const work = directive?.work;
+  if (work?.kind !== 'evaluate' || work.split !== 'test' || work.isOfServed || stages.length === 0) return 0;
+  const evaluated = sumOf(evaluating(state, beats).map(({ done }) => done)) / Math.max(1, plan.samples.test);
+  // A trainer that has reported its part no longer counts it in its heartbeats.
+  return Math.min(1, Math.max(evaluated, Object.keys(pending.results).length / (generation?.members.length || 1)));
+}
+
+/** The heartbeats of the current evaluation. Others may still describe the one before. */
+export function evaluating({ directive }: JobState, beats: Beats): Beats {
+  return beats.filter(({ phase, usage }) => phase === 'evaluate' && usage?.revision === directive?.revision);
+}
+
+export function samplesPerStep({ samples, stages }: JobPlan, stage: number): number {
+  return samples.train / (stages[stage]?.stepsPerEpoch ?? 1);
+}
+
+/** The last step that any trainer has applied, within the current directive. */
+function currentStep({ cursor, directive }: JobState, beats: Beats): number {
+  const last = directive && 'train' in directive.work ? directive.work.train.lastStep : cursor.step;
+  return Math.min(last, Math.max(cursor.step, ...beats.map(({ step }) => step)));
+}
+
+/** First step of the epoch that the cursor is in; only a stage's last epoch may be short. */
+export function epochStart({ cursor, plan }: JobState): number {
+  const stage = plan.stages[cursor.stage];
+  return cursor.stageFirstStep + cursor.epochInStage * (stage?.stepsPerEpoch ?? 0);
+}

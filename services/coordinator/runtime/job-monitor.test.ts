@@ -1,0 +1,167 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import type { Resource } from '@thaw/common/results/outlook.ts';
+import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
+import { chunksFor } from '../core/membership/directive.ts';
+import { aPlan, incarnationOf, JobDriver } from '../testing/builders.ts';
+import { membersOf } from '../testing/driver-actions.ts';
+import { jobMonitor } from './job-monitor.ts';
+
+const [chunks, chunkRows] = [200, 10];
+/** The plan expects the pass to take a tenth of its real time. */
+const usualTimes = { stages: [{ passSeconds: 100, shardSeconds: 0 }], testSeconds: 0 };
+
+interface Speed {
+  /** Of each trainer. */
+  readonly rowsPerSecond?: number;
+  readonly spentOn?: Resource;
+  readonly bucketProblem?: string;
+}
+
+/** A job in its extraction pass, whose trainers send a heartbeat every second and report each finished chunk. */
+function aPass(replicas: number, changes: Partial<JobPlan> = {}, trainerSlots?: number) {
+  const samples = { train: 1600, validation: 200, test: 200 };
+  const play = new JobDriver(aPlan({ chunks, replicas, samples, usualTimes, trainersMax: 64, ...changes }));
+  play.gather(replicas);
+  const log = { info: () => undefined, warn: () => undefined };
+  const ports = { clock: { wall: () => play.now, monotonic: () => play.now }, log, trainerSlots };
+  let monitor = jobMonitor(play.state, ports as never);
+  const trainers = new Map<number, { rows: number; reported: number; seconds: Record<string, number> }>();
+  const ratios: number[] = [];
+  const second = (index: number, { rowsPerSecond = 2, spentOn = 'compute', bucketProblem = '' }: Speed): void => {
+    const [from, revision] = [incarnationOf(index), play.state.directive?.revision ?? 0];
+    const own = trainers.get(index) ?? { rows: 0, reported: 0, seconds: {} };
+    trainers.set(index, own);
+    own.rows += rowsPerSecond;
+    own.seconds[spentOn] = (own.seconds[spentOn] ?? 0) + 1;
+    const finished =
+      own.rows - own.reported >= chunkRows ? (chunksFor(play.state, from)?.chunks?.slice(0, 1) ?? []) : [];
+    own.reported += chunkRows * finished.length;
+    play.dispatch({
+      kind: 'extracted',
+      from,
+      extracted: { revision, finished, capacity: 2, room: 'job', features: null },
+    });
+    const { rows, reported, seconds } = own;
+    const usage = { revision, rows, chunkRows, unreportedRows: rows - reported, resourceSeconds: { ...seconds } };
+    const heartbeat = { phase: 'features', step: 0, done: rows, total: rows, metrics: {}, bucketProblem, usage };
+    monitor.observe(play.state, from, { heartbeat } as never);
+  };
+  const progress = () => {
+    const found = monitor.status(play.state).progress;
+    return { ...found, ...(found?.outlook as JobOutlook__Output) };
+  };
+  const run = (seconds: number, speed: Speed = {}) => {
+    for (const until = play.now + 1000 * seconds; seconds-- > 0 && play.kind() === 'pass'; ) {
+      for (const index of membersOf(play)) second(index, speed);
+      play.now = until - 1000 * seconds;
+      play.state = { ...play.state, ...monitor.measured(play.state, play.state) };
+      ratios.push(progress().ratio ?? Number.NaN);
+    }
+    return progress();
+  };
+  const scale = (from: number, to: number): void => {
+    play.dispatch({ kind: 'scale', replicas: to });
+    play.join(to - from, from);
+  };
+  const restart = (): void => {
+    monitor = jobMonitor(play.state, ports as never);
+  };
+  return { play, run, scale, restart, progress, ratios };
+}
+
+function assertAbout(found: number | undefined, expected: number, tolerance = 0.03): void {
+  assert.ok(Math.abs(Number(found) - expected) <= tolerance * expected, `found ${found}, expected ${expected}`);
+}
+
+it("the time left, the percentage and the throughput follow the measured rate, and not the plan's", () => {
+  const { remainingSeconds, ratio, ...outlook } = aPass(1).run(200);
+  assertAbout(remainingSeconds, 800);
+  assertAbout(ratio, 0.2);
+  assertAbout(outlook.samplesPerSecond, 2);
+  assertAbout(outlook.samplesDone, 400);
+  assert.deepEqual([outlook.operation, outlook.action, outlook.samplesPlanned], ['Extracting', 'extracted', 2000]);
+});
+
+it('progress neither falls nor jumps through scaling, a lost trainer, an outage and a new coordinator', () => {
+  const { play, run, scale, restart, ratios } = aPass(1);
+  run(200);
+  scale(1, 4);
+  assertAbout(run(50).remainingSeconds, 150, 0.06);
+  play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'killed' });
+  const before = run(1).ratio;
+  const waiting = run(300, { rowsPerSecond: 0, spentOn: 'bucket', bucketProblem: '503' });
+  assert.deepEqual([waiting.operation, waiting.bottleneck, waiting.ratio], ['WaitingForBucket', 'bucket', before]);
+  assertAbout(run(10).samplesPerSecond, 6);
+  restart();
+  run(1000);
+  const steps = ratios.slice(1).map((ratio, i) => ratio - (ratios[i] as number));
+  assert.ok(Math.min(...steps) >= 0 && Math.max(...steps) < 0.03, `${Math.min(...steps)} to ${Math.max(...steps)}`);
+  assert.ok(Number(ratios.at(-1)) > 0.95 && Number(ratios.at(-1)) < 1);
+  play.runToEnd().dispatch({ kind: 'exported', weightsDigest: 'sha256:w' });
+  assert.equal(
+    jobMonitor(play.state, { clock: { wall: () => 0, monotonic: () => 0 } } as never).measured(play.state, play.state)
+      .progress?.ratio,
+    1,
+  );
+});
+
+it('a resumed job keeps its progress until the trainers have checked the store', () => {
+  const { play, run, progress } = aPass(1);
+  const { ratio, samplesDone } = run(500);
+  const { plan, runToken } = play.state;
+  const nothing = { checkpoint: null, restorePoints: [], badSamples: [], damaged: [] };
+  play.dispatch({ kind: 'restored', plan, runToken, isSameProcess: false, ...nothing });
+  const resumed = progress();
+  assert.deepEqual([resumed.operation, resumed.ratio, resumed.samplesDone], ['WaitingForTrainers', ratio, samplesDone]);
+});
+
+for (const [spentOn, bottleneck] of [
+  ['bucket', 'bucket'],
+  ['decoding', 'decoding'],
+  ['cache', 'cache'],
+  ['compute', 'cpu'],
+] as const) {
+  it(`trainers that have spent the last minute on ${spentOn} are limited by ${bottleneck}`, () => {
+    const { run } = aPass(2);
+    run(200, { spentOn: 'exchange' });
+    assert.equal(run(40, { spentOn }).bottleneck, bottleneck);
+  });
+}
+
+it('twice the trainers are expected to halve the pass, minus their startup', () => {
+  assertAbout(aPass(1).run(200).doublingSavedSeconds, 400);
+});
+
+it('no gain is promised once more trainers have only shared the same throughput', () => {
+  const { run, scale } = aPass(1);
+  run(100, { spentOn: 'bucket' });
+  scale(1, 2);
+  assert.equal(run(100, { spentOn: 'bucket', rowsPerSecond: 1 }).doublingSavedSeconds, 0);
+});
+
+it('no gain is promised at trainers.max, or from trainers that decode on the same cores', () => {
+  assert.equal(aPass(2, { trainersMax: 2 }).run(100).doublingSavedSeconds, 0);
+  assert.equal(aPass(1, {}, 8).run(100, { spentOn: 'decoding' }).doublingSavedSeconds, 0);
+});
+
+it('the test counts only its own measured rest, and the export is not yet 100 %', () => {
+  const { play, run, progress } = aPass(1, { usualTimes: { ...usualTimes, testSeconds: 270, cachedTestSeconds: 270 } });
+  run(1001);
+  while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.reportAll();
+  const monitor = jobMonitor(play.state, { clock: { wall: () => play.now, monotonic: () => 0 } } as never);
+  const testing = (revision: number) => {
+    const usage = { revision, resourceSeconds: {} };
+    const heartbeat = { phase: 'evaluate', step: 8, done: 190, total: 200, phaseSeconds: 95, metrics: {}, usage };
+    monitor.observe(play.state, incarnationOf(0), { heartbeat } as never);
+    const { remainingSeconds, outlook } = monitor.status(play.state).progress ?? {};
+    return [outlook?.operation, outlook?.samplesDone, remainingSeconds];
+  };
+  const revision = play.state.directive?.revision ?? 0;
+  assert.deepEqual(testing(revision - 1), ['Testing', 0, 270 + 1], 'a heartbeat of the last validation');
+  assert.deepEqual(testing(revision), ['Testing', 190, 5 + 1]);
+  play.runToEnd();
+  const { operation, bottleneck, ratio = 1 } = progress();
+  assert.deepEqual([operation, bottleneck, ratio < 1], ['Exporting', 'disk', true]);
+});

@@ -1,0 +1,69 @@
+// Keeps the trainers' recent heartbeats, from which core/progress/pace.ts measures the job's speed. The rates of the
+// extraction pass outlast the trainers that they were measured on.
+
+import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
+import {
+  type History,
+  limitingResource,
+  meanStepSeconds,
+  nextHistory,
+  noPace,
+  type Pace,
+  passDoubling,
+  passRate,
+} from '../core/progress/pace.ts';
+import { operationOf } from '../core/progress/position.ts';
+import type { JobState } from '../core/state/state.ts';
+
+export interface PaceMeter {
+  /** `now` is monotonic time in milliseconds. */
+  observe(state: JobState, from: string, beat: Heartbeat__Output, now: number): void;
+  read(state: JobState): Pace;
+}
+
+/** A rate is compared with that of another trainer count only if it covers this many seconds. */
+const comparedSecondsMin = 20;
+
+export function paceMeter(): PaceMeter {
+  const histories = new Map<string, History>();
+  const ratesByTrainers = new Map<number, number>();
+  let pass: Pick<Pace, 'rowsPerSecond' | 'computeSecondsPerRow'> = noPace;
+  let subject = '';
+  let group = { trainers: 0, since: 0 };
+
+  const ofMembers = (state: JobState): History[] => {
+    const current = `${operationOf(state, [])} ${state.cursor.stage}`;
+    if (current !== subject) histories.clear();
+    subject = current;
+    return (state.generation?.members ?? []).flatMap(({ incarnation }) => histories.get(incarnation) ?? []);
+  };
+
+  const measurePass = (state: JobState, now: number): void => {
+    const trainers = state.generation?.members.length ?? 0;
+    if (trainers !== group.trainers) group = { trainers, since: now };
+    const rate = passRate(ofMembers(state));
+    if (!rate) return;
+    pass = rate;
+    if (rate.ageSeconds >= comparedSecondsMin && rate.ageSeconds <= (now - group.since) / 1000)
+      ratesByTrainers.set(trainers, trainers * rate.rowsPerSecond);
+  };
+
+  return {
+    observe(state, from, beat, now) {
+      ofMembers(state);
+      histories.set(from, nextHistory(histories.get(from), beat));
+      if (state.directive?.work.kind === 'pass') measurePass(state, now);
+    },
+    read(state) {
+      const members = ofMembers(state);
+      return {
+        rowsPerSecond: pass.rowsPerSecond,
+        computeSecondsPerRow: pass.computeSecondsPerRow,
+        // A stage's first step takes longer than those after it.
+        stepSeconds: meanStepSeconds(members, state.generation?.number ?? 0, state.cursor.stageFirstStep),
+        limit: limitingResource(members),
+        passDoubling: passDoubling(ratesByTrainers, group.trainers),
+      };
+    },
+  };
+}

@@ -1,0 +1,24 @@
+// The time estimates of a running job on GPUs or on an engine of unknown speed. They count matrix multiplications, so the
+// measured speed of the frozen layers can calibrate them. Pure.
+
+import type { EstimatedTimes } from '@thaw/common/job/job-plan.ts';
+import { hostCosts, referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
+import { passTimes, sampleWork } from './gpu-pass-time.ts';
+import { defaultHardware } from './gpu-step-time.ts';
+import type { PreparedJob } from './prepared-job.ts';
+import { timesAt, typicalMacsPerSecond } from './time-estimates.ts';
+
+export function engineTimes(prepared: PreparedJob): EstimatedTimes {
+  const { job, plan } = prepared;
+  const planned = { ...prepared, samples: plan.samples, ...(plan.windows && { windows: plan.windows }) };
+  if (job.trainers.gpus === 0) return timesAt(planned, typicalMacsPerSecond(job));
+  const times = timesAt(planned, referenceGpu.matmulFlops[job.trainers.products ?? 'tf32'] / 2);
+  // Downloads and decoding usually limit a GPU's extraction pass.
+  const oneGpu = { ...defaultHardware, gpus: 1, placement: 'nodes' } as const;
+  const passSeconds = Math.max(...Object.values(passTimes(prepared, sampleWork(prepared, oneGpu), oneGpu)));
+  return {
+    ...times,
+    shardOverheadSeconds: hostCosts.secondsPerShard,
+    stages: times.stages.map((stage, index) => (index === 0 ? { ...stage, passSeconds } : stage)),
+  };
+}
