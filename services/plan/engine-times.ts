@@ -13,12 +13,7 @@ export function engineTimes(prepared: PreparedJob): EstimatedTimes {
   const planned = { ...prepared, samples: plan.samples, ...(plan.windows && { windows: plan.windows }) };
   if (job.trainers.gpus === 0) return timesAt(planned, typicalMacsPerSecond(job));
   const times = timesAt(planned, referenceGpu.matmulFlops[job.trainers.products ?? 'tf32'] / 2);
-  // Downloads and decoding usually limit a GPU's extraction pass.
   const oneGpu = { ...defaultHardware, gpus: 1, placement: 'nodes' } as const;
-  const passSeconds = Math.max(...Object.values(passTimes(prepared, sampleWork(prepared, oneGpu), oneGpu)));
-  return {
-    ...times,
-    shardOverheadSeconds: hostCosts.secondsPerShard,
-    stages: times.stages.map((stage, index) => (index === 0 ? { ...stage, passSeconds } : stage)),
-  };
+  const inputSeconds = Math.max(...Object.values(passTimes(prepared, sampleWork(prepared, oneGpu), oneGpu)));
+  return { ...times, inputSeconds, shardOverheadSeconds: hostCosts.secondsPerShard };
 }

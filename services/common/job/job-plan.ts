@@ -116,6 +116,8 @@ export interface EstimatedTimes {
   readonly cachedTestSeconds?: number;
   /** The first stage's frozen layers on one sample or window, with which a measured speed is compared. */
   readonly rowSeconds?: number;
+  /** Downloading, decoding and storing in the extraction pass, which limit a GPU. Its speed does not change them. */
+  readonly inputSeconds?: number;
   /** The host's time for each shard of a step, which does not depend on the speed of matrix multiplications. */
   readonly shardOverheadSeconds?: number;
   readonly exportSeconds?: number;

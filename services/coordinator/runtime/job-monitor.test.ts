@@ -4,7 +4,7 @@ import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { Resource } from '@thaw/common/results/outlook.ts';
 import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
 import { chunksFor } from '../core/membership/directive.ts';
-import { aPlan, incarnationOf, JobDriver } from '../testing/builders.ts';
+import { aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
 import { membersOf } from '../testing/driver-actions.ts';
 import { jobMonitor } from './job-monitor.ts';
 
@@ -105,6 +105,17 @@ it('progress neither falls nor jumps through scaling, a lost trainer, an outage 
       .progress?.ratio,
     1,
   );
+});
+
+it('the steps of a quick stage do not count with the time of a slow stage that has just started', () => {
+  const times = { ...usualTimes, stages: [...usualTimes.stages, { passSeconds: 0, shardSeconds: 15 }] };
+  const { play, run } = aPass(1, { stages: [aStage(), aStage({ name: 'blocks' })], usualTimes: times });
+  // The pass and the second stage take about 1000 s each.
+  const { ratio = 0 } = run(1001);
+  assertAbout(ratio, 0.5, 0.05);
+  while (play.state.cursor.stage === 0) play.reportAll();
+  const monitor = jobMonitor(play.state, { clock: { wall: () => play.now, monotonic: () => 0 } } as never);
+  assertAbout(monitor.measured(play.state, play.state).progress?.ratio, ratio, 0.05);
 });
 
 it('a resumed job keeps its progress until the trainers have checked the store', () => {

@@ -32,7 +32,10 @@ export function forecast(state: JobState, beats: Beats, now: number, pace: Pace 
     pace.stepSeconds || Math.max(0, ...beats.map((beat) => (beat.step > stageFirstStep ? beat.stepSeconds : 0)));
   const estimated = partTimes(state, { ...pace, ...position, stepSeconds, betweenSeconds });
   const measured = isPassDue(state) ? measuredPass(state, beats, { ...pace, ...position }) : measuredFill(state, beats);
-  const parts = measured ? { ...estimated, isKnown: true, features: measured.whole } : estimated;
+  // A finished extraction took no longer than was spent on it, however far off its estimate is.
+  const spent = position.extracted === 1 ? state.activitySeconds?.features : undefined;
+  const features = measured?.whole ?? Math.min(estimated.features, spent ?? estimated.features);
+  const parts = { ...estimated, isKnown: estimated.isKnown || measured !== null, features };
   const featureSecondsLeft = measured?.left ?? parts.features * (1 - position.extracted);
   const probeLeft = state.stages.length === 0 ? Math.max(0, parts.probe - (now - state.startedAt) / 1000) : 0;
   const exportLeft = Math.max(exportSecondsMin, parts.export - (state.activitySeconds?.export ?? 0));
@@ -104,10 +107,15 @@ export function advanceProgress(state: JobState, { position, parts, secondsLeft 
   const features = Math.max(before.features, cursor.stage + position.extracted);
   const trainedSamples = Math.max(before.trainedSamples, position.trainedSamples);
   const tested = Math.max(before.tested, position.tested);
-  const steps = (trainedSamples - before.trainedSamples) / samplesPerStep(plan, cursor.stage);
+  let stageStart = 0;
+  const training = position.trainedByStage.map((samples, stage) => {
+    const newSamples = Math.max(0, stageStart + samples - Math.max(stageStart, before.trainedSamples));
+    stageStart += samples;
+    return (newSamples / samplesPerStep(plan, stage)) * (parts.stages[stage]?.stepSeconds ?? 0);
+  });
   const seconds =
     (features - Math.max(before.features, cursor.stage)) * parts.features +
-    steps * (parts.stages[cursor.stage]?.stepSeconds ?? 0) +
+    sumOf(training) +
     (tested - before.tested) * parts.test;
   // A stored NaN would stay for good.
   const ratio = before.ratio + (1 - before.ratio) * (seconds / (seconds + secondsLeft) || 0);

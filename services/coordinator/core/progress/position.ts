@@ -21,7 +21,9 @@ export interface Position {
   readonly step: number;
   /** The fraction of the maximum steps that is done. Finished stages count in full, even if they ended early. */
   readonly stepShare: number;
+  /** In total, and in each stage that has started. */
   readonly trainedSamples: number;
+  readonly trainedByStage: readonly number[];
   /** The fraction of the test set that is evaluated. */
   readonly tested: number;
 }
@@ -42,6 +44,7 @@ export function positionOf(state: JobState, beats: Beats): Position {
     step,
     stepShare: isTrained ? 1 : Math.min(1, (stepsBefore + stepsInStage) / totalSteps(plan)),
     trainedSamples: Math.round(sumOf(trained)),
+    trainedByStage: trained,
     tested: testedShare(state, beats),
   };
 }

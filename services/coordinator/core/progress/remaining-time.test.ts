@@ -74,6 +74,11 @@ describe("with the plan's estimates", () => {
     near(seconds, 150 * (0.02 + 4 * 0.01) + 0.2 + 50 * 100);
   });
 
+  it('a slow GPU does not scale the estimate for downloads and decoding', () => {
+    const state = { plan: { ...plan, usualTimes: { ...usualTimes, inputSeconds: 1000 } }, stages: [] };
+    assertNear([timesOf(state).features, timesOf(state, { computeSecondsPerRow: 50 }).features], [500, 3000]);
+  });
+
   it("the frozen layers' compute time calibrates the machine's speed", () => {
     near(training(unstarted, { computeSecondsPerRow: 1.5 }), 150 * 0.02 + 0.2 + 3 * 50);
     near(timesOf(unstarted, { computeSecondsPerRow: 1.5 }).test, 15);

@@ -77,7 +77,7 @@ export function partTimes(state: TimedState, measured: Measurements, stepsOf: St
   return {
     isKnown: estimated !== undefined || step !== null,
     probe: times.probeSeconds ?? 0,
-    features: (slowdown * passSeconds) / trainers,
+    features: Math.max(slowdown * passSeconds, current === 0 ? (times.inputSeconds ?? 0) : 0) / trainers,
     test: shared(testSeconds),
     export: times.exportSeconds ?? 0,
     stages: stepsLeft(plan, current, measured.stepShare).map(stageTime),
