@@ -4,7 +4,7 @@
 import { earlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ChangedSample } from '@thaw/datasets/changed-sample.ts';
-import { isRemoteData } from '@thaw/datasets/remote/remote-source.ts';
+import { isRemoteData } from '@thaw/datasets/remote/remote-files.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { SavedJob } from './output/saved-job.ts';

@@ -9,7 +9,7 @@ import { type ChangedSample, firstChangedSample } from '@thaw/datasets/changed-s
 import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
 import { folderOf, locate } from '@thaw/datasets/locate-source.ts';
 import { firstChangedObject } from '@thaw/datasets/remote/changed-object.ts';
-import { filesOf } from '@thaw/datasets/remote/remote-listing.ts';
+import { filesOf } from '@thaw/datasets/remote/remote-files.ts';
 import { bucketRoot, webRoot } from '@thaw/fetching/remote-root.ts';
 import type { PrepareOptions } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';

@@ -9,6 +9,7 @@ import { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { isRemoteData } from '@thaw/datasets/remote/remote-files.ts';
 import { engineTimes } from '@thaw/plan/engine-times.ts';
 import { cacheWarning } from '@thaw/plan/feature-space.ts';
 import { stageSecondsByTrainers } from '@thaw/plan/gpu-step-time.ts';
@@ -62,8 +63,8 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   const savedJob = resume || takeOver ? await readSavedJob(out) : null;
   const text = options.given ?? (savedJob && { ...savedJob, baseDir: jobFolder(savedJob, out) });
   invariant(text !== null, 'a new run must have a job file');
-  const { s3, patience, endPreparation } = watchedPreparation(options, text, savedJob);
-  const given = { ...options, ...text, s3, isFailover: takeOver && !(await wasSuspended(out)) };
+  const { s3, onListed, patience, endPreparation } = watchedPreparation(options, text, savedJob);
+  const given = { ...options, ...text, s3, onListed, isFailover: takeOver && !(await wasSuspended(out)) };
   const preparing = savedJob ? prepareAgain(given, savedJob) : prepareJob({ ...given, ...(await servedDefaults(out)) });
   const withServedModel = preparing.then((alone) => withServed(alone, out));
   const prepared = await Promise.race([withServedModel, early.requested]).catch((thrown: unknown) => {
@@ -135,7 +136,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   }
 }
 
-/** Returns the bucket settings through which the metrics, the operator and the terminal follow the dataset's indexing. */
+/** Returns the options through which the metrics, the operator and the terminal follow the dataset's indexing. */
 function watchedPreparation(options: ServeOptions, text: JobText, savedJob: SavedJob | null) {
   const { metadata, spec } = parseJobFile(text.jobText, text.fileName, text.set).job;
   let [isPreparing, listed] = [true, 0];
@@ -143,18 +144,18 @@ function watchedPreparation(options: ServeOptions, text: JobText, savedJob: Save
   const patience = new BucketPatience((problem) => isPreparing && reportWait(options, problem));
   if (spec.bucket) patience.retrySeconds = spec.bucket.retrySeconds;
   options.metrics.indexing(savedJob?.resolved.name ?? metadata.name, () => ({
-    isRemote: /^(s3|https?):/.test(spec.data.source),
+    isRemote: isRemoteData(spec.data.source),
     isWaitingForBucket: patience.problem !== null,
     listed: savedJob ? null : listed,
   }));
-  const onListed = (objects: number): void => {
-    listed += objects;
+  const onListed = (files: number): void => {
+    listed += files;
   };
   const endPreparation = (): void => {
     isPreparing = false;
   };
   const outages = { patience, isEndpointConfirmed: savedJob !== null };
-  return { s3: { ...options.s3, outages, onListed }, patience, endPreparation };
+  return { s3: { ...options.s3, outages }, onListed, patience, endPreparation };
 }
 
 /** Reports a wait for the bucket to the operator or the terminal, before the job has a status of its own. */

@@ -19,14 +19,15 @@ import { InputLedger } from './formats/accounting/input-ledger.ts';
 import { unmatchedWarnings, unusedWarnings } from './formats/accounting/unused-warnings.ts';
 import { annotatedClasses } from './formats/annotations/classes/annotated-classes.ts';
 import { classNameWarnings } from './formats/folders/class-names.ts';
-import { supportsTables } from './formats/formats.ts';
 import type { ReaderOptions } from './formats/sample-format.ts';
 import { misplacedWarnings, missingText, missingWarnings, requireFewMissing } from './formats/tables/missing.ts';
 import { type NumberLabels, parsePlainNumber, readNumbers } from './formats/tables/numbers/number-labels.ts';
 import { type DataSpec, listSamples } from './list-samples.ts';
 import { folderOf, type IndexOptions, locate } from './locate-source.ts';
 import { makeManifest } from './make-manifest.ts';
-import { isRemoteData, listRemote } from './remote/remote-source.ts';
+import { isInBucket, requireBucketLabels, stampedObjects, withBucketSource } from './remote/bucket-source.ts';
+import { filesOf as remoteFilesOf } from './remote/remote-files.ts';
+import { isOnWeb, listWeb } from './remote/web-source.ts';
 import { type LabelColumn, type ListedSample, SampleList } from './sample-list.ts';
 import { type AssignedSplits, assignSplits, completeReading } from './splits/assign-splits.ts';
 import { requireClasses, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
@@ -35,6 +36,7 @@ import { duplicateIndices, duplicateWarnings, type HashedSample } from './splits
 import { labelWarnings } from './splits/label-checks.ts';
 import type { Duplicates } from './splits/split-duplicates.ts';
 import { textCopyWarnings } from './splits/text-copies.ts';
+import { errorWithAddresses, withAddresses } from './storage/mounts.ts';
 
 export interface IndexedDataset {
   readonly manifest: DataManifest;
@@ -72,10 +74,14 @@ const addedInRules3 = new Set(['.heic', '.heif', '.hif']);
 /** Indexes a job's dataset. Throws SourceNotFound, DataInvalid or NotSupported. */
 export async function indexDataset(spec: DataSpec, options: IndexOptions): Promise<IndexedDataset> {
   const found = await findSamples(spec, options);
-  requireFewMissing(found.listed, spec);
-  return indexFound(found, spec, options).catch((thrown: unknown) => {
-    throw withLikelyCauses(thrown, found);
-  });
+  try {
+    requireFewMissing(found.listed, spec);
+    return await indexFound(found, spec, options).catch((thrown: unknown) => {
+      throw withLikelyCauses(thrown, found);
+    });
+  } catch (thrown) {
+    throw errorWithAddresses(thrown);
+  }
 }
 
 /** Adds the listing's warnings to an error about classes or splits, because a misread dataset often causes it. */
@@ -90,18 +96,22 @@ export function withLikelyCauses(thrown: unknown, { listed, warnings }: FoundSam
  * Lists the samples of a source, before it is checked any further. Throws SourceNotFound, DataInvalid or NotSupported.
  */
 export async function findSamples(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
-  requireLocalAnnotations(spec);
   const isRead = (extension: string): boolean => !isReadBy(2, options.dataRules) || !addedInRules3.has(extension);
   const known = { ...spec, of: { ...spec.of, extensions: new Set([...spec.of.extensions].filter(isRead)) } };
   const ledger = new InputLedger({ ignore: spec.ignore, skipsRows: spec.missingMax !== undefined });
-  const find = isRemoteData(spec.source) ? findRemoteSamples : findLocalSamples;
+  const find = isInBucket(spec.source) ? findBucketSamples : isOnWeb(spec.source) ? findWebSamples : findLocalSamples;
   const found = await find(known, { ...options, ledger });
   const { reading } = ledger;
   const implausible = labelWarnings(found.listed, spec.labels ?? 'classes', reading.labels);
   return {
     ...found,
-    reading,
-    warnings: [...implausible, ...found.warnings, ...unusedWarnings(ledger), ...unmatchedWarnings(ledger)],
+    reading: withAddresses(reading),
+    warnings: withAddresses([
+      ...implausible,
+      ...found.warnings,
+      ...unusedWarnings(ledger),
+      ...unmatchedWarnings(ledger),
+    ]),
   };
 }
 
@@ -148,13 +158,13 @@ export async function indexFound(
   ];
   return {
     manifest,
-    root,
+    root: withAddresses(root),
     format,
-    reading: completeReading(reading, listed, assigned),
+    reading: withAddresses(completeReading(reading, listed, assigned)),
     dividedBy,
     missing: [...listed.missing, ...listed.lacking.map(({ id }) => id)],
-    warnings: [...listingWarnings, ...skipWarnings, ...fileWarnings],
-    listingWarnings,
+    warnings: withAddresses([...listingWarnings, ...skipWarnings, ...fileWarnings]),
+    listingWarnings: withAddresses(listingWarnings),
     labelForm: listed.labelForm,
     ...(remote && { remote }),
     ...(areParts && { areParts }),
@@ -178,16 +188,9 @@ export interface FoundSamples {
   readonly arePairs?: true | undefined;
 }
 
-/** Rejects remote datasets in annotation formats, because reading those requires the header of every image. */
-function requireLocalAnnotations({ source, labels }: DataSpec): void {
-  if (!isRemoteData(source) || supportsTables(labels)) return;
-  const found = `${source} is remote, but labels for this task can only be read locally`;
-  throw new ThawError('NotSupported', `spec.data.source: ${found}; download the data and use file:PATH`);
-}
-
 async function findLocalSamples(spec: DataSpec, options: ListOptions): Promise<Omit<FoundSamples, 'reading'>> {
   const main = await locate(spec.source, 'spec.data.source', options);
-  const { format, samples, warnings, written, areParts, arePairs } = await listLocal(spec, main, options);
+  const { format, samples, warnings, written, areParts, arePairs } = await listAt(spec, main, options);
   const isByFirstRules = options.dataRules === 1;
   const listed = isByFirstRules && format === 'imageFolder' ? withoutNewer(samples, main) : samples;
   const root = await folderOf(main);
@@ -205,7 +208,7 @@ async function findLocalSamples(spec: DataSpec, options: ListOptions): Promise<O
   return { listed, location: main, format, root, warnings, filesOf, ...(areParts && { areParts }), arePairs };
 }
 
-function listLocal(spec: DataSpec, main: string, options: ListOptions) {
+function listAt(spec: DataSpec, main: string, options: ListOptions) {
   const { columns, encoding, ignore, split, labels, endMark } = spec;
   const source = JSON.stringify([
     main,
@@ -222,8 +225,21 @@ function listLocal(spec: DataSpec, main: string, options: ListOptions) {
   );
 }
 
-async function findRemoteSamples(spec: DataSpec, options: ListOptions): Promise<Omit<FoundSamples, 'reading'>> {
-  const { samples, looked, ...found } = await listRemote(spec, options);
+async function findBucketSamples(spec: DataSpec, options: ListOptions): Promise<Omit<FoundSamples, 'reading'>> {
+  requireBucketLabels(spec.source, spec.labels);
+  const mount = { ...options, field, isFile: spec.format === 'csv' && !spec.source.endsWith('/') };
+  return withBucketSource(spec.source, mount, async (location, bucket) => {
+    const { samples: listed, written, areParts, ...listing } = await listAt(spec, location, options);
+    const found = { ...listing, listed, location, ...(areParts && { areParts }) };
+    // Samples that a table contains have been extracted to this machine.
+    if (written.length > 0) return { ...found, root: options.cacheDirectory, filesOf: async () => written.facts() };
+    const stamped = stampedObjects(bucket, listed.files, listed.lengths);
+    return { ...found, root: bucket.location, remote: remoteFilesOf(bucket.root, true), filesOf: async () => stamped };
+  });
+}
+
+async function findWebSamples(spec: DataSpec, options: ListOptions): Promise<Omit<FoundSamples, 'reading'>> {
+  const { samples, looked, ...found } = await listWeb(spec, options);
   samples.mergeEquivalentNames();
   return { ...found, listed: samples, filesOf: async () => looked };
 }

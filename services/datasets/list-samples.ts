@@ -1,6 +1,5 @@
 // Lists the samples of a job's dataset, from one source or from one source per split.
 
-import { realpath } from 'node:fs/promises';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -16,6 +15,7 @@ import { tarsAt } from './formats/tars/tar-shards.ts';
 import { type IndexOptions, locate } from './locate-source.ts';
 import type { ListedSample, SampleList, SampleListing } from './sample-list.ts';
 import { noGrouping } from './splits/likely-groups.ts';
+import { storageOf } from './storage/mounts.ts';
 
 export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'columns' | 'encoding' | 'endMark'> {
   readonly source: string;
@@ -34,14 +34,14 @@ export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'col
 const sourceField = 'spec.data.source';
 const foldersField = 'spec.data.split.folders';
 
-/** Lists the samples. `main` is the source's local path. Throws SourceNotFound, DataInvalid or NotSupported. */
+/** Lists the samples. `main` is the source's path. Throws SourceNotFound, DataInvalid or NotSupported. */
 export async function listSamples(
   { split, format: requestedFormat, missingMax, ...known }: DataSpec,
   main: string,
   { written, ledger, ...options }: IndexOptions & Pick<SampleReadOptions, 'written' | 'ledger'>,
 ): Promise<SampleListing & { readonly format: DataFormat }> {
   const trainLocation = split.kind === 'explicit' ? await locate(split.train, `${foldersField}.train`, options) : main;
-  const dataPath = await DataPath.at(trainLocation, sourceField);
+  const dataPath = await DataPath.at(trainLocation, sourceField, options.onListed);
   const defaultFormat = (await tarsAt(dataPath, known.of)) ? 'webdataset' : dataPath.isFile ? 'csv' : 'imageFolder';
   if (requestedFormat !== undefined && requestedFormat !== defaultFormat && supportsTables(known.labels)) {
     // The job may have specified jsonl, which maps to csv.
@@ -97,7 +97,7 @@ async function listExplicit(
   for (const set of splitNames) {
     const field = `${foldersField}.${set}`;
     const found = await locate(split[set], field, options);
-    const location = await realpath(found).catch(() => found);
+    const location = storageOf(found).realPath(found);
     const listing = await (await findData(await DataPath.at(location, field), readOptions)).read();
     parts.push({ name: set, set, listing, idOf: (id) => `${set}/${id}` });
   }

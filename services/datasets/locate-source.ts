@@ -1,6 +1,5 @@
-// Resolves `file:` and `example:` sources to local paths.
+// Resolves sources to paths. An s3: source has one while its dataset is mounted.
 
-import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
@@ -8,6 +7,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import { exampleData } from './examples/example-data.ts';
 import { expandPath } from './formats/brace-expansion.ts';
+import { kindOf, mountedPath } from './storage/mounts.ts';
 
 export interface IndexOptions extends WithDownloadListener {
   /** Folder where relative `file:` paths start. */
@@ -21,12 +21,19 @@ export interface IndexOptions extends WithDownloadListener {
   /** Maximum size of a dataset that is hashed before training. Default: 20 GB. */
   readonly readBytesMax?: number | undefined;
   readonly dataRules?: EarlierRules | undefined;
+  /** Called with the number of newly found files while the dataset is listed. */
+  readonly onListed?: ((files: number) => void) | undefined;
 }
 
 /** Returns the absolute path of a source, which may be a brace pattern. Generates an example dataset if needed. */
 export async function locate(source: string, field: string, options: IndexOptions): Promise<string> {
   const [, scheme, rest = ''] = /^([a-z0-9]+):(.*)$/.exec(source) ?? [];
   if (scheme === 'example') return exampleData(rest, field, options);
+  if (scheme === 's3') {
+    const location = mountedPath(source);
+    if (kindOf(expandPath(location)?.folder ?? location)) return location;
+    throw new ThawError('SourceNotFound', `${field}: ${source} does not exist inside spec.data.source`);
+  }
   if (scheme !== 'file') {
     throw new ThawError(
       'NotSupported',
@@ -34,13 +41,13 @@ export async function locate(source: string, field: string, options: IndexOption
     );
   }
   const location = path.resolve(options.baseDirectory, rest);
-  if ((await stat(location).catch(() => null)) || expandPath(location)) return location;
+  if (kindOf(location) || expandPath(location)) return location;
   throw new ThawError('SourceNotFound', `${field}: ${source} does not exist (resolved to ${location})`);
 }
 
 /** The folder that a located source's paths start from. */
 export async function folderOf(location: string): Promise<string> {
-  const found = await stat(location).catch(() => null);
-  if (found) return found.isFile() ? path.dirname(location) : location;
+  const kind = kindOf(location);
+  if (kind) return kind === 'file' ? path.dirname(location) : location;
   return expandPath(location)?.folder ?? location;
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { it } from 'node:test';
 import { listeningPort } from '../../test/support/loopback-proxy.ts';
-import { listObjects, type ObjectPage } from './list-objects.ts';
+import { listPage } from './list-objects.ts';
 import { bucketRoot } from './remote-root.ts';
 
 // Encodes keys as S3 does for `encoding-type=url`: a space is a plus, and other characters are percent-encoded.
@@ -17,28 +17,41 @@ for (const [what, written, name] of [
     const server = createServer((_request, response) => {
       const file = `<Contents><Key>my+data/${written}.png</Key><Size>7</Size><ETag>&quot;e&quot;</ETag></Contents>`;
       const folder = `<CommonPrefixes><Prefix>my+data/${written}/</Prefix></CommonPrefixes>`;
-      response.end(`<ListBucketResult><IsTruncated>false</IsTruncated>${file}${folder}</ListBucketResult>`);
+      response.end(`<ListBucketResult><EncodingType>url</EncodingType>${file}${folder}</ListBucketResult>`);
     });
     const endpoint = `http://127.0.0.1:${await listeningPort(context, server)}`;
     const root = bucketRoot('s3://pictures/my data', 'data.source', { endpoint });
-    const pages: ObjectPage[] = [];
-    for await (const page of listObjects(root, '', { field: 'data.source', isFlat: true })) pages.push(page);
-    assert.deepEqual(pages, [{ objects: [{ path: `${name}.png`, bytes: 7, etag: '"e"' }], folders: [`${name}/`] }]);
+    const { objects, folders } = await listPage(root, '', { field: 'data.source', isFlat: true });
+    assert.deepEqual([objects, folders], [[{ path: `${name}.png`, bytes: 7, etag: '"e"' }], [`${name}/`]]);
   });
 }
+
+it('keys are taken literally from a server that ignores encoding-type', async (context) => {
+  const keys = ['100% fun.mp4', 'c++/a.mp4'];
+  const contents = keys.map((key) => `<Contents><Key>${key}</Key><Size>7</Size></Contents>`).join('');
+  const server = createServer((_request, response) => response.end(`<ListBucketResult>${contents}</ListBucketResult>`));
+  const root = bucketRoot('s3://clips', 'data', {
+    endpoint: `http://127.0.0.1:${await listeningPort(context, server)}`,
+  });
+  const { objects } = await listPage(root, '', { field: 'data', isFlat: false });
+  assert.deepEqual(
+    objects.map(({ path }) => path),
+    keys,
+  );
+});
 
 it('rejects a response that is not an object listing', async (context) => {
   const server = createServer((_request, response) => response.end('<html>Sign in</html>'));
   const root = bucketRoot('s3://pictures', 'data', {
     endpoint: `http://127.0.0.1:${await listeningPort(context, server)}`,
   });
-  await assert.rejects(listObjects(root, 'cat/', { field: 'data', isFlat: false }).next(), {
+  await assert.rejects(listPage(root, 'cat/', { field: 'data', isFlat: false }), {
     code: 'SourceNotFound',
     message: /^data: s3:\/\/pictures\/cat\/ .*object listing/,
   });
 });
 
-it('asks for page after page, for folders only where wanted, and leaves out objects that stand for folders', async (context) => {
+it('a page continues an earlier one, and the marker object of a folder is no file', async (context) => {
   const queries: string[] = [];
   const server = createServer(({ url = '' }, response) => {
     queries.push(url.replace('/pictures/?list-type=2&encoding-type=url&', ''));
@@ -51,13 +64,13 @@ it('asks for page after page, for folders only where wanted, and leaves out obje
   const root = bucketRoot('s3://pictures/set', 'data', {
     endpoint: `http://127.0.0.1:${await listeningPort(context, server)}`,
   });
-  for await (const { objects } of listObjects(root, '', { field: 'data', isFlat: false })) {
-    assert.deepEqual(objects, [{ path: 'cat/1.png', bytes: 7, etag: '"e"' }]);
-  }
-  await listObjects(root, 'a (b)/', { field: 'data', isFlat: true }).next();
+  const { token, ...page } = await listPage(root, '', { field: 'data', isFlat: false });
+  assert.deepEqual(page, { objects: [{ path: 'cat/1.png', bytes: 7, etag: '"e"' }], folders: ['cat/'] });
+  assert.equal((await listPage(root, '', { field: 'data', isFlat: false, token })).token, undefined);
+  await listPage(root, 'a (b)/', { field: 'data', isFlat: true, after: 'a (b)/c' });
   assert.deepEqual(queries, [
     'prefix=set%2F',
     'prefix=set%2F&continuation-token=a%2B%26b',
-    'prefix=set%2Fa%20%28b%29%2F&delimiter=%2F',
+    'prefix=set%2Fa%20%28b%29%2F&delimiter=%2F&start-after=set%2Fa%20%28b%29%2Fc',
   ]);
 });

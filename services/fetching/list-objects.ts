@@ -1,4 +1,4 @@
-// Lists a bucket (ListObjectsV2) page by page, so that no more than a thousand objects of a large bucket are in memory.
+// Requests one page of a bucket's listing (ListObjectsV2).
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { XmlElement } from '@thaw/common/text/xml.ts';
@@ -16,56 +16,86 @@ export interface ListedObject {
 
 export interface ObjectPage {
   readonly objects: readonly ListedObject[];
-  /** Folders below the root, each ending with a slash; empty unless `isFlat` is set. */
+  /** Folders below the root, each ending with a slash. A recursive listing has only those that a console has created. */
   readonly folders: readonly string[];
+}
+
+export interface PageRequest {
+  /** The job field to name in errors. */
+  readonly field: string;
+  /** Whether subfolders are returned by name, instead of their objects. */
+  readonly isFlat: boolean;
+  /** The page starts after this path, or continues an earlier one. */
+  readonly after?: string | undefined;
+  readonly token?: string | undefined;
 }
 
 /** Maximum response size, enough for a page of 1000 long keys. */
 const pageBytesMax = 8 * 1024 * 1024;
 
 /**
- * Lists the objects in `folder`, a path below the root that is empty or ends with a slash. With `isFlat`, subfolders
- * are returned by name; otherwise the listing is recursive. Throws SourceNotFound.
+ * `folder` is a path below the root that is empty or ends with a slash. The result has a `token` unless it is the last
+ * page. Throws SourceNotFound.
  */
-export async function* listObjects(
+export async function listPage(
   root: BucketRoot,
   folder: string,
-  { field, isFlat }: { readonly field: string; readonly isFlat: boolean },
-): AsyncGenerator<ObjectPage> {
-  const rootPrefix = root.prefix;
-  for (let next: string | null = ''; next !== null; ) {
-    const query = { 'list-type': '2', 'encoding-type': 'url', prefix: rootPrefix + folder };
-    const parameters = {
-      ...query,
-      ...(isFlat && { delimiter: '/' }),
-      ...(next !== '' && { 'continuation-token': next }),
-    };
-    const url = new URL(root.bucket.url);
-    // Encoded exactly as the signature has it.
-    url.search = Object.entries(parameters)
-      .map(([name, value]) => `${name}=${percentEncoded(value)}`)
-      .join('&');
-    const file = { server: root.bucket.server, url, shown: `${root.shown}/${folder}` };
-    const xml = (await readRemote(file, field, { bytesMax: pageBytesMax })).bytes.toString();
-    const page = findElement(parseXml(xml), 'ListBucketResult');
-    if (!page) {
-      const found = "the server's response is not an S3 object listing";
-      throw new ThawError('SourceNotFound', `${field}: ${file.shown} cannot be listed: ${found}`);
-    }
-    const relativeKey = (key: string): string => decodeURIComponent(key.replaceAll('+', ' ')).slice(rootPrefix.length);
-    const objects = findElements(page, 'Contents').map((object) => ({
-      path: relativeKey(textOf(object, 'Key')),
-      bytes: Number(textOf(object, 'Size')),
-      etag: textOf(object, 'ETag'),
-    }));
-    const folders = findElements(page, 'CommonPrefixes').map((prefix) => relativeKey(textOf(prefix, 'Prefix')));
-    root.onListed?.(objects.length);
+  { field, isFlat, after, token }: PageRequest,
+): Promise<ObjectPage & Pick<PageRequest, 'token'>> {
+  const parameters = {
+    'list-type': '2',
+    'encoding-type': 'url',
+    prefix: root.prefix + folder,
+    ...(isFlat && { delimiter: '/' }),
+    ...(token ? { 'continuation-token': token } : after && { 'start-after': root.prefix + after }),
+  };
+  const url = new URL(root.bucket.url);
+  // Encoded exactly as the signature has it.
+  url.search = Object.entries(parameters)
+    .map(([name, value]) => `${name}=${percentEncoded(value)}`)
+    .join('&');
+  const file = { server: root.bucket.server, url, shown: `${root.shown}/${folder}` };
+  const refuse = (found: string): never => {
+    throw new ThawError('SourceNotFound', `${field}: ${file.shown} cannot be listed: ${found}`);
+  };
+  const xml = (await readRemote(file, field, { bytesMax: pageBytesMax })).bytes.toString();
+  const page =
+    findElement(parseXml(xml), 'ListBucketResult') ?? refuse("the server's response is not an S3 object listing");
+  // Some servers ignore `encoding-type`, and then omit it from the response.
+  const isEncoded = childOf(page, 'EncodingType')?.text === 'url';
+  const pathIn = (parent: XmlElement, tag: string): string => {
+    const key = textOf(parent, tag);
+    const decoded = isEncoded ? (urlDecoded(key) ?? refuse(`the key "${key}" is not URL-encoded`)) : key;
+    return decoded.slice(root.prefix.length);
+  };
+  const all = findElements(page, 'Contents').map((object) => ({
+    path: pathIn(object, 'Key'),
+    bytes: Number(textOf(object, 'Size')),
+    etag: textOf(object, 'ETag'),
+  }));
+  const prefixes = findElements(page, 'CommonPrefixes').map((prefix) => pathIn(prefix, 'Prefix'));
+  const isTruncated = childOf(page, 'IsTruncated')?.text === 'true';
+  const next = childOf(page, 'NextContinuationToken')?.text;
+  return {
     // S3 consoles make an empty object for each folder.
-    yield { objects: objects.filter(({ path }) => path !== '' && !path.endsWith('/')), folders };
-    next = textOf(page, 'IsTruncated') === 'true' ? textOf(page, 'NextContinuationToken') : null;
-  }
+    objects: all.filter(({ path }) => path !== '' && !path.endsWith('/')),
+    folders: [...prefixes, ...all.flatMap(({ path }) => (path.endsWith('/') ? [path] : []))],
+    token: isTruncated ? next || refuse('a truncated page has no continuation token') : undefined,
+  };
+}
+
+function childOf({ children }: XmlElement, wanted: string): XmlElement | undefined {
+  return children.find(({ tag }) => tag === wanted);
 }
 
 function textOf(parent: XmlElement, tag: string): string {
   return findText(parent, tag) ?? '';
+}
+
+function urlDecoded(key: string): string | null {
+  try {
+    return decodeURIComponent(key.replaceAll('+', ' '));
+  } catch {
+    return null;
+  }
 }

@@ -14,7 +14,7 @@ export interface RemoteRoot {
   fileAt(path: string): RemoteFile;
 }
 
-export interface BucketRoot extends RemoteRoot, Pick<S3Environment, 'onListed'> {
+export interface BucketRoot extends RemoteRoot {
   readonly bucket: S3Bucket;
   /** The key prefix of all objects below the root: empty, or ending with a slash. */
   readonly prefix: string;
@@ -35,7 +35,6 @@ export function bucketRoot(folder: string, field: string, environment: S3Environ
     bucket,
     shown,
     prefix: keyPrefix,
-    onListed: environment.onListed,
     fileAt: (path) => ({
       server: bucket.server,
       url: new URL(bucket.url.href + (keyPrefix + path).split('/').map(percentEncoded).join('/')),

@@ -72,7 +72,8 @@ function denied({ bucket, anonymousBecause }: S3Request): string {
   return anonymousBecause !== null
     ? `the bucket ${bucket} is not public, and there are no credentials; configure them as for \`aws s3 cp\`: a profile, a role, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (${anonymousBecause})`
     : 'AWS_ACCESS_KEY_ID has no read access, or the object does not exist; ' +
-        'grant s3:GetObject (and s3:ListBucket, to distinguish the two cases)';
+        'grant s3:GetObject (and s3:ListBucket, to distinguish the two cases). A Requester Pays bucket of another ' +
+        'account also denies access: copy the data to your own bucket with `aws s3 sync --request-payer requester`';
 }
 
 function final(reason: string): Refusal {

@@ -1,7 +1,7 @@
 // Completes a video job's temporal sampling from the durations of a few training videos.
 
 import { timeRangeOf } from '@thaw/common/data/manifest.ts';
-import { fileLocation, sampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import { fileLocation, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { hasFourthDefaults } from '@thaw/common/job/defaults-version.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
@@ -10,6 +10,8 @@ import { coverageWarning, defaultSampling, needsDurations } from '@thaw/common/m
 import { type ClipSettings, clipSizeOf, type StatedSampling } from '@thaw/common/modalities/clips/settings.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
+import { withHeaderCopy } from '@thaw/datasets/remote/local-copy.ts';
+import { remoteSample } from '@thaw/datasets/remote/local-samples.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { pMapIterable } from 'p-map';
 
@@ -44,10 +46,7 @@ function takesSegments({ graph, isInflated, transformersConfig, preprocessing = 
 }
 
 const measuredVideosMax = 16;
-/** A downloaded video is held in memory while it is measured. */
 const concurrentVideosMax = 4;
-/** The assumed duration of a video that is too large to download for this purpose. */
-const largeVideoSeconds = 60;
 
 /** Returns the upper quartile of the durations of evenly spaced training samples, or undefined if none has one. */
 export async function typicalSeconds({ manifest, root, remote }: IndexedDataset): Promise<number | undefined> {
@@ -56,10 +55,10 @@ export async function typicalSeconds({ manifest, root, remote }: IndexedDataset)
   const secondsOf = async (index: number): Promise<number | undefined> => {
     const { start = 0, end } = timeRangeOf(train, index) ?? {};
     if (end !== undefined) return end - start;
-    if (remote && (train.byteLengths[index] ?? 0) > viewedBytesMax) return largeVideoSeconds;
-    const file = { ...sampleFile(manifest, root, { set: 'train', index }), content: undefined };
-    const video = remote ? await remote.read({ ...file, path: train.paths.at(index) as string }) : fileLocation(file);
-    const seconds = await clipDecoding.videoSeconds(video);
+    const position = { set: 'train', index } as const;
+    const seconds = await (remote
+      ? withHeaderCopy(remote, remoteSample(manifest, position), (file) => clipDecoding.videoSeconds(file))
+      : clipDecoding.videoSeconds(fileLocation(sampleFile(manifest, root, position))));
     return typeof seconds === 'number' ? seconds - start : undefined;
   };
   const count = Math.min(train.ids.length, measuredVideosMax);

@@ -31,7 +31,7 @@ import { eosTokenFor } from '@thaw/datasets/eos-token.ts';
 import { type IndexedDataset, indexDataset } from '@thaw/datasets/index-dataset.ts';
 import type { IndexOptions } from '@thaw/datasets/locate-source.ts';
 import { inspectUnlessPassed, sampleWarnings } from '@thaw/datasets/sample-warnings.ts';
-import { listObjects } from '@thaw/fetching/list-objects.ts';
+import { listPage } from '@thaw/fetching/list-objects.ts';
 import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { withAdapterWeights } from '@thaw/models/adapted-model.ts';
 import { defaultFormats } from '@thaw/models/require-formats.ts';
@@ -73,6 +73,7 @@ export interface PrepareOptions {
   /** The dataset of a resumed run; used instead of the job's source. */
   readonly stored?: StoredDataset | undefined;
   readonly fetching?: IndexOptions['fetching'];
+  readonly onListed?: IndexOptions['onListed'];
   readonly dataRules?: IndexOptions['dataRules'];
   /** Progress callback for tokenizing or windowing the samples, if that takes long. */
   readonly cutting?: ChunkingCallback;
@@ -90,9 +91,9 @@ export async function prepareJob(options: PrepareOptions): Promise<PreparedJob> 
 }
 
 async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promise<PreparedJob> {
-  const { baseDir, cacheDirectory, keepsDigests, dataRules, s3, fetching, overrides = {} } = options;
+  const { baseDir, cacheDirectory, keepsDigests, dataRules, s3, fetching, onListed, overrides = {} } = options;
   const { hub, begunWith, stored, cutting, hasTensorflow = trainersHaveTensorflow() } = options;
-  const sourceOptions = { baseDirectory: baseDir, cacheDirectory, keepsDigests, dataRules, fetching, s3 };
+  const sourceOptions = { baseDirectory: baseDir, cacheDirectory, keepsDigests, dataRules, fetching, onListed, s3 };
   const index = (endMark?: string) =>
     withJobLocation(
       parsed,
@@ -295,6 +296,6 @@ export async function sharedCacheLocation(
   if (shared === undefined) return {};
   if (!shared.startsWith('s3:')) return { sharedFolder: path.resolve(baseDir, shared.slice('file:'.length)) };
   const sharedBucket = bucketRoot(shared, field, s3);
-  await listObjects(sharedBucket, '', { field, isFlat: true }).next();
+  await listPage(sharedBucket, '', { field, isFlat: true });
   return { sharedFolder: sharedBucket.shown, sharedBucket };
 }

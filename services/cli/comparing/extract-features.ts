@@ -7,6 +7,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
+import { withLocalSamples } from '@thaw/datasets/remote/local-samples.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { SampleRef } from '@thaw/trainer/cache/level.ts';
@@ -42,6 +43,8 @@ export interface ExtractedFeatures {
   readonly sampleSeconds: number;
 }
 
+type FeatureSubject = Omit<Parameters<typeof computeFeatures>[0], 'refs' | 'points'>;
+
 /** Minimum number of blocks (fixed-size batches) per process, to amortize loading and compiling the model. */
 const processBlocksMin = 4;
 
@@ -51,7 +54,7 @@ export async function extractFeatures(
   prepared: PreparedJob,
   { foldOf, points, processesMax = processLimit(prepared), progress, ending }: ExtractionOptions,
 ): Promise<ExtractedFeatures> {
-  const { graph, weights, dataRoot } = prepared;
+  const { graph, weights } = prepared;
   // Do not cache earlier layers: their features are large, and most of these models are never trained.
   const { trainers } = prepared.job;
   const job = { ...prepared.job, trainers: { ...trainers, cache: { ...trainers.cache, alsoFor: [] } } };
@@ -63,21 +66,25 @@ export async function extractFeatures(
     });
   });
   const parts = partsOf(selected, blockSizeOf(graph), processesMax);
-  const subject = { job, graph, weights, manifest: writeManifest(prepared.manifest), dataRoot, cacheDirectory };
   const done = parts.map(() => 0);
   const bad = new Set<string>();
   const failing = new AbortController();
   const signal = AbortSignal.any([ending, failing.signal]);
-  const computing = parts.map((part, position) => {
-    const onNotice = (notice: Notice): void => {
-      if (notice.kind === 'badSample') bad.add(`${notice.id}: ${notice.reason}`);
-      if (notice.kind !== 'progress') return;
-      done[position] = notice.done;
-      progress(sumOf(done), selected.length);
-    };
-    return computeFeatures({ ...subject, points, refs: part.map(({ ref }) => ref) }, env, onNotice, signal);
+  const compute = (subject: FeatureSubject) =>
+    parts.map((part, position) => {
+      const onNotice = (notice: Notice): void => {
+        if (notice.kind === 'badSample') bad.add(`${notice.id}: ${notice.reason}`);
+        if (notice.kind !== 'progress') return;
+        done[position] = notice.done;
+        progress(sumOf(done), selected.length);
+      };
+      return computeFeatures({ ...subject, points, refs: part.map(({ ref }) => ref) }, env, onNotice, signal);
+    });
+  const positions = selected.map(({ ref }) => ref);
+  const results = await withLocalSamples(prepared, positions, ({ manifest, dataRoot }) => {
+    const subject = { job, graph, weights, manifest: writeManifest(manifest), dataRoot, cacheDirectory };
+    return Promise.all(compute(subject)).finally(() => failing.abort());
   });
-  const results = await Promise.all(computing).finally(() => failing.abort());
   const rows = results.flatMap((result) => result.rows);
   const samples = selected.flatMap(({ id, ref, label, fold }, position) => {
     const features = rows[position];

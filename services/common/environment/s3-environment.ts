@@ -16,8 +16,6 @@ export interface S3Environment {
   readonly variables?: NodeJS.ProcessEnv | undefined;
   /** Set by a coordinator. Commands such as `thaw plan` try each request only a few times. */
   readonly outages?: OutagePolicy | undefined;
-  /** Called with the number of objects on each page of a listing. */
-  readonly onListed?: ((objects: number) => void) | undefined;
 }
 
 export interface OutagePolicy {

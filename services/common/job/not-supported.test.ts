@@ -19,11 +19,20 @@ const cases: readonly (readonly [changes: Fields, message: string])[] = [
   [
     spec({
       data: {
-        source: 's3://all',
+        source: 'https://host/all.csv',
         split: { ...noFractions, folders: { train: 'file:a', validation: 'file:b', test: 'file:c' } },
       },
     }),
-    'spec.data.split.folders: folders with source s3://all is not supported yet',
+    'spec.data.split.folders: folders with source https://host/all.csv is not supported yet',
+  ],
+  [
+    spec({
+      data: {
+        source: 's3://all',
+        split: { ...noFractions, folders: { train: 's3://all/a', validation: 's3://all/b', test: 'file:c' } },
+      },
+    }),
+    'spec.data.split.folders.test: source file:c outside the bucket is not supported yet',
   ],
   [spec({ output: { uri: 's3://bucket/file:a' } }), 'spec.output.uri: output s3://bucket/file:a is not supported yet'],
   ...['builtin:old', 'hf:owner/old', 'http://host/old'].map(

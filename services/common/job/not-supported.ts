@@ -12,10 +12,15 @@ export function notSupported({ spec }: JobFile): Problem[] {
   const isRemoteOrBuiltin = (source: string): boolean => /^(builtin|hf|s3|https?):/.test(source);
   refuse(/^(builtin|hf):/.test(data.source), 'data.source', `source ${data.source}`);
   const { folders } = data.split;
-  const hasFoldersWithRemoteSource = folders !== undefined && isRemoteOrBuiltin(data.source);
+  const isInBucket = data.source.startsWith('s3:');
+  const hasFoldersWithRemoteSource = folders !== undefined && !isInBucket && isRemoteOrBuiltin(data.source);
   refuse(hasFoldersWithRemoteSource, 'data.split.folders', `folders with source ${data.source}`);
   for (const [set, source] of Object.entries(folders ?? {}))
-    refuse(isRemoteOrBuiltin(source), `data.split.folders.${set}`, `source ${source}`);
+    refuse(
+      isInBucket ? !source.startsWith('s3:') : isRemoteOrBuiltin(source),
+      `data.split.folders.${set}`,
+      isInBucket ? `source ${source} outside the bucket` : `source ${source}`,
+    );
   const { format } = data;
   refuse(format === 'kinetics', 'data.format', `format ${format}`);
   refuse(output.uri !== undefined && !output.uri.startsWith('file:'), 'output.uri', `output ${output.uri}`);

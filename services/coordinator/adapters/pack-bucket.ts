@@ -4,7 +4,7 @@
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { indexRange, isPackName, type PackLevel } from '@thaw/common/features/pack.ts';
 import { featureFolder, type PackStore } from '@thaw/common/features/pack-store.ts';
-import { listObjects } from '@thaw/fetching/list-objects.ts';
+import { listFolder } from '@thaw/fetching/list-folder.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 
@@ -34,10 +34,10 @@ export function packBucket(root: BucketRoot): PackBucket {
   return {
     async list({ key }) {
       const names: string[] = [];
-      for await (const { objects } of listObjects(root, folderOf(key), { field, isFlat: true })) {
+      await listFolder(root, folderOf(key), { field, isFlat: true }, ({ objects }) => {
         names.push(...objects.map(({ path }) => path.slice(folderOf(key).length)).filter(isPackName));
-      }
-      return names;
+      });
+      return names.sort();
     },
     read(level, ranges) {
       for (const { name } of ranges) if (!indexes.has(name)) indexes.set(name, readIndex(level, name));

@@ -1,6 +1,7 @@
 // Serves samples over gRPC to trainers without a copy of the dataset. Only samples in the manifest are served, by split
 // and row. Small files are batched and large files are chunked, so a call holds only a few messages in memory.
 
+import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import { columnsOf, type DataManifest, type SetName, setNames } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { readSampleFile, readSamplePieces, type SampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
@@ -12,6 +13,7 @@ import { drained } from '@thaw/common/wire/server/send-chunks.ts';
 import type { SamplePart } from '@thaw/proto/gen/thaw/v1/SamplePart.ts';
 import type { SamplesHandlers } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import type { SamplesRequest__Output } from '@thaw/proto/gen/thaw/v1/SamplesRequest.ts';
+import { pMapIterable } from 'p-map';
 
 export interface ServedData {
   readonly manifest: DataManifest;
@@ -30,6 +32,7 @@ export interface SampleTraffic {
 const messageBytes = 512 * 1024;
 const messageSamplesMax = 256;
 const requestRowsMax = 4096;
+const concurrentFolders = 4;
 
 export function createSampleService(data: ServedData, traffic: SampleTraffic): SamplesHandlers {
   return {
@@ -73,13 +76,12 @@ async function* messagesOf(data: ServedData, request: SamplesRequest__Output): A
   let { offset } = request;
   // Samples of the previous task are always on this machine.
   if (data.remote && request.set !== 'retention') {
-    if (request.wantsBytes)
-      for (const file of files) yield* remoteParts(file, data.remote, file === files[0] ? offset : 0);
-    else
-      yield {
-        parts: await Promise.all(files.map((file) => addressPart(file, data.remote as RemoteFiles))),
-        samples: 0,
-      };
+    const { remote } = data;
+    // A folder of frames has no URL, so this process assembles its video.
+    if (files.some(({ path }) => isFrameFolder(path))) yield* assembledParts(files, remote, offset);
+    else if (!request.wantsBytes)
+      yield { parts: await Promise.all(files.map((file) => addressPart(file, remote))), samples: 0 };
+    else for (const file of files) yield* remoteParts(file, remote, file === files[0] ? offset : 0);
     return;
   }
   for (let at = 0; at < files.length; offset = 0) {
@@ -121,6 +123,27 @@ async function addressPart(file: RequestedFile, remote: RemoteFiles): Promise<Pa
     return { row, totalBytes: 0, data: Buffer.alloc(0), address };
   } catch (thrown) {
     return unreadablePart(file, thrown);
+  }
+}
+
+async function* assembledParts(
+  files: readonly RequestedFile[],
+  remote: RemoteFiles,
+  offset: number,
+): AsyncGenerator<Message> {
+  const read = async (file: RequestedFile) => ({
+    file,
+    video: await remote.read(file).catch((thrown: unknown) => unreadablePart(file, thrown)),
+  });
+  for await (const { file, video } of pMapIterable(files, read, { concurrency: concurrentFolders })) {
+    if (!Buffer.isBuffer(video)) {
+      yield { parts: [video], samples: 0 };
+      continue;
+    }
+    for (let at = file === files[0] ? offset : 0; at < video.length; at += messageBytes) {
+      const part = { row: file.row, totalBytes: video.length, data: video.subarray(at, at + messageBytes) };
+      yield { parts: [part], samples: Number(at + messageBytes >= video.length) };
+    }
   }
 }
 

@@ -3,7 +3,8 @@ import { symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { DataPath, isSystemEntry, listingBelow } from './data-path.ts';
+import { isSystemEntry } from '../storage/storage.ts';
+import { DataPath, listingBelow } from './data-path.ts';
 
 async function namesIn(dataPath: DataPath): Promise<string[][]> {
   const { files, folders } = await dataPath.listing();

@@ -1,6 +1,6 @@
-// The registry of local dataset formats, by label type. Training, `thaw init`, `thaw evaluate`, `thaw predict` and
-// `thaw upload` all use it, so adding a format here is enough. For buckets and web servers, remote/ reads tables and
-// class folders itself.
+// The registry of dataset formats, by label type. Training, `thaw init`, `thaw evaluate`, `thaw predict` and
+// `thaw upload` all use it, so adding a format here is enough. Formats read through storage/, so they work on a disk
+// and in a bucket.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -76,7 +76,7 @@ const columnRoles = new Map<SampleFormat, readonly ColumnRole[]>([
   [answers, ['split']],
 ]);
 
-/** Whether this label type can be stored in a table column, as remote sources require. */
+/** Whether this label type can be stored in a table column, as a web server's dataset requires. */
 export function supportsTables(labels: LabelKind = 'classes'): boolean {
   return formats[labels].some((format) => format === sampleTable);
 }

@@ -24,10 +24,12 @@ import { findTables, mainTable } from '../formats/joins/find-tables.ts';
 import { splitFlags } from '../formats/joins/split-flags.ts';
 import { missingText } from '../formats/tables/missing.ts';
 import { tarsAt } from '../formats/tars/tar-shards.ts';
+import { isInBucket, type MountOptions, requireBucketLabels, withBucketSource } from '../remote/bucket-source.ts';
 import type { SampleList } from '../sample-list.ts';
 import { assignSplits, completeReading } from '../splits/assign-splits.ts';
 import { requireClasses } from '../splits/class-checks.ts';
 import { labelWarnings } from '../splits/label-checks.ts';
+import { storageOf, withAddresses } from '../storage/mounts.ts';
 import { detectTask } from './detect-task.ts';
 import { openLabelError, requireExplained, rivalDoubt } from './explain-dataset.ts';
 import type { DetectedTask } from './guess-table.ts';
@@ -55,12 +57,28 @@ export interface GuessedJob extends DetectedTask {
 }
 
 /**
- * Guesses the job for an absolute path, apart from the task and the columns that are given. Throws SourceNotFound, or
+ * Guesses the job for an absolute path or an s3:// address, apart from the task and the columns that are given. Throws SourceNotFound, or
  * DataInvalid if no job explains the dataset.
  */
-export async function guessJob(location: string, given?: TaskName, named?: ColumnNames): Promise<GuessedJob> {
-  const dataPath = await DataPath.at(location, 'spec.data.source');
+export function guessJob(
+  source: string,
+  given?: TaskName,
+  named?: ColumnNames,
+  access: Pick<MountOptions, 's3' | 'fetching'> = {},
+): Promise<GuessedJob> {
+  if (!isInBucket(source)) return guessAt(source, given, named);
+  return withBucketSource(source, { ...access, field: sourceField }, async (location) => {
+    const guessed = await guessAt(location, given, named);
+    return { ...guessed, ...withAddresses({ reading: guessed.reading, warnings: guessed.warnings }) };
+  });
+}
+
+const sourceField = 'spec.data.source';
+
+async function guessAt(location: string, given?: TaskName, named?: ColumnNames): Promise<GuessedJob> {
+  const dataPath = await DataPath.at(location, sourceField);
   const detected = given ? await withColumns(dataPath, given, named) : await detectTask(dataPath, named);
+  if (storageOf(location).isRemote) requireBucketLabels(location, objectiveOf(detected.task).labels);
   const { task, alternatives, labelCandidates, rivalTable, doubt = rivalDoubt(rivalTable) } = detected;
   const columns = named ? { ...detected.columns, ...named } : detected.columns;
   const proposal = { dataPath, task, columns, rivalTable, isTaskGiven: given !== undefined, modelFor };

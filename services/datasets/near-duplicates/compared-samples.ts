@@ -2,6 +2,7 @@
 // the dataset.
 
 import type { NumberColumn } from '@thaw/common/data/columns.ts';
+import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import {
   type DataManifest,
   type SplitName,
@@ -38,7 +39,10 @@ const meanBytesMax = 700_000;
 export function comparedSamples({ sets }: DataManifest, limits = comparedMax): ComparedSample[] {
   const selected = splitNames.flatMap((set) => {
     const { ids, paths, byteLengths, offsets } = sets[set];
-    const rows = selectRows(byteLengths, limits[set]).filter((row) => (byteLengths[row] ?? 0) <= viewedBytesMax);
+    // A folder of frames in a bucket has no URL.
+    const isReadable = (row: number): boolean =>
+      (byteLengths[row] ?? 0) <= viewedBytesMax && (limits === comparedMax || !isFrameFolder(paths.at(row)));
+    const rows = selectRows(byteLengths, limits[set]).filter(isReadable);
     return rows.map((row, i) => {
       const [id, path] = [ids.at(row) as string, paths.at(row) as string];
       const piece = offsets && { piece: { offset: offsets[row], bytes: byteLengths[row] } };

@@ -1,10 +1,9 @@
 // Checks that a bucket still has the objects of a stored manifest, with the same ETags.
 
-import { etagStamp } from '@thaw/common/data/etag-stamp.ts';
 import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import type { ChangedSample } from '../changed-sample.ts';
-import { siblingObjects } from './bucket-folder.ts';
+import { BucketFolder } from '../storage/bucket-folder.ts';
 
 /**
  * Returns the first object that was deleted or replaced; null if none was. `current` is the manifest of a listing that
@@ -19,10 +18,11 @@ export async function firstChangedObject(
   for (const [path, stamp] of current ? stampedPaths(current) : []) {
     if (unconfirmed.get(path) === stamp) unconfirmed.delete(path);
   }
-  const objects = await siblingObjects(root, [...unconfirmed.keys()], 'spec.data.source');
+  const bucket = new BucketFolder(root, { field: 'spec.data.source' });
+  await bucket.include(() => Array.from(unconfirmed.keys(), (path) => `${bucket.location}/${path}`));
   for (const [path, stamp] of unconfirmed) {
-    const object = objects.get(path);
-    if (object && etagStamp(object.etag) === stamp) continue;
+    const object = bucket.sampleAt(`${bucket.location}/${path}`);
+    if (object && object.stamp === stamp) continue;
     return { file: root.fileAt(path).shown, change: object ? 'has been modified' : 'is missing' };
   }
   return null;

@@ -4,7 +4,7 @@
 import path from 'node:path';
 import type { Column } from '@thaw/common/data/columns.ts';
 import { TextList } from '@thaw/common/data/columns.ts';
-import type { FolderListing } from '../data-path.ts';
+import type { FolderListing } from '../../storage/storage.ts';
 import type { InputLedger } from './input-ledger.ts';
 import { isMetadataFile } from './metadata.ts';
 

@@ -3,6 +3,7 @@ import { stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
+import { systemClock } from '@thaw/common/system/clock.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { videoDuration } from './video-durations.ts';
 
@@ -17,7 +18,10 @@ test('a video is opened once, and again when it was changed', async (context) =>
   };
   const later = { wall: () => Date.now() + 10_000 };
   const lengths = new DurationCache(folder);
-  const lengthAt = (clock: typeof later) => videoDuration(file, { of, lengths }, clock);
+  const lengthAt = ({ wall }: typeof later) => {
+    context.mock.method(systemClock, 'wall', wall);
+    return videoDuration(file, { of, lengths });
+  };
   assert.deepEqual([await lengthAt(later), await lengthAt(later)], [10, 10]);
   // Another change might have the same time.
   assert.equal(await lengthAt({ wall: () => Date.now() }), 20);

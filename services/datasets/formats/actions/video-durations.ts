@@ -1,10 +1,9 @@
 // Reads video durations from their headers. Durations are cached by file stamp, so each video is opened only once.
 
-import { stat } from 'node:fs/promises';
 import { digestOf } from '@thaw/common/data/digest.ts';
+import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import { contentDigits } from '@thaw/common/data/manifest.ts';
-import { type Clock, systemClock } from '@thaw/common/system/clock.ts';
-import { settledMilliseconds } from '../../digests/digest-files.ts';
+import { nullIfMissing, storageOf } from '../../storage/mounts.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 
 /** Number of concurrent duration requests. One ffmpeg process serves several of them. */
@@ -14,18 +13,11 @@ export const durationConcurrency = 64;
 export async function videoDuration(
   file: string,
   { of, lengths }: Pick<SampleReadOptions, 'of' | 'lengths'>,
-  clock: Pick<Clock, 'wall'> = systemClock,
 ): Promise<number | null> {
-  const probe = async () => (await of.secondsOf?.(file)) ?? 'unreadable';
-  const seconds = await (lengths ? lengths.of(await stampOf(file, clock.wall()), probe) : probe());
+  const storage = storageOf(file);
+  const measure = async (header: string) => (await of.secondsOf?.(header)) ?? null;
+  const probe = async () => (await storage.withVideoHeader(file, measure).catch(nullIfMissing)) ?? 'unreadable';
+  const stamp = lengths && !isFrameFolder(file) ? (await storage.stat(file).catch(nullIfMissing))?.stamp : null;
+  const seconds = await (lengths && stamp ? lengths.of(digestOf(stamp).slice(-contentDigits), probe) : probe());
   return typeof seconds === 'number' ? seconds : null;
-}
-
-/** Returns the file's stamp; undefined if the file changed so recently that a further change could go unnoticed. */
-async function stampOf(file: string, now: number): Promise<string | undefined> {
-  const found = await stat(file).catch(() => null);
-  if (!found) return undefined;
-  const { ino, size, mtimeMs, ctimeMs } = found;
-  if (now - Math.max(mtimeMs, ctimeMs) <= settledMilliseconds) return undefined;
-  return digestOf(JSON.stringify([file, ino, size, mtimeMs, ctimeMs])).slice(-contentDigits);
 }

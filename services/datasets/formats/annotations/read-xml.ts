@@ -1,9 +1,9 @@
 // Reads the XML files of annotation tools, in the encoding that they declare.
 
-import { readFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import type { XmlElement } from '@thaw/common/text/xml.ts';
+import { readFile } from '../../storage/mounts.ts';
 
 /** Returns a file's text. Throws DataInvalid. */
 export async function readXml(file: string): Promise<string> {

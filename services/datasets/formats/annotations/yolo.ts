@@ -1,7 +1,6 @@
 // Reads and writes YOLO label files. Each line contains a class index and a box or polygon in normalized coordinates;
 // keypoints follow the box. An image with a missing or empty label file is a background image.
 
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -10,6 +9,7 @@ import type { Keypoint } from '@thaw/common/labels/label.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { pMapIterable } from 'p-map';
 import { stringify } from 'yaml';
+import { readFile } from '../../storage/mounts.ts';
 import { type LabelWriter, labelOf, stemOf } from '../label-writer.ts';
 import { annotationFormat } from './annotation-format.ts';
 import { type ClassList, findClassList, isClassList } from './classes/class-list.ts';

@@ -8,9 +8,10 @@ import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
 import type { ListedSample } from '../../sample-list.ts';
+import type { FolderListing } from '../../storage/storage.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
-import { DataPath, type FolderListing } from '../data-path.ts';
+import { DataPath } from '../data-path.ts';
 import { findData } from '../formats.ts';
 
 const field = 'spec.data.source';

@@ -8,8 +8,9 @@ import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
+import type { FolderListing } from '../../storage/storage.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
-import { type FolderListing, isSampleFile, listingBelow } from '../data-path.ts';
+import { isSampleFile, listingBelow } from '../data-path.ts';
 import type { SampleFormat } from '../sample-format.ts';
 import { splitFilesText } from '../shared/split-names.ts';
 import { fileKinds, noClassesError } from './file-kinds.ts';
@@ -56,7 +57,7 @@ function readClasses(listing: FolderListing, { root, field, of, dataRules, ledge
   const skippedByClass = new Map(classes.map((label) => [label, [] as string[]]));
   const nonEmptyClasses = new Set<string>();
   const topLevel: string[] = [];
-  const below = withSeparator(root);
+  const below = path.join(root, path.sep);
   for (const id of listing.files) {
     const label = id.slice(0, Math.max(0, id.indexOf('/')));
     const others = (id.includes('/') && skippedByClass.get(label)) || topLevel;
@@ -120,15 +121,10 @@ function readSplits(
   const warnings: string[] = [];
   ledger.describe({ splits: splitFilesText(new Map([...sets].map(([set, folder]) => [`${folder}/`, set]))) });
   for (const [set, folder] of sets) {
-    const options = { root: withSeparator(root) + folder, field: `${field} (${folder})`, of, dataRules, ledger };
+    const options = { root: path.join(root, path.sep) + folder, field: `${field} (${folder})`, of, dataRules, ledger };
     const found = readClasses(listingBelow(listing, folder), options);
     for (const sample of found.samples) samples.push({ ...sample, id: `${folder}/${sample.id}`, set });
     warnings.push(...found.warnings);
   }
   return { samples, warnings };
-}
-
-/** Returns the root with a trailing separator. path.join() would collapse the slashes of `s3://`. */
-function withSeparator(root: string): string {
-  return root.startsWith('s3:') ? `${root}/` : path.join(root, path.sep);
 }

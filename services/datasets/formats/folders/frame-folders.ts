@@ -4,8 +4,9 @@ import { TextList } from '@thaw/common/data/columns.ts';
 import { isFrameFolder, listFrames } from '@thaw/common/data/frames/frame-folder.ts';
 import { framesAmong, parseFrameName } from '@thaw/common/data/frames/frame-names.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import type { FolderListing } from '../../storage/storage.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
-import { type FolderListing, isSampleFile } from '../data-path.ts';
+import { isSampleFile } from '../data-path.ts';
 
 /**
  * Returns the listing with one entry, such as `wave/take1/`, in place of each folder of frames. The listing is unchanged

@@ -20,8 +20,7 @@ export function rejectSplitFolders(folders: readonly string[], ids: Column<strin
   const sets = findSplitFolders(folders, ids, commonNamesOnly);
   if (!sets) return;
   const { root } = location;
-  const sourceOf = (folder: string) =>
-    root.startsWith('s3:') ? `${root}/${folder}` : `file:${path.join(root, folder)}`;
+  const sourceOf = (folder: string) => `file:${path.join(root, folder)}`;
   const paths = new Map([...sets].map(([set, folder]) => [set, sourceOf(folder)]));
   const found = `the folders ${folders.join(', ')} are splits, not classes`;
   throw new ThawError(

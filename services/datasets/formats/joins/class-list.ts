@@ -1,11 +1,11 @@
 // Finds the file that names the class codes of a table, such as classInd.txt or Charades_v1_classes.txt. A file counts
 // only if it has a different name for every code.
 
-import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { SampleList } from '../../sample-list.ts';
+import { readFile, storageOf } from '../../storage/mounts.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
 import { structureIn } from '../shared/cell-values.ts';
 import { wordsOf } from '../shared/split-names.ts';
@@ -66,7 +66,7 @@ export function withoutBrackets(label: string): string {
 }
 
 async function readClassNames(file: string, labels: readonly string[]): Promise<ClassNames> {
-  const text = (await stat(file)).size > listBytesMax ? '' : decodeText(await readFile(file));
+  const text = (await storageOf(file).stat(file)).bytes > listBytesMax ? '' : decodeText(await readFile(file));
   if (typeof text !== 'string') return new Map();
   const pairs = /\.json$/i.test(file) ? jsonPairs(structureIn(text)) : linePairs(text.replace(/\r\n?/g, '\n'));
   // A code has a digit, and may come before or after its name.

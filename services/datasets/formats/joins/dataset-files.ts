@@ -27,6 +27,13 @@ interface Listed {
 /** Folders of annotations, whose media are next to them. The parent of any other folder may hold unrelated data. */
 const annotationFolder = /(annotations?|labels|splits|lists?|meta(data)?|csvs?)$/i;
 
+/** Whether the dataset of a table in this folder is the folder's parent. */
+export function isApartFromMedia(folder: string, files: Iterable<string>): boolean {
+  if (!annotationFolder.test(path.basename(folder))) return false;
+  for (const file of files) if (isSampleFile(anyMedia, file)) return false;
+  return true;
+}
+
 export class DatasetFiles {
   readonly #list: () => Listed;
   readonly #indexes = new Map<string, MediaIndex>();
@@ -53,9 +60,7 @@ export class DatasetFiles {
     };
     return new DatasetFiles(() => {
       const own = below(path.dirname(table));
-      const isApart =
-        annotationFolder.test(path.basename(own.root)) && !own.files.some((file) => isSampleFile(anyMedia, file));
-      return isApart ? below(path.dirname(own.root)) : own;
+      return isApartFromMedia(own.root, own.files) ? below(path.dirname(own.root)) : own;
     });
   }
 

@@ -1,12 +1,13 @@
-// Resolves the paths in a local table of samples. They are relative to the table's folder, unless most files are not
+// Resolves the paths in a table of samples. They are relative to the table's folder, unless most files are not
 // there: then the rows are matched to the dataset's files by name.
 
-import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { kindOf, resolveListed } from '../../storage/mounts.ts';
 import { isSampleFile } from '../data-path.ts';
 import type { ReaderOptions } from '../sample-format.ts';
-import { FilesOnDisk } from '../shared/files-on-disk.ts';
+import { FileSpellings } from '../shared/file-spellings.ts';
+import { pathKey } from '../shared/find-file.ts';
 import { splitInName, splitNamed } from '../shared/split-names.ts';
 import { spread } from '../shared/typical.ts';
 import { timeColumns } from '../tables/column-names.ts';
@@ -16,7 +17,7 @@ import type { DatasetFiles } from './dataset-files.ts';
 import { matchRows } from './match-rows.ts';
 
 export interface ListedFiles {
-  /** Returns the absolute path of a row's file as it is spelled on disk; null if the file is missing. */
+  /** Returns the absolute path of a row's file as it is actually spelled; null if the file is missing. */
   find(row: Row): string | null;
   /** Where files were looked for, as a phrase to follow "searched". */
   readonly searched: string;
@@ -38,7 +39,7 @@ export interface ListingTable extends Pick<CsvRows, 'header' | 'rows'> {
   readonly dataset: DatasetFiles;
 }
 
-/** Number of evenly spaced rows whose paths are tried on disk. */
+/** Number of evenly spaced rows whose paths are tried as they are written. */
 const probedRows = 200;
 
 export function listedFiles(
@@ -47,16 +48,28 @@ export function listedFiles(
 ): ListedFiles {
   const { file, column } = table;
   const folder = path.dirname(file);
-  const onDisk = new FilesOnDisk(isReadBy(3, dataRules) ? undefined : of.extensions);
+  const spellings = new FileSpellings(isReadBy(3, dataRules) ? undefined : of.extensions);
   const at = (name: string): string | null => {
-    const written = path.resolve(folder, name);
+    const written = resolveListed(folder, name);
+    if (written === null) return null;
     // A folder that cannot be listed may still have the file.
-    const found = onDisk.find(written) ?? (existsSync(written) ? written : null);
+    const found = spellings.find(written) ?? (kindOf(written) ? written : null);
     if (!found || !of.readsFrameFolders || isSampleFile(of, found)) return found;
-    return statSync(found, { throwIfNoEntry: false })?.isDirectory() ? `${found}/` : found;
+    return kindOf(found) === 'folder' ? `${found}/` : found;
   };
   const asWritten = (name = '') => at(name) ?? (name.includes('\\') ? at(name.replaceAll('\\', '/')) : null);
-  const direct = { find: ({ values }: Row) => asWritten(values[column]), searched: folder };
+  /** An address such as s3://bucket/set/wave/1.mp4 ends with the file's path below the table's folder. */
+  const addressed = (name = ''): string | null => {
+    const parts = /^[a-z][a-z0-9]+:\/\//i.test(name) ? pathKey(name.replace(/[?#].*/, '')).split('/') : [];
+    return (
+      parts.slice(2, -1).reduce<string | null>((found, _, i) => found ?? at(parts.slice(i + 2).join('/')), null) ??
+      (parts.at(-2) === path.basename(folder) ? at(parts.at(-1) as string) : null)
+    );
+  };
+  const direct = {
+    find: ({ values }: Row) => asWritten(values[column]) ?? addressed(values[column]),
+    searched: folder,
+  };
   if (isReadBy(4, dataRules)) return direct;
   const probed = spread([...cellsOf(table.rows, column)], probedRows);
   const present = probed.filter(asWritten).length;

@@ -1,11 +1,11 @@
 // Reads the class names in the front matter of a Hugging Face dataset card. Files that the `datasets` library did not
 // write contain only class indices.
 
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { parseDocument } from 'yaml';
+import { nullIfMissing, readFile } from '../../storage/mounts.ts';
 import { structureIn } from '../shared/cell-values.ts';
 
 /** The names of a field's classes by index, or those of its nested fields. */
@@ -24,7 +24,7 @@ const foldersMax = 4;
 export async function findDatasetCard(location: string): Promise<DatasetCard | null> {
   for (let [folder, level] = [location, 0]; level <= foldersMax; [folder, level] = [path.dirname(folder), level + 1]) {
     const file = path.join(folder, 'README.md');
-    const text = await readFile(file, 'utf8').catch(() => null);
+    const text = await readFile(file).then(String, nullIfMissing);
     if (text === null) continue;
     const columns = columnsIn(frontMatter(text), path.relative(folder, location));
     return columns.size > 0 ? { file, columns } : null;

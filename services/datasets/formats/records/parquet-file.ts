@@ -1,15 +1,15 @@
 // Reads Parquet files as the Hugging Face hub stores datasets. Class indices become the names in the file's metadata,
 // and embedded files are read one row group at a time.
 
-import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { knownFile } from '@thaw/common/text/known-files.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
-import type { FileMetaData } from 'hyparquet';
+import type { AsyncBuffer, Compressors, FileMetaData, SchemaElement } from 'hyparquet';
+import { kindOf, nullIfMissing, readFile, resolveListed, storageOf } from '../../storage/mounts.ts';
 import { structureIn } from '../shared/cell-values.ts';
+import { inSeconds, timeUnitsOf } from './parquet-times.ts';
 import { headOf } from './read-text.ts';
 
 export const parquetFileNames = /\.parquet$/i;
@@ -49,10 +49,10 @@ export async function readParquet(location: string): Promise<ParquetFile> {
 /** Reads the schema of a file. Throws DataInvalid, as do the methods. */
 export async function openParquet(location: string, cache: RowGroupCache = new Map()): Promise<OpenedParquet> {
   // Imported lazily, so that other formats start faster.
-  const { asyncBufferFromFile, parquetMetadataAsync, parquetReadObjects, parquetSchema } = await import('hyparquet');
-  const { compressors } = await import('hyparquet-compressors');
+  const { parquetMetadataAsync, parquetReadObjects, parquetSchema } = await import('hyparquet');
+  const compressors = withEmptyPages((await import('hyparquet-compressors')).compressors);
   const refuse = (cause: unknown) => refuseFile(location, cause);
-  const file = await asyncBufferFromFile(location).catch(refuse);
+  const file = await bufferOf(location).catch(refuse);
   const metadata = await parquetMetadataAsync(file).catch(refuse);
   const groups = rowGroupsOf(metadata);
   const read = (columns: string[], { start: rowStart, end: rowEnd }: RowGroup) =>
@@ -60,8 +60,10 @@ export async function openParquet(location: string, cache: RowGroupCache = new M
   const { children } = parquetSchema(metadata);
   const columns = children.map(({ element }) => element.name);
   const fileColumns = children.flatMap(({ element, children: inner }) => {
-    const isBinary = element.type === 'BYTE_ARRAY' && !element.converted_type && !element.logical_type;
-    return isBinary || inner.some((one) => one.element.name === 'bytes') ? [element.name] : [];
+    const holdsFile = inner.some(
+      (one) => one.element.name === 'bytes' && (isBinary(one.element) || isNull(one.element)),
+    );
+    return isBinary(element) || holdsFile ? [element.name] : [];
   });
   const hasOnlyPaths = async (column: string): Promise<boolean> => {
     if (!mayLackBytes(metadata, column)) return false;
@@ -76,11 +78,13 @@ export async function openParquet(location: string, cache: RowGroupCache = new M
     const features = featuresOf(metadata);
     const placeholders = Object.fromEntries(embedded.map((name) => [name, embeddedFile]));
     const byPath = fileColumns.filter((name) => plain.includes(name));
+    const timeUnits = timeUnitsOf(metadata, children);
     const records: Fields[] = [];
     for (const group of groups) {
       const rows = plain.length > 0 ? await read(plain, group) : Array(group.end - group.start).fill({});
       for (const row of rows) {
         for (const name of byPath) row[name] = pathIn(row[name], location);
+        for (const [name, perSecond] of timeUnits) row[name] = inSeconds(row[name], perSecond);
         records.push({ ...placeholders, ...(jsonValue(row, features) as Fields) });
       }
     }
@@ -94,6 +98,37 @@ export async function openParquet(location: string, cache: RowGroupCache = new M
     return bytesIn(cell) ?? linkedBytes(cell, location);
   };
   return { columns, fileColumns, embedded, bytesAt, readRecords };
+}
+
+function isBinary({ type, converted_type: converted, logical_type: logical }: SchemaElement): boolean {
+  return type === 'BYTE_ARRAY' && !converted && !logical;
+}
+
+/** Arrow gives this type to a field that is null in every row. */
+function isNull({ logical_type: logical }: SchemaElement): boolean {
+  return logical?.type === 'NULL';
+}
+
+/** A column of nulls has pages without values, on which the LZ4 decoder fails. */
+function withEmptyPages(compressors: Compressors): Compressors {
+  return Object.fromEntries(
+    Object.entries(compressors).map(([codec, decompress]) => [
+      codec,
+      (input: Uint8Array, length: number) => (length === 0 ? new Uint8Array() : decompress(input, length)),
+    ]),
+  );
+}
+
+async function bufferOf(file: string): Promise<AsyncBuffer> {
+  const storage = storageOf(file);
+  const { bytes } = await storage.stat(file);
+  return {
+    byteLength: bytes,
+    async slice(start, end = bytes) {
+      const piece = await storage.withRanges(file, (read) => read(start, end - start));
+      return piece.buffer.slice(piece.byteOffset, piece.byteOffset + piece.length) as ArrayBuffer;
+    },
+  };
 }
 
 interface RowGroup {
@@ -133,17 +168,19 @@ function bytesIn(cell: unknown): Uint8Array | undefined {
 function pathIn(cell: unknown, table: string): string | null {
   const listed: unknown = Object(cell).path;
   if (typeof listed !== 'string') return null;
-  const exists = (name: string): boolean => existsSync(path.resolve(path.dirname(table), name));
+  const exists = (name: string): boolean => kindOf(resolveListed(path.dirname(table), name) ?? '') !== null;
   return [listed, `../${listed}`, `../../${listed}`].find(exists) ?? listed;
 }
 
 /** Reads the file that a cell refers to, in a column whose other cells have bytes. */
 async function linkedBytes(cell: unknown, table: string): Promise<Uint8Array | undefined> {
   const listed = pathIn(cell, table);
-  return listed ? readFile(path.resolve(path.dirname(table), listed)).catch(() => undefined) : undefined;
+  const file = listed && resolveListed(path.dirname(table), listed);
+  return (file && (await readFile(file).catch(nullIfMissing))) || undefined;
 }
 
 async function refuseFile(file: string, cause: unknown): Promise<never> {
+  if (cause instanceof ThawError) throw cause;
   const other = knownFile(await headOf(file));
   const reason = cause instanceof Error ? cause.message : String(cause);
   const problem = other?.remedy

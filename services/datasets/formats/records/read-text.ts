@@ -1,10 +1,10 @@
 // Reads the text of a dataset file.
 
-import { open, readFile } from 'node:fs/promises';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { knownFile } from '@thaw/common/text/known-files.ts';
+import { readFile, storageOf } from '../../storage/mounts.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 
 /** Reads a file and normalizes its line endings to \n. Throws DataInvalid. */
@@ -26,12 +26,6 @@ export async function textOf(
 const headBytes = 4096;
 
 /** Reads the start of a file, which may be large. */
-export async function headOf(file: string): Promise<Buffer> {
-  const handle = await open(file);
-  try {
-    const { buffer, bytesRead } = await handle.read(Buffer.alloc(headBytes), 0, headBytes, 0);
-    return buffer.subarray(0, bytesRead);
-  } finally {
-    await handle.close();
-  }
+export function headOf(file: string): Promise<Buffer> {
+  return storageOf(file).withRanges(file, (read) => read(0, headBytes));
 }

@@ -1,12 +1,12 @@
 // Finds the images or videos that a table or annotation file refers to. Tools write paths from their own storage, with
 // other folders or with a prefix on the file name. A path that exists as written always wins.
 
-import { type Dirent, existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
-import { isSystemEntry } from '../data-path.ts';
-import { FilesOnDisk } from './files-on-disk.ts';
+import { kindOf, resolveListed, storageOf } from '../../storage/mounts.ts';
+import { type Entry, isSystemEntry } from '../../storage/storage.ts';
+import { FileSpellings } from './file-spellings.ts';
 
 export interface SearchPaths {
   /** Folders to search, most likely first. */
@@ -35,7 +35,7 @@ interface Claim {
 }
 
 export class FileFinder {
-  readonly #disk: FilesOnDisk;
+  readonly #spellings: FileSpellings;
   readonly #paths: SearchPaths;
   readonly #isByEarlierRules: boolean;
   /** The candidates by each suffix of their paths; null if the suffix is ambiguous. */
@@ -47,7 +47,7 @@ export class FileFinder {
   #ambiguity: string | undefined;
 
   constructor(paths: SearchPaths) {
-    this.#disk = new FilesOnDisk(paths.extensions);
+    this.#spellings = new FileSpellings(paths.extensions);
     this.#isByEarlierRules = isReadBy(4, paths.dataRules);
     const below = this.#isByEarlierRules ? undefined : paths.below;
     this.#paths = { ...paths, below, folders: [...new Set(paths.folders)] };
@@ -109,7 +109,8 @@ export class FileFinder {
 
   #inFolders(written: string): string | null {
     for (const folder of this.#paths.folders) {
-      const found = this.#disk.find(path.resolve(folder, written));
+      const location = resolveListed(folder, written);
+      const found = location && this.#spellings.find(location);
       if (found !== null) return found;
     }
     return null;
@@ -164,25 +165,22 @@ export function* filesBelow(root: string, wanted?: ReadonlySet<string>): Generat
     for (const entry of unvisitedEntries(folder, visited)) {
       const file = path.join(folder, entry.name);
       if (!wanted?.has(path.extname(entry.name).toLowerCase())) count += 1;
-      if (!(entry.isSymbolicLink() ? isFolder(file) : entry.isDirectory())) yield file;
+      if (!entry.isFolder) yield file;
       else if (depth < walkedDepthMax) queue.push({ folder: file, depth: depth + 1 });
     }
   }
 }
 
-function unvisitedEntries(folder: string, visited: Set<string>): Dirent[] {
-  try {
-    const real = realpathSync(folder);
-    if (visited.has(real)) return [];
-    visited.add(real);
-    return readdirSync(folder, { withFileTypes: true }).filter(({ name }) => !isSystemEntry(name));
-  } catch {
-    return [];
-  }
+function unvisitedEntries(folder: string, visited: Set<string>): Entry[] {
+  const storage = storageOf(folder);
+  const real = storage.realPath(folder);
+  if (visited.has(real)) return [];
+  visited.add(real);
+  return storage.entriesOf(folder)?.filter(({ name }) => !isSystemEntry(name)) ?? [];
 }
 
 function isFolder(location: string): boolean {
-  return existsSync(location) && statSync(location).isDirectory();
+  return kindOf(location) === 'folder';
 }
 
 /** Returns one spelling for equivalent paths. */

@@ -3,7 +3,6 @@
 // `PATH LABEL` files are converted to rows too.
 
 import { constants } from 'node:buffer';
-import { readFile } from 'node:fs/promises';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
@@ -13,6 +12,7 @@ import { type DecodeFailure, decodeText } from '@thaw/common/text/decode-text.ts
 import { knownFile } from '@thaw/common/text/known-files.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
+import { readFile } from '../../storage/mounts.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { type DatasetCard, findDatasetCard, withClassNames } from '../records/dataset-card.ts';
 import { parquetFileNames, readParquet } from '../records/parquet-file.ts';
@@ -62,6 +62,7 @@ async function textRows(source: CsvSource & { readonly ledger: InputLedger }): P
   const isByEarlierRules = isReadBy(3, source.dataRules);
   const read = (): Promise<Uint8Array> =>
     readFile(file).catch((cause: unknown) => {
+      if (cause instanceof ThawError) throw cause;
       throw new ThawError('SourceNotFound', `${field}: ${file} cannot be read`, { cause });
     });
   const bytes = source.bytes ?? (await read());

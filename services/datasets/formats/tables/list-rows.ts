@@ -28,7 +28,7 @@ import type { CsvRows, Row } from './table-rows.ts';
 import { parseTimeRange } from './time-ranges.ts';
 
 export interface TableReadOptions extends SampleReadOptions {
-  /** For a remote table: its content, and the base URL of its paths. */
+  /** For a table on a web server, which has no listing: its content, and the base URL of its paths. */
   readonly remote?: { readonly bytes: Uint8Array; readonly root: string };
   /** The files that the rows can name. Default: those near the table. */
   readonly dataset?: DatasetFiles | undefined;
@@ -43,7 +43,7 @@ interface OpenedTable {
   readonly list: CsvRows;
   readonly columns: TableColumns;
   readonly tags: TagIndices | null;
-  /** Null unless the samples are local files. */
+  /** Null for inline samples, and for those on a web server. */
   readonly files: ListedFiles | null;
   /** Whether the label -1 means no label. Called at most once. */
   skipsMinusOne(): Promise<boolean>;

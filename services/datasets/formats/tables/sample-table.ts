@@ -8,7 +8,9 @@ import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { mayRepeat } from '@thaw/common/text/text-key.ts';
 import type { SampleList, SampleListing, SourceTable } from '../../sample-list.ts';
+import { resolveListed, storageOf } from '../../storage/mounts.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
+import { videoDuration } from '../actions/video-durations.ts';
 import { nameClasses } from '../joins/class-list.ts';
 import { DatasetFiles } from '../joins/dataset-files.ts';
 import { listedFiles } from '../joins/listed-files.ts';
@@ -35,8 +37,10 @@ export async function readSampleTable(file: string, field: string, given: TableR
   const { header, rows } = list;
   const isByEarlierRules = isReadBy(3, dataRules);
   const completeTable = { ...list, rows: completeRows(rows, known) };
-  const hasLocalFiles = !remote && !known.hasInlineSamples;
-  const files = hasLocalFiles ? listedFiles({ ...completeTable, file, column: known.path, dataset }, reading) : null;
+  const hasListedFiles = !remote && !known.hasInlineSamples;
+  const pathOf = ({ values }: Row): string => path.resolve(path.dirname(file), values[known.path] ?? '');
+  if (hasListedFiles) await storageOf(file).include(() => Array.from(completeTable.rows, pathOf));
+  const files = hasListedFiles ? listedFiles({ ...completeTable, file, column: known.path, dataset }, reading) : null;
   const mayGroup = field === 'spec.data.source' && group === undefined && known.likelyGroup === undefined;
   const hasClasses = labelRules(labels).stored === 'class';
   const found = mayGroup && !isByEarlierRules ? withSources(known, completeTable, { of, hasClasses }) : known;
@@ -45,12 +49,15 @@ export async function readSampleTable(file: string, field: string, given: TableR
     ? { columns: { ...found, timeRange: undefined }, warnings: found.warnings.slice(known.warnings.length) }
     : await ignoreSourceVideoTimes(found, completeTable, async (row) => {
         if (!files) return null;
-        const video = files.find(row) ?? path.resolve(path.dirname(file), row.values[known.path] as string);
-        return (await of.secondsOf?.(video)) ?? null;
+        const video = files.find(row) ?? resolveListed(path.dirname(file), row.values[known.path] as string);
+        return video === null ? null : videoDuration(video, reading);
       });
   if (remote && columns.hasInlineSamples) {
     const found = `${file} contains inline ${of.noun}s`;
-    throw new ThawError('NotSupported', `${field}: ${found}, which only local files support; expected file:PATH`);
+    throw new ThawError(
+      'NotSupported',
+      `${field}: ${found}, which a web server's table cannot have; download it, and use file:PATH`,
+    );
   }
   const root = remote?.root ?? path.dirname(file);
   accountForTable(list, columns, { file, ledger, of, match: files?.match });
@@ -73,7 +80,7 @@ export async function readSampleTable(file: string, field: string, given: TableR
   if (group !== undefined && columns.split !== undefined) requireWholeGroups(samples);
   samples.labelForm = list.labelForm;
   // A model that was trained on a dataset's folder has the names from its class list.
-  if (modelClasses?.length && hasLocalFiles && !given.dataset)
+  if (modelClasses?.length && hasListedFiles && !given.dataset)
     await nameClasses(samples, { dataset, ledger, modelClasses, column: header[columns.label ?? -1] ?? '' });
   const warnings = [...notices, ...columnWarnings];
   const arePairs = columns.textPair === undefined ? undefined : true;

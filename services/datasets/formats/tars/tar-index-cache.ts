@@ -58,3 +58,12 @@ export function tarReader(
     return samples;
   };
 }
+
+/**
+ * How many tars are indexed at once, and how many bytes are read ahead. On a disk, a few kilobytes cost as much as a few
+ * bytes. A request's latency exceeds the time to transfer a few hundred kilobytes.
+ */
+export const tarAccess = {
+  local: { concurrency: 8, steps: { long: 2 ** 16, short: 2 ** 12 } },
+  remote: { concurrency: 32, steps: { long: 2 ** 18, short: 2 ** 14 } },
+} as const;

@@ -1,6 +1,6 @@
 // Recognizes tar files by name.
 
-import { existsSync } from 'node:fs';
+import { kindOf } from '../../storage/mounts.ts';
 import { expandPath } from '../brace-expansion.ts';
 
 export function isTar(file: string): boolean {
@@ -14,5 +14,5 @@ export function isCompressedTar(file: string): boolean {
 
 /** Whether an absolute path is an existing tar or a brace pattern of tars (train-{000..099}.tar). */
 export function namesTars(location: string): boolean {
-  return isTar(location) && (existsSync(location) || expandPath(location) !== null);
+  return isTar(location) && (kindOf(location) !== null || expandPath(location) !== null);
 }

@@ -1,19 +1,18 @@
-// Reads samples from local tar shards without extracting them: each sample is a byte range of its tar.
+// Reads samples from tar shards without extracting them: each sample is a byte range of its tar.
 
-import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
-import { withReader } from '@thaw/common/modalities/read-content.ts';
-import { systemClock } from '@thaw/common/system/clock.ts';
 import type { SampleListing } from '../../sample-list.ts';
+import { storageOf } from '../../storage/mounts.ts';
 import { type ClassList, findClassList, isClassList } from '../annotations/classes/class-list.ts';
 import { type DataPath, isSampleFile } from '../data-path.ts';
 import { findDatasetCard } from '../records/dataset-card.ts';
 import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
+import { splitsOfFiles } from '../shared/split-names.ts';
 import { listTars } from './tar-dataset.ts';
-import type { TarSource } from './tar-index-cache.ts';
+import { type TarSource, tarAccess } from './tar-index-cache.ts';
 import { compressedRemedy, tarMembers } from './tar-members.ts';
 import { isCompressedTar, isTar } from './tar-names.ts';
 
@@ -58,7 +57,13 @@ export async function tarsAt(dataPath: DataPath, of: Pick<SampleFiles, 'extensio
   if (compressed !== undefined) {
     throw new ThawError('DataInvalid', `${field}: found ${path.join(root, compressed)}; ${compressedRemedy}`);
   }
-  return tars.length === 0 ? null : { root, tars, otherFiles };
+  // Next to shards that are named after splits, a subfolder such as old/ is reported as unused.
+  const splits = splitsOfFiles(tars) ?? new Map();
+  const hasSplits = new Set(splits.values()).size > 1;
+  const isStray = (tar: string): boolean => hasSplits && !splits.has(tar) && tar.includes('/');
+  const strays = new Set(tars.filter(isStray));
+  const shards = tars.filter((tar) => !strays.has(tar));
+  return tars.length === 0 ? null : { root, tars: shards, otherFiles: [...otherFiles, ...strays] };
 }
 
 /** Returns the member names of the first tar at a path; null if there is no tar. Throws DataInvalid. */
@@ -76,9 +81,6 @@ export async function firstTarMembers(
   return names;
 }
 
-/** Number of tars whose headers are read at once. */
-const concurrency = 8;
-
 async function readTars(
   { root, tars, otherFiles }: FoundTars,
   { field }: DataPath,
@@ -86,6 +88,7 @@ async function readTars(
 ): Promise<SampleListing> {
   const { labels } = options;
   const hasLabels = !labelRules(labels).isUnlabeled;
+  const { concurrency } = tarAccess[storageOf(root).isRemote ? 'remote' : 'local'];
   const open = (name: string) => tarAt(path.join(root, name), field);
   const classes = labelRules(labels).stored === 'class' ? await classListOf(root, otherFiles) : null;
   return listTars({ ...options, field, root, names: tars, otherFiles, hasLabels, classes, concurrency, open });
@@ -93,24 +96,20 @@ async function readTars(
 
 /** Returns the class list next to the tars, or else the only one in the dataset card. */
 async function classListOf(root: string, files: readonly string[]): Promise<ClassList | null> {
-  const list = await findClassList({ root, files });
+  // In a bucket, tars that a pattern names use the class list next to them. On a disk, that would change released jobs.
+  const storage = storageOf(root);
+  const siblings = storage.isRemote ? (storage.entriesOf(root) ?? []).map(({ name }) => name) : [];
+  const list = await findClassList({ root, files: files.length > 0 ? files : siblings });
   const card = list ? null : await findDatasetCard(root);
   const [names, ...others] = card?.columns.values() ?? [];
   return card && Array.isArray(names) && others.length === 0 ? { file: card.file, names } : list;
 }
 
-/** Read-ahead sizes for a local disk, where a few kilobytes cost as much as a few bytes. */
-const steps = { long: 2 ** 16, short: 2 ** 12 };
-/** Minimum age of a file for its timestamps to reveal a further change. */
-const settledMilliseconds = 2000;
-
 async function tarAt(file: string, field: string): Promise<TarSource> {
-  const { ino, size, mtimeMs, ctimeMs } = await stat(file).catch((cause: NodeJS.ErrnoException) => {
+  const storage = storageOf(file);
+  const { bytes, stamp } = await storage.stat(file).catch((cause: NodeJS.ErrnoException) => {
     throw new ThawError('SourceNotFound', `${field}: ${file} cannot be read (${cause.code})`, { cause });
   });
-  const isSettled = systemClock.wall() - Math.max(mtimeMs, ctimeMs) > settledMilliseconds;
-  return {
-    stamp: isSettled ? [file, ino, size, mtimeMs, ctimeMs].join(' ') : null,
-    use: (work) => withReader(file, (read) => work({ shown: file, bytes: size, steps, read })),
-  };
+  const { steps } = tarAccess[storage.isRemote ? 'remote' : 'local'];
+  return { stamp, use: (work) => storage.withRanges(file, (read) => work({ shown: file, bytes, steps, read })) };
 }

@@ -1,12 +1,12 @@
 // Splits one large text into many samples at paragraph boundaries, because a single sample cannot fill three splits.
 
-import { open, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { defaultEosToken } from '@thaw/common/modalities/texts/end-of-text.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
+import { storageOf } from '../../storage/mounts.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 
 /** Minimum number of parts, if the text is long enough. */
@@ -36,7 +36,7 @@ interface LargeText extends TextOptions {
  * DataInvalid.
  */
 export async function readTextParts({ file, field, ...reading }: LargeText): Promise<SampleListing> {
-  const { size } = await stat(file);
+  const { bytes: size } = await storageOf(file).stat(file);
   const name = path.basename(file);
   const samples = new SampleList(path.dirname(file));
   const wanted = partLength(size);
@@ -58,7 +58,7 @@ export async function readMarkedFiles(
   { marks, ...reading }: TextOptions,
 ): Promise<SampleListing | null> {
   if (!marks || files.length >= partsWanted) return null;
-  const sizes = await Promise.all([...files].map(async ({ file }) => (await stat(file)).size));
+  const sizes = await Promise.all([...files].map(async ({ file }) => (await storageOf(file).stat(file)).bytes));
   const texts = [...files].map(({ id, file }, i) => ({ name: id, file, size: sizes[i] as number }));
   let marked = 0;
   try {
@@ -160,21 +160,17 @@ function partEnd(text: string, start: number, wanted: number): number {
 }
 
 async function* blocksOf(file: string, size: number, encoding: string | undefined): AsyncGenerator<string> {
-  const handle = await open(file);
-  try {
-    let [at, line] = [0, 1];
-    while (at < size) {
-      const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(Math.min(blockBytes, size - at)), 0, null, at);
-      const isLast = at + bytesRead >= size;
-      const lineEnd = buffer.lastIndexOf(10, bytesRead - 1) + 1;
-      const block = buffer.subarray(0, isLast || lineEnd === 0 ? bytesRead : lineEnd);
-      const text = decoded(block, { file, line, encoding });
-      yield text.includes('\r') ? text.replace(/\r\n?/g, '\n') : text;
-      line += text.split('\n').length - 1;
-      at += block.length;
-    }
-  } finally {
-    await handle.close();
+  let [at, line] = [0, 1];
+  while (at < size) {
+    const buffer = await storageOf(file).withRanges(file, (read) => read(at, Math.min(blockBytes, size - at)));
+    const isLast = at + buffer.length >= size;
+    const lineEnd = buffer.lastIndexOf(10) + 1;
+    const block = isLast || lineEnd === 0 ? buffer : buffer.subarray(0, lineEnd);
+    if (block.length === 0) return;
+    const text = decoded(block, { file, line, encoding });
+    yield text.includes('\r') ? text.replace(/\r\n?/g, '\n') : text;
+    line += text.split('\n').length - 1;
+    at += block.length;
   }
 }
 

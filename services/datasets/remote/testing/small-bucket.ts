@@ -44,5 +44,5 @@ function pageOf(objects: Objects, query: URLSearchParams): string {
   const from = Number(query.get('continuation-token'));
   const to = from + pageKeys;
   const next = `<IsTruncated>${to < entries.length}</IsTruncated><NextContinuationToken>${to}</NextContinuationToken>`;
-  return `<ListBucketResult>${next}${entries.slice(from, to).join('')}</ListBucketResult>`;
+  return `<ListBucketResult><EncodingType>url</EncodingType>${next}${entries.slice(from, to).join('')}</ListBucketResult>`;
 }

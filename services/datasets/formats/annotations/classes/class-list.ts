@@ -1,11 +1,11 @@
 // Finds a dataset's class names in classes.txt, obj.names, data.yaml, _classes.csv or _darknet.labels.
 
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { parse } from 'yaml';
 import { z } from 'zod';
+import { nullIfMissing, readFile } from '../../../storage/mounts.ts';
 import type { AnnotationSource, ListedSkeleton } from '../listed-image.ts';
 
 export interface ClassList {
@@ -68,7 +68,7 @@ function depthOf(file: string): number {
 }
 
 async function readClassList(file: string): Promise<ClassList | null> {
-  const bytes = await readFile(file).catch(() => null);
+  const bytes = await readFile(file).catch(nullIfMissing);
   return bytes && classListIn(bytes, file);
 }
 

@@ -2,10 +2,10 @@
 // a few lines. Values are addressed by half-open byte ranges, and are validated only when they are parsed.
 
 import { isUtf8 } from 'node:buffer';
-import { readFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
+import { readFile } from '../../../storage/mounts.ts';
 import { structureIn } from '../../shared/cell-values.ts';
 
 const [quote, backslash, comma, openList, closeList, openObject, closeObject] = Buffer.from('"\\,[]{}');

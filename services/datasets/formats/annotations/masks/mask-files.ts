@@ -1,10 +1,10 @@
 // Lists images with their mask files, and accounts for the masks that are not read.
 
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { readFile } from '../../../storage/mounts.ts';
 import { skipFiles } from '../../shared/skip-files.ts';
 import { imageList } from '../image-list.ts';
 import type { AnnotationSource, ListedImages } from '../listed-image.ts';

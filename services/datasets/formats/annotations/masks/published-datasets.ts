@@ -1,8 +1,8 @@
 // Recognizes Cityscapes, ADE20K and Pascal VOC, whose masks need a class list that is not in a standard file.
 
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { background } from '@thaw/common/labels/label.ts';
+import { readFile } from '../../../storage/mounts.ts';
 import { findClassList } from '../classes/class-list.ts';
 import type { AnnotationSource } from '../listed-image.ts';
 import { white } from './legend/binary-masks.ts';
@@ -64,7 +64,7 @@ async function ade20k({ root, files, ledger }: AnnotationSource): Promise<Publis
   if (list === undefined) return undefined;
   const file = path.join(root, list);
   const classes: (string | null)[] = [null];
-  const rows = (await readFile(file, 'utf8')).matchAll(/^(\d{1,3})(?:[ \t]+[\d.]+){3}[ \t]+(.*\S)/gm);
+  const rows = String(await readFile(file)).matchAll(/^(\d{1,3})(?:[ \t]+[\d.]+){3}[ \t]+(.*\S)/gm);
   for (const [, index, synonyms = ''] of rows) {
     const [name = ''] = synonyms.split(/[,;]/);
     classes[Number(index)] = classes.includes(name) ? synonyms : name;

@@ -2,7 +2,6 @@
 // `train`, `val` and `test` are folders, image lists, or arrays of these. Tools write paths from the machine that they
 // ran on, so only a suffix of a path may exist locally.
 
-import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -10,6 +9,7 @@ import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { parse } from 'yaml';
 import { z } from 'zod';
+import { kindOf, readFile } from '../../../storage/mounts.ts';
 import type { InputLedger } from '../../accounting/input-ledger.ts';
 
 export interface SplitPath {
@@ -69,7 +69,7 @@ export async function dataFolderOf(file: string, field: string): Promise<string>
 async function withLabels(folder: string): Promise<string> {
   const parts = folder.split(path.sep);
   const above = parts.slice(0, Math.max(0, parts.lastIndexOf('images'))).join(path.sep);
-  const hasLabels = above !== '' && (await stat(path.join(above, 'labels')).catch(() => null)) !== null;
+  const hasLabels = above !== '' && kindOf(path.join(above, 'labels')) !== null;
   return hasLabels ? above : folder;
 }
 
@@ -136,8 +136,8 @@ function candidates(file: string, { root, written, within }: DeclaredPath): stri
 
 async function firstOf(candidates: readonly string[]): Promise<Omit<SplitPath, 'set'> | undefined> {
   for (const location of candidates) {
-    const found = await stat(location).catch(() => null);
-    if (found) return { location, isFolder: found.isDirectory() };
+    const found = kindOf(location);
+    if (found) return { location, isFolder: found === 'folder' };
   }
   return undefined;
 }

@@ -1,11 +1,11 @@
 // Reads each image's split from Pascal VOC's ImageSets, from files such as train.txt, or from data.yaml. CVAT mentions
 // background images only in these files.
 
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
+import { readFile } from '../../../storage/mounts.ts';
 import { splitNamed } from '../../shared/split-names.ts';
 import type { AnnotationSource } from '../listed-image.ts';
 import { commonSplitOfPath, splitOfPath } from '../pair-files.ts';

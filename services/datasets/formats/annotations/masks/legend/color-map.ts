@@ -1,7 +1,7 @@
 // Reads labelmap.txt, CVAT's map from mask colors to classes.
 
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { readFile } from '../../../../storage/mounts.ts';
 import type { AnnotationSource } from '../../listed-image.ts';
 import type { PngValues } from '../png-values.ts';
 import { vocColor, voidColor } from '../voc-colors.ts';
@@ -28,7 +28,7 @@ export async function readColorMap({ root, files }: AnnotationSource): Promise<C
   const file = path.join(root, name);
   const names: string[] = [];
   const byColor = new Map<number, string>();
-  for (const line of (await readFile(file, 'utf8')).split(/\r?\n/)) {
+  for (const line of String(await readFile(file)).split(/\r?\n/)) {
     const [, label, red, green, blue] = /^(?!#)(.+?):(?:(\d+),(\d+),(\d+))?:/.exec(line) ?? [];
     if (label === undefined) continue;
     const color =

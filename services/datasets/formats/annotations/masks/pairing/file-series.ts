@@ -1,10 +1,10 @@
 // Groups image files into series whose paths follow one pattern, and determines from a few files of each series whether
 // it contains photographs or masks.
 
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import { pMapIterable } from 'p-map';
+import { readFile } from '../../../../storage/mounts.ts';
 import { spread } from '../../../shared/typical.ts';
 import { decodeMask, losslessFileNames } from '../decode-mask.ts';
 import { distinctValues, levelOf, masksAtOnce } from '../legend/mask-summary.ts';

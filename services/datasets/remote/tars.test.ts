@@ -58,10 +58,10 @@ test('a bucket holds the samples of the same tars on a disk', async (context) =>
   assert.deepEqual(found.manifest.classes, ['cat', 'dog']);
   assert.deepEqual(toldOf(found), toldOf(await indexed(`file:${folder}/set`, folder)));
   await requireSamples(found);
-  assert.match(found.warnings.join('\n'), /data\.ignore: \["fixes\.csv", "more\/"\]/);
+  assert.match(found.warnings.join('\n'), /data\.ignore: \["fixes\.csv", "more\/0\.bin"\]/);
   const named = await indexed('s3://data/set/{train-0,val-0,test-0}.tar', folder, server.reader);
   assert.equal(named.manifest.sets.train.ids.length, 10);
-  const missing = { code: 'SourceNotFound', message: /1 of 3 tars are missing, such as train-2\.tar/ };
+  const missing = { code: 'SourceNotFound', message: /1 of 3 files are missing, such as train-2\.tar/ };
   await assert.rejects(indexed('s3://data/set/train-{0..2}.tar', folder, server.reader), missing);
 });
 

@@ -13,8 +13,6 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type S3Server, startS3Server } from '../../../test/support/s3/s3-server.ts';
 import { type IndexedDataset, indexDataset } from '../index-dataset.ts';
-import { SampleList } from '../sample-list.ts';
-import { withoutMissing } from './remote-source.ts';
 import { smallBucket } from './testing/small-bucket.ts';
 
 const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
@@ -141,7 +139,7 @@ describe('a bucket', () => {
     for (const [source, who, message] of [
       ['s3://data/sets/one', server.stranger, /spec\.data\.source: s3:\/\/data\/sets\/one\/ cannot be read: .*403/],
       ['s3://nowhere', server.reader, /there is no bucket nowhere/],
-      ['s3://data/sets/two', server.reader, /found 0 entries and no folder; expected one folder per class/],
+      ['s3://data/sets/two', server.reader, /s3:\/\/data\/sets\/two does not exist/],
       ['s3://data/sets/../one', server.reader, /expected a key without the parts/],
     ] as const) {
       await assert.rejects(indexed(source, who), { message });
@@ -222,18 +220,4 @@ it('a table in a bucket keeps the names of its labels, and its form, when a file
   const [whole, gap] = [await indexed('whole.jsonl'), await indexed('gap.jsonl')];
   assert.deepEqual([gap.missing, gap.manifest.classes, gap.labelForm], [['gone.png'], ['jump', 'run'], 'doccano']);
   assert.deepEqual(gap.manifest, whole.manifest);
-});
-
-it('a table without its missing files keeps its column of groups, and the rows that lack a value', () => {
-  const listed = new SampleList(
-    '/',
-    ['gone', 'here'].map((id) => ({ id, file: `/${id}`, label: 'cat' })),
-  );
-  listed.groupColumn = 'farm';
-  listed.lacking.push({ id: 'bare', column: 'label' });
-  const { ids, missing, groupColumn, lacking } = withoutMissing(listed, {
-    root: '/',
-    isThere: (file) => file === '/here',
-  });
-  assert.deepEqual([[...ids], missing, groupColumn, lacking], [['here'], ['gone'], 'farm', listed.lacking]);
 });

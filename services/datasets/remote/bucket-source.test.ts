@@ -6,30 +6,36 @@ import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
-import { InputLedger } from '../formats/accounting/input-ledger.ts';
-import { unusedWarnings } from '../formats/accounting/unused-warnings.ts';
+import type { StampedFiles } from '../digests/digest-files.ts';
 import { findSamples, indexDataset } from '../index-dataset.ts';
 import type { DataSpec } from '../list-samples.ts';
-import { listRemote } from './remote-source.ts';
+import type { IndexOptions } from '../locate-source.ts';
+import { withAddresses } from '../storage/mounts.ts';
 import { smallBucket } from './testing/small-bucket.ts';
 
 const golden = goldenFile(import.meta.url);
 
 const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
 
-async function listed(context: TestContext, objects: Parameters<typeof smallBucket>[1], spec: Partial<DataSpec> = {}) {
+async function listed(
+  context: TestContext,
+  objects: Parameters<typeof smallBucket>[1],
+  spec: Partial<DataSpec> = {},
+  options: Partial<IndexOptions> = {},
+) {
   const s3 = { endpoint: await smallBucket(context, objects) };
   const told: string[] = [];
-  const ledger = new InputLedger();
-  const found = await listRemote(
-    { source: 's3://data', split, of: imageModality, ...spec },
-    { ledger, s3, fetching: (what) => void told.push(what) },
+  const directories = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
+  const found = await findSamples(
+    { source: 's3://data', split, of: imageModality, missingMax: 1, ...spec },
+    { ...directories, s3, fetching: (what) => void told.push(what), ...options },
   );
   return {
     ...found,
+    samples: found.listed,
+    looked: (await found.filesOf()) as StampedFiles,
     told,
-    warnings: [...found.warnings, ...unusedWarnings(ledger)],
-    lines: Array.from(found.samples, ({ id, label, set }) => [id, label, set].join(' ').trim()),
+    lines: Array.from(found.listed, ({ id, label, set }) => [id, label, set].join(' ').trim()),
   };
 }
 
@@ -78,18 +84,9 @@ test('a split folder next to the classes of a bucket is a split, except under ea
   const { lines, looked } = await listed(context, objects);
   assert.deepEqual(lines, ['cat/1.png cat train', 'dog/2.png dog train', 'test/cat/3.png cat test']);
   assert.deepEqual([...looked.bytes], [1, 2, 3]);
-  const s3 = { endpoint: await smallBucket(context, objects) };
-  const { samples, warnings } = await listRemote(
-    { source: 's3://data', split, of: imageModality },
-    { ledger: new InputLedger(), s3, dataRules: 3 },
-  );
+  const { samples, warnings } = await listed(context, objects, {}, { dataRules: 3 });
   assert.deepEqual(samples.labels, ['cat', 'dog', 'test']);
   assert.match(warnings.join(), /folder test .*as a class/);
-});
-
-test('bucket samples have their URLs as files', async (context) => {
-  const { samples } = await listed(context, { 'test/cat/1.png': '', 'train/cat/2.png': '' });
-  assert.deepEqual([...samples.files], ['s3://data/test/cat/1.png', 's3://data/train/cat/2.png']);
 });
 
 const tar = tarFile({ 'a.jpg': 'picture', 'a.cls': '1' });
@@ -98,14 +95,13 @@ test('tars in a bucket are in split folders, or the source names one', async (co
   const objects = {
     'train/0.tar': tar,
     'val/0.tar': tar,
-    'val/old/0.tar': tar,
     'old/0.tar': tar,
     'classes.txt': 'cat\ndog',
   };
   const { lines, told, remote } = await listed(context, objects);
   assert.deepEqual(lines, ['train/0.tar/a.jpg dog train', 'val/0.tar/a.jpg dog validation']);
-  assert.deepEqual(told, ['the headers of 2 tars in s3://data']);
-  const read = async (bytes: number) => String(await remote.read({ path: 'val/0.tar', offset: 512, bytes }));
+  assert.deepEqual(told, ['the listing of s3://data', 's3://data/classes.txt']);
+  const read = async (bytes: number) => String(await remote?.read({ path: 'val/0.tar', offset: 512, bytes }));
   assert.deepEqual([await read(7), await read(0)], ['picture', '']);
   assert.deepEqual((await listed(context, objects, { source: 's3://data/old/0.tar' })).lines, ['0.tar/a.jpg 1']);
   assert.deepEqual((await listed(context, objects, { labels: 'numbers' })).samples.labels, ['1']);
@@ -147,13 +143,10 @@ test('a tar that changes while it is listed is rejected', async (context) => {
     { '0.tar': tarFile({ 'a.jpg': 'another', 'a.cls': '1' }) },
     { '0.tar': tar },
   );
-  await assert.rejects(
-    listRemote({ source: 's3://data', split, of: imageModality }, { ledger: new InputLedger(), s3: { endpoint } }),
-    {
-      code: 'DataInvalid',
-      message: /^s3:\/\/data\/0\.tar changed /,
-    },
-  );
+  await assert.rejects(listed(context, {}, {}, { s3: { endpoint } }), {
+    code: 'DataInvalid',
+    message: /^s3:\/\/data\/0\.tar changed /,
+  });
 });
 
 test('a table in a bucket has the groups that the job names, and the lines of the samples that are there', async (context) => {
@@ -171,7 +164,7 @@ test('a table in a bucket has the groups that the job names, and the lines of th
       [1, 2],
     ],
   );
-  assert.deepEqual([samples.missing, samples.locationOf('dog')], [['gone.png'], 's3://data/a.csv:4']);
+  assert.deepEqual([samples.missing, withAddresses(samples.locationOf('dog'))], [['gone.png'], 's3://data/a.csv:4']);
 });
 
 const refusals: readonly (readonly [what: string, Record<string, string>, Partial<DataSpec>, code: string, RegExp])[] =
@@ -211,9 +204,15 @@ const refusals: readonly (readonly [what: string, Record<string, string>, Partia
       { 'cat/1.png': '' },
       { format: 'webdataset' },
       'DataInvalid',
-      /found no \.tar in s3:\/\/data; expected tar shards/,
+      /found webdataset for s3:\/\/data, which is a folder; expected imageFolder/,
     ],
-    ['a group of a folder', {}, { split: { ...split, group: 'farm' } }, 'DataInvalid', /no columns; .*farm$/],
+    [
+      'a group of a folder',
+      { 'cat/1.png': '' },
+      { split: { ...split, group: 'farm' } },
+      'DataInvalid',
+      /no columns; .*farm$/,
+    ],
   ];
 
 for (const [what, objects, spec, code, message] of refusals) {
@@ -225,7 +224,11 @@ test('rejected on a web server: a folder, bounding boxes and inline texts', asyn
   const directories = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
   for (const [spec, code, message] of [
     [{ source: address, format: 'imageFolder' }, 'JobInvalid', /cannot be listed; expected https:/],
-    [{ source: `${address}/a.json`, labels: 'boxes' }, 'NotSupported', /a\.json is remote/],
+    [
+      { source: `${address}/a.json`, labels: 'boxes' },
+      'NotSupported',
+      /labels for this task cannot be read from a web server/,
+    ],
     [{ source: `${address}/a.csv`, of: textModality }, 'NotSupported', /a\.csv contains inline texts/],
   ] as const)
     await assert.rejects(findSamples({ split, of: imageModality, ...spec }, directories), { code, message });
@@ -258,10 +261,7 @@ test('a tar of a bucket that was replaced by one of the same length is read agai
   for (const label of ['cat', 'dog']) {
     const endpoint = await smallBucket(context, { '0.tar': tarFile({ 'a.jpg': '', 'a.cls': '1', 'a.kind': label }) });
     const spec = { source: 's3://data', split, of: imageModality, columns: { label: 'kind' } };
-    assert.deepEqual(
-      (await listRemote(spec, { ledger: new InputLedger(), s3: { endpoint }, cacheDirectory })).samples.labels,
-      [label],
-    );
+    assert.deepEqual((await listed(context, {}, spec, { s3: { endpoint }, cacheDirectory })).samples.labels, [label]);
   }
 });
 

@@ -1,9 +1,9 @@
-// Resolves a listed path to its spelling on disk. Tables written on Windows or macOS may differ in separators, case or
+// Resolves a listed path to its actual spelling. Tables written on Windows or macOS may differ in separators, case or
 // Unicode normalization, or omit the extension. An exact match always wins.
 
-import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { nameKey } from '@thaw/common/text/same-name.ts';
+import { storageOf } from '../../storage/mounts.ts';
 
 interface Folder {
   readonly names: ReadonlySet<string>;
@@ -16,7 +16,7 @@ interface Folder {
 /**
  * Finds files and caches folder listings. It is synchronous, because one await per row would slow down large tables.
  */
-export class FilesOnDisk {
+export class FileSpellings {
   readonly #folders = new Map<string, Folder | null>();
   readonly #extensions: ReadonlySet<string>;
 
@@ -25,7 +25,7 @@ export class FilesOnDisk {
     this.#extensions = extensions;
   }
 
-  /** Returns the path on disk; null if the file is missing or the name is ambiguous. */
+  /** Returns the actual path; null if the file is missing or the name is ambiguous. */
   find(file: string): string | null {
     const above = path.dirname(file);
     if (above === file) return file;
@@ -52,19 +52,18 @@ export class FilesOnDisk {
 
 /** Lists a folder; null if it cannot be read. */
 function listFolder(location: string, extensions: ReadonlySet<string>): Folder | null {
-  try {
-    const names = readdirSync(location);
-    return {
-      names: new Set(names),
-      byLooseName: once(() => byKey(names, looseKey)),
-      byStem: once(() => {
-        const withExtension = names.filter((name) => extensions.has(path.extname(name).toLowerCase()));
-        return byKey(withExtension, (name) => looseKey(path.parse(name).name));
-      }),
-    };
-  } catch {
-    return null;
-  }
+  const names = storageOf(location)
+    .entriesOf(location)
+    ?.map(({ name }) => name);
+  if (!names) return null;
+  return {
+    names: new Set(names),
+    byLooseName: once(() => byKey(names, looseKey)),
+    byStem: once(() => {
+      const withExtension = names.filter((name) => extensions.has(path.extname(name).toLowerCase()));
+      return byKey(withExtension, (name) => looseKey(path.parse(name).name));
+    }),
+  };
 }
 
 function once<Made>(make: () => Made): () => Made {

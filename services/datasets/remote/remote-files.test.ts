@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { bucketRoot } from '@thaw/fetching/remote-root.ts';
-import { filesOf } from './remote-listing.ts';
+import { filesOf } from './remote-files.ts';
 import { smallBucket } from './testing/small-bucket.ts';
 
 const stampOf = (content: string): string => createHash('md5').update(content).digest('hex');

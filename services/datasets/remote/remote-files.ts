@@ -1,0 +1,44 @@
+// Access to the samples of a dataset in a bucket or on a web server.
+
+import { requireStamp } from '@thaw/common/data/etag-stamp.ts';
+import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
+import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
+import { sampleBytesMax, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import { remainderOf } from '@thaw/common/network/stream-range.ts';
+import { readRemote, streamRemote } from '@thaw/fetching/read-remote.ts';
+import type { BucketRoot, RemoteRoot } from '@thaw/fetching/remote-root.ts';
+import { readFrameObjects } from './frame-objects.ts';
+
+const signedUrlSeconds = 3600;
+
+/** Returns access to the files under a URL. `hasEtags` is true if the manifest identifies files by ETag. */
+export function filesOf(root: RemoteRoot | BucketRoot, hasEtags: boolean): RemoteFiles {
+  return {
+    hasEtags,
+    async read({ path, stamp, offset, bytes: length = 0 }, { isPreview } = { isPreview: false }) {
+      if (isFrameFolder(path) && 'bucket' in root) return readFrameObjects(root, { path, stamp });
+      const file = root.fileAt(path);
+      const part = offset === undefined ? undefined : { offset, bytes: length };
+      if (part?.bytes === 0) return Buffer.alloc(0);
+      const bytesMax = isPreview ? viewedBytesMax : sampleBytesMax;
+      const { bytes, etag } = await readRemote(file, 'a sample', { bytesMax, part, isOptional: isPreview });
+      if (hasEtags) requireStamp(file.shown, etag, stamp);
+      return bytes;
+    },
+    stream({ path, stamp, offset, bytes = 0 }, skipped) {
+      const file = root.fileAt(path);
+      const range = remainderOf(offset === undefined ? { offset: 0 } : { offset, bytes }, skipped);
+      return streamRemote(file, 'a sample', range, ({ headers }) => {
+        if (hasEtags) requireStamp(file.shown, headers.get('etag'), stamp);
+      });
+    },
+    async addressOf(path) {
+      const { server, url } = root.fileAt(path);
+      return (await server.readable(url, signedUrlSeconds)).href;
+    },
+  };
+}
+
+export function isRemoteData(source: string): boolean {
+  return /^(s3|https?):/.test(source);
+}

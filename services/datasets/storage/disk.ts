@@ -1,0 +1,109 @@
+// The storage of this machine's file system. It follows symbolic links.
+
+import { type Dirent, readdirSync, realpathSync, statSync } from 'node:fs';
+import { lstat, readdir, readFile, realpath, stat } from 'node:fs/promises';
+import path from 'node:path';
+import { TextList } from '@thaw/common/data/columns.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { withReader } from '@thaw/common/modalities/read-content.ts';
+import { systemClock } from '@thaw/common/system/clock.ts';
+import { compareNames } from '@thaw/common/text/compare-names.ts';
+import { settledMilliseconds } from '../digests/digest-files.ts';
+import { type Entry, type FolderListing, isSystemEntry, type Storage, type WalkOptions } from './storage.ts';
+
+export const disk: Storage = {
+  isRemote: false,
+  kindOf,
+  entriesOf: (folder) =>
+    orNull(() =>
+      readdirSync(folder, { withFileTypes: true }).map((entry) => ({
+        name: entry.name,
+        isFolder: entry.isSymbolicLink() ? kindOf(path.join(folder, entry.name)) === 'folder' : entry.isDirectory(),
+      })),
+    ),
+  realPath: (location) => orNull(() => realpathSync(location)) ?? location,
+  walk,
+  include: async () => undefined,
+  async stat(file) {
+    const { ino, size, mtimeMs, ctimeMs } = await stat(file);
+    const isSettled = systemClock.wall() - Math.max(mtimeMs, ctimeMs) > settledMilliseconds;
+    return { bytes: size, stamp: isSettled ? [file, ino, size, mtimeMs, ctimeMs].join(' ') : null };
+  },
+  read: (file) => readFile(file),
+  withRanges: withReader,
+  withVideoHeader: (video, work) => work(video),
+};
+
+function kindOf(location: string): 'file' | 'folder' | null {
+  const found = orNull(() => statSync(location, { throwIfNoEntry: false }));
+  return found ? (found.isDirectory() ? 'folder' : 'file') : null;
+}
+
+function orNull<T>(work: () => T): T | null {
+  try {
+    return work();
+  } catch {
+    return null;
+  }
+}
+
+async function walk(root: string, options: WalkOptions): Promise<FolderListing> {
+  const [files, folders]: [TextList, string[]] = [new TextList(), []];
+  /** `above` contains the real paths of the ancestors, to detect symbolic link cycles. */
+  const visit = async (folder: string, above: readonly string[]): Promise<void> => {
+    const target = path.join(root, folder);
+    const entries = await checkedEntries(target, options);
+    const real = await realpath(target);
+    if (above.includes(real))
+      throw new ThawError('DataInvalid', `${options.field}: the link ${target} forms a cycle back to ${real}`);
+    for (const { name, isFolder } of entries) {
+      const found = folder === '' ? name : `${folder}/${name}`;
+      (isFolder ? folders : files).push(found);
+      if (isFolder) await visit(found, [...above, real]);
+    }
+    options.onListed?.(entries.filter(({ isFolder }) => !isFolder).length);
+  };
+  await visit('', []);
+  return { files, folders };
+}
+
+/** Returns a folder's entries in byte order, without system entries. */
+async function checkedEntries(folder: string, { field, keepsLost }: WalkOptions): Promise<Entry[]> {
+  const entries = await readdir(folder, { withFileTypes: true }).catch((cause: NodeJS.ErrnoException) => {
+    throw new ThawError('SourceNotFound', `${field}: the folder ${folder} cannot be read (${cause.code})`, { cause });
+  });
+  const shown = entries.filter(({ name }) => !isSystemEntry(name)).sort((a, b) => compareNames(a.name, b.name));
+  const listed: Entry[] = [];
+  for (const entry of shown) {
+    if (entry.name.includes('\uFFFD')) await requireReadableName(entry, { folder, field });
+    const isFolder = entry.isSymbolicLink()
+      ? await linksToFolder(entry, { folder, field, keepsLost })
+      : entry.isDirectory();
+    listed.push({ name: entry.name, isFolder });
+  }
+  return listed;
+}
+
+interface EntryContext {
+  readonly folder: string;
+  readonly field: string;
+}
+
+/** Rejects a file name that is not UTF-8. Decoding such a name loses characters, so the file could not be opened. */
+async function requireReadableName({ name }: Dirent, { folder, field }: EntryContext): Promise<void> {
+  if (await lstat(path.join(folder, name)).catch(() => null)) return;
+  const expected = 'rename the file, or extract its archive with the original code page';
+  throw new ThawError('DataInvalid', `${field}: ${folder}: the file name "${name}" is not UTF-8; ${expected}`);
+}
+
+async function linksToFolder(
+  { name }: Dirent,
+  { folder, field, keepsLost }: EntryContext & WalkOptions,
+): Promise<boolean> {
+  const link = path.join(folder, name);
+  const target = await stat(link).catch((cause: NodeJS.ErrnoException) => {
+    if (keepsLost) return null;
+    throw new ThawError('SourceNotFound', `${field}: the link ${link} is broken (${cause.code})`, { cause });
+  });
+  return target?.isDirectory() ?? false;
+}

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { createServer } from 'node:http';
+import { it, type TestContext } from 'node:test';
+import { listeningPort } from '../../test/support/loopback-proxy.ts';
+import { listFolder } from './list-folder.ts';
+import { bucketRoot } from './remote-root.ts';
+
+const pageKeys = 100;
+
+/** Answers all waiting requests together, so that `rounds` counts sequential round trips. */
+async function listed(
+  context: TestContext,
+  keys: readonly string[],
+  { knowsStartAfter = true, objectsMax = 1e9 } = {},
+) {
+  const counts = { requests: 0, rounds: 0 };
+  let waiting: (() => void)[] = [];
+  let timer: NodeJS.Timeout | undefined;
+  const server = createServer(({ url = '' }, response) => {
+    const query = new URL(url, 'http://bucket').searchParams;
+    const after = (knowsStartAfter && query.get('start-after')) || '';
+    const first = keys.findIndex((key) => key > after);
+    const from = Number(query.get('continuation-token') ?? (first < 0 ? keys.length : first));
+    const contents = keys.slice(from, from + pageKeys).map((key) => `<Contents><Key>${key}</Key></Contents>`);
+    const next = `<IsTruncated>${from + pageKeys < keys.length}</IsTruncated><NextContinuationToken>${from + pageKeys}</NextContinuationToken>`;
+    counts.requests += 1;
+    waiting.push(() => response.end(`<ListBucketResult>${next}${contents.join('')}</ListBucketResult>`));
+    clearTimeout(timer);
+    timer = setTimeout(() => {
+      counts.rounds += 1;
+      for (const respond of waiting.splice(0)) respond();
+      waiting = [];
+    }, 15);
+  });
+  const root = bucketRoot('s3://clips', 'data', {
+    endpoint: `http://127.0.0.1:${await listeningPort(context, server)}`,
+  });
+  const paths: string[] = [];
+  const isWhole = await listFolder(root, '', { field: 'data', isFlat: false, objectsMax }, ({ objects }) => {
+    paths.push(...objects.map(({ path }) => path));
+  });
+  return { ...counts, isWhole, paths: paths.sort() };
+}
+
+const idOf = (i: number): string => createHash('md5').update(String(i)).digest('base64url').slice(0, 11);
+const layouts: Readonly<Record<string, (i: number) => string>> = {
+  'random ids in one folder': (i) => `train/${idOf(i)}.mp4`,
+  'numbered files': (i) => `videos/clip_${String(i).padStart(6, '0')}.mp4`,
+  'numbers without padding': (i) => `${i}.webm`,
+  'class folders': (i) => `train/${idOf(i % 400).toLowerCase()}/${idOf(i)}.mp4`,
+};
+const keysOf = (layout: (i: number) => string, length: number) => Array.from({ length }, (_, i) => layout(i)).sort();
+
+for (const [name, layout] of Object.entries(layouts)) {
+  it(`a bucket with ${name} is listed exactly once, in concurrent ranges`, async (context) => {
+    const keys = keysOf(layout, 200 * pageKeys);
+    const { paths, requests, rounds } = await listed(context, keys);
+    assert.deepEqual(paths, keys);
+    assert.ok(requests < 330 && rounds < 100, `${requests} requests in ${rounds} round trips for 200 pages`);
+  });
+}
+
+it('a server that ignores start-after, or lists in no order, still gives every key once', async (context) => {
+  const keys = keysOf(idOf, 5 * pageKeys);
+  assert.deepEqual((await listed(context, keys, { knowsStartAfter: false })).paths, keys);
+  assert.deepEqual((await listed(context, keys.toReversed())).paths, keys);
+});
+
+it('a listing is abandoned beyond its limit', async (context) => {
+  const { isWhole, requests } = await listed(context, keysOf(idOf, 200 * pageKeys), { objectsMax: 150 });
+  assert.ok(!isWhole && requests < 40, `${requests} requests`);
+});
