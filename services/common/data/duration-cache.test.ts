@@ -8,10 +8,10 @@ const probeOf = (seconds: FileSeconds) => async () => seconds;
 test("a file's duration is probed once across processes", async (context) => {
   const folder = await temporaryFolder(context);
   const cache = new DurationCache(folder);
-  const found = [cache.of('a', probeOf(3723.45)), cache.of('a', probeOf(1)), cache.of('b', probeOf('unsaid'))];
-  assert.deepEqual(await Promise.all(found), [3723.45, 3723.45, 'unsaid']);
+  const found = [cache.of('a', probeOf(3723.45)), cache.of('a', probeOf(1)), cache.of('b', probeOf(2))];
+  assert.deepEqual(await Promise.all(found), [3723.45, 3723.45, 2]);
   const other = new DurationCache(folder);
-  assert.deepEqual([await other.of('a', probeOf(1)), await other.of('b', probeOf(1))], [3723.45, 'unsaid']);
+  assert.deepEqual([await other.of('a', probeOf(1)), await other.of('b', probeOf(1))], [3723.45, 2]);
 });
 
 test('an unreadable or unidentified file is probed again', async (context) => {

@@ -6,10 +6,10 @@ import { KeyedFile } from './keyed-file.ts';
 /** The folder under the cache directory. */
 export const durationFolder = 'lengths';
 /** Change the name when the format or the way of measuring durations changes. */
-const fileName = 'seconds-2';
+const fileName = 'seconds-3';
 
-/** A file's duration in seconds; `unsaid` if the header has no duration, `unreadable` if there is no valid header. */
-export type FileSeconds = number | 'unsaid' | 'unreadable';
+/** A file's duration in seconds; `unreadable` if it is not a video of at least two frames. */
+export type FileSeconds = number | 'unreadable';
 
 export class DurationCache {
   readonly cacheDirectory: string;

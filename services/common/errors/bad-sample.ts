@@ -1,2 +1,5 @@
 /** Thrown for a sample that cannot be decoded. The message is the reason shown in the list of bad samples. */
 export class BadSample extends Error {}
+
+/** Thrown if a time range of a video has too few frames. Another range or stream of the file may have enough. */
+export class TooFewFrames extends BadSample {}

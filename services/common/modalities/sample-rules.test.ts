@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import sharp from 'sharp';
 import { resizeFilters } from './clips/frame-size.ts';
-import { firstErrorOf, loggedTimestamps, videoSeconds, videoStreamsOf } from './ffmpeg/ffmpeg-cli.ts';
+import { firstErrorOf, headerOf, loggedTimestamps, videoStreamsOf } from './ffmpeg/ffmpeg-cli.ts';
 import { identityWarp, rotation, warped } from './images/augmentation/warp.ts';
 import { tiffTag } from './images/decoding/open-image.ts';
 import { colorOf } from './images/draw-annotations.ts';
@@ -25,12 +25,12 @@ test("parses video streams, the duration and the first error from ffmpeg's log",
     '[info]   Stream #0:0: Video: rawvideo',
   ].join('\n');
   assert.equal(videoStreamsOf(said).length, 1);
-  assert.equal(videoSeconds(said), 3723.5);
-  assert.equal(videoSeconds(said.replace('01:02:03.50', 'N/A')), null);
+  assert.equal(headerOf(said).seconds, 3723.5);
+  assert.equal(headerOf(said.replace('01:02:03.50', 'N/A')).seconds, null);
   const failed = '[info] x\n[mov @ 0x5f] [error] moov atom not found\n[error] second';
   assert.equal(firstErrorOf(failed), 'moov atom not found');
-  assert.throws(() => videoSeconds(failed), /moov atom not found/);
-  assert.throws(() => videoSeconds('[info] nothing'), /no video stream/);
+  assert.throws(() => headerOf(failed), /moov atom not found/);
+  assert.throws(() => headerOf('[info] nothing'), /no video stream/);
 });
 
 test('separates the logged timestamps of several videos in one run', () => {

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { videoFileSeconds } from '../../modalities/clips/clip-decoding.ts';
+import { clipDecoding } from '../../modalities/clips/clip-decoding.ts';
 import { decodeClip } from '../../modalities/clips/decode-clip.ts';
 import { contentOf, readSampleFile, readSamplePieces, sampleStamp } from '../sample-file.ts';
 import { readFramesSync, statSample, statSampleSync } from './frame-folder.ts';
@@ -40,7 +40,10 @@ for (const [count, format, seconds, step] of [
       `${offsets}`,
     );
     assert.deepEqual(await decodeClip(bytes, {}, wanted), clip);
-    assert.deepEqual([await videoFileSeconds(sample.file), await videoFileSeconds(bytes)], [seconds, seconds]);
+    assert.deepEqual(
+      [await clipDecoding.fileSeconds(sample.file), await clipDecoding.fileSeconds(bytes)],
+      [seconds, seconds],
+    );
   });
 }
 

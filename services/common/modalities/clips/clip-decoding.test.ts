@@ -19,7 +19,7 @@ test('only files up to 2 MiB or 256 KiB per second share a run with other videos
     [2 * mebibyte + 1, undefined, 'alone'],
     [3 * mebibyte, 12, 'together'],
     [3 * mebibyte + 1, 12, 'alone'],
-    [3 * mebibyte, 'unsaid', 'alone'],
+    [3 * mebibyte, 'unreadable', 'alone'],
   ] as const) {
     const video = { file: 'videos.tar', offset: 0, bytes };
     await assert.rejects(decodeClip(video, { start: 0, end: 1, fileSeconds }, wanted, decoding), { message });
@@ -50,5 +50,8 @@ test('batched header reads return each duration, up to the first file without a 
   const videos = [await smallVideo(folder, { name: 'a.mp4' }), await smallVideo(folder, { name: 'b.mp4', seconds: 1 })];
   const { headers } = new ClipDecoding(new DecodingShells(decodingLimits, 1));
   const asked = [...videos, Buffer.from('no video')].map((video) => headers.submit(video));
-  assert.deepEqual(await Promise.all(asked), [2, 1, null]);
+  assert.deepEqual(
+    (await Promise.all(asked)).map((header) => header?.seconds),
+    [2, 1, undefined],
+  );
 });

@@ -1,4 +1,4 @@
-// Process-wide video decoding resources: the pool of ffmpeg shells, and the request batchers that use it.
+// Process-wide video decoding resources: the pool of ffmpeg shells, and the request batchers and caches that use it.
 
 import type { FileSeconds } from '../../data/duration-cache.ts';
 import { isFrameFolder, listFrames } from '../../data/frames/frame-folder.ts';
@@ -6,38 +6,60 @@ import { frameVideoSeconds } from '../../data/frames/frame-video.ts';
 import { readSampleFile } from '../../data/sample-file.ts';
 import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { type DecodingShells, decodeConcurrency, decodingShells } from '../ffmpeg/decoding-shells.ts';
-import { inputPlaceholder, logOptions, videoSeconds, videoStreamsOf, videosMax } from '../ffmpeg/ffmpeg-cli.ts';
+import {
+  headerOf,
+  inputLogsOf,
+  inputPlaceholder,
+  logOptions,
+  type VideoHeader,
+  videoStreamsOf,
+  videosMax,
+} from '../ffmpeg/ffmpeg-cli.ts';
 import { RequestBatcher } from '../ffmpeg/request-batcher.ts';
 import type { Content } from '../modality.ts';
 import { contentKey, lengthOf, withReader } from '../read-content.ts';
 import { type BatchedSpan, type ClipPixels, decodeClipBatch, nextClipBatch } from './decode-batch.ts';
 import { findMoovBox, trackSeconds } from './mp4-index.ts';
+import { TimelineCache } from './timeline-cache.ts';
+import { isStreamRecording, scannedSeconds, statedSeconds } from './video-duration.ts';
+
+export interface OpenVideo {
+  readonly video: Content;
+  readonly bytes: number;
+  readonly isStream: boolean;
+}
 
 export class ClipDecoding {
   readonly shells: DecodingShells;
-  readonly headers: RequestBatcher<Content, FileSeconds>;
+  readonly headers: RequestBatcher<Content, VideoHeader>;
   readonly clips: RequestBatcher<BatchedSpan, ClipPixels>;
-  /** Returns a sample's video and its size. A folder of frames is read into memory. */
+  readonly timelines: TimelineCache;
+  /** Opens a sample's video. A folder of frames is read into memory. */
   readonly open = shared(openVideo);
-  /**
-   * Returns a video's duration from its MP4 index, which needs no ffmpeg run, or else from its header; null if that is
-   * unreadable.
-   */
-  readonly videoSeconds = shared((video) => this.#measure(video));
+  /** Returns a file's duration as a player shows it, including any audio after the last frame. Never throws. */
+  readonly fileSeconds = shared(
+    // Decoding reports the reason later.
+    (video): Promise<FileSeconds> => this.#measure(video).catch(() => 'unreadable'),
+  );
+  /** Returns the duration without that audio if an MP4 index has it, which needs no ffmpeg run; else the file's. */
+  readonly videoSeconds = shared(async (video) => (await indexedSeconds(video)) ?? this.fileSeconds(video));
 
   constructor(shells: DecodingShells) {
     this.shells = shells;
     this.headers = new RequestBatcher(shells, readHeaderBatch);
     this.clips = new RequestBatcher(shells, decodeClipBatch, nextClipBatch);
+    this.timelines = new TimelineCache(shells);
   }
 
-  async #measure(video: Content): Promise<FileSeconds | null> {
-    if (isFrameFolder(video)) return videoFileSeconds(video, this);
-    const indexed = await withReader(video, findMoovBox)
-      .then((movie) => movie && trackSeconds(movie))
-      // Any other format fails to parse.
-      .catch(() => null);
-    return indexed ?? this.headers.submit(video);
+  async #measure(video: Content): Promise<FileSeconds> {
+    if (isFrameFolder(video)) return frameVideoSeconds((await listFrames(video)).length);
+    const stated = (await isStreamRecording(video)) ? null : statedSeconds(await this.#header(video));
+    return stated ?? scannedSeconds(await this.timelines.of(video));
+  }
+
+  async #header(video: Content): Promise<VideoHeader> {
+    const readAlone = async (shell: DecodingShell): Promise<VideoHeader> => headerOf(await headerLog(shell, [video]));
+    return (await this.headers.submit(video)) ?? this.shells.use(readAlone);
   }
 }
 
@@ -52,11 +74,21 @@ function shared<T>(lookUp: (video: Content) => Promise<T>): (video: Content) => 
   };
 }
 
-async function openVideo(content: Content): Promise<{ readonly video: Content; readonly bytes: number }> {
+async function openVideo(content: Content): Promise<OpenVideo> {
   const video = isFrameFolder(content)
     ? await readSampleFile({ file: content, bytes: undefined, content: undefined })
     : content;
-  return { video, bytes: await lengthOf(video) };
+  const [bytes, isStream] = await Promise.all([lengthOf(video), isStreamRecording(video)]);
+  return { video, bytes, isStream };
+}
+
+function indexedSeconds(video: Content): Promise<number | null> {
+  return (
+    withReader(video, findMoovBox)
+      .then((movie) => movie && trackSeconds(movie))
+      // Any other format fails to parse.
+      .catch(() => null)
+  );
 }
 
 export const clipDecoding = new ClipDecoding(decodingShells);
@@ -68,37 +100,12 @@ export const clipConcurrency = 2 * videosMax * decodeConcurrency;
 async function readHeaderBatch(
   shell: DecodingShell,
   videos: readonly Content[],
-): Promise<readonly (FileSeconds | null)[]> {
+): Promise<readonly (VideoHeader | null)[]> {
+  const inputs = inputLogsOf(await headerLog(shell, videos));
+  return inputs.map((input) => (videoStreamsOf(input).length > 0 ? headerOf(input) : null));
+}
+
+async function headerLog(shell: DecodingShell, videos: readonly Content[]): Promise<string> {
   await shell.setInputs(...videos);
-  const { stderr } = await shell.run([...logOptions, ...videos.flatMap((_, i) => inputPlaceholder(i))]);
-  const [, ...inputs] = stderr.split(/^\[info\] Input #/m);
-  return inputs.map((input) => (videoStreamsOf(input).length > 0 ? (videoSeconds(input) ?? 'unsaid') : null));
-}
-
-/** Reads the header of the shell's video. Throws BadSample if there is no video stream. */
-export async function probeVideo(
-  shell: DecodingShell,
-): Promise<{ readonly stderr: string; readonly seconds: number | null }> {
-  const { stderr } = await shell.run([...logOptions, ...inputPlaceholder()]);
-  return { stderr, seconds: videoSeconds(stderr) };
-}
-
-/** Returns a file's duration in seconds, according to its header. */
-export async function videoFileSeconds(
-  video: Content,
-  { headers, shells }: ClipDecoding = clipDecoding,
-): Promise<FileSeconds> {
-  if (isFrameFolder(video))
-    return listFrames(video).then(
-      ({ length }) => frameVideoSeconds(length),
-      () => 'unreadable',
-    );
-  const found = await headers.submit(video);
-  if (found !== null) return found;
-  const alone = shells.use(async (shell) => {
-    await shell.setInputs(video);
-    return (await probeVideo(shell)).seconds ?? 'unsaid';
-  });
-  // Decoding reports the reason later.
-  return alone.catch(() => 'unreadable');
+  return (await shell.run([...logOptions, ...videos.flatMap((_, i) => inputPlaceholder(i))])).stderr;
 }

@@ -1,10 +1,11 @@
 // Describes the frames to extract from a video: time, crop and size.
 
 import type { ImageSettings } from '../images/settings.ts';
+import type { Sample } from '../modality.ts';
 import type { Framing } from '../test-views.ts';
 import type { ClipSampling } from './sampling.ts';
 
-export type ClipFrames = FrameGeometry & ClipSampling;
+export type ClipFrames = FrameGeometry & ClipSampling & Pick<Sample, 'concealsDamage'>;
 
 /** The size and crop of the decoded frames. */
 export interface FrameGeometry extends Pick<ImageSettings, 'height' | 'width' | 'resize' | 'cropFraction'>, ClipPart {}

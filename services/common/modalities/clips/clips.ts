@@ -33,17 +33,27 @@ export interface ClipTypes {
   readonly augmentation: ClipAugmentation;
 }
 
+const videoExtensions = [
+  '.mp4 .m4v .mov .avi .mkv .webm .mpg .mpeg .ts .mts .wmv .flv .ogv .3gp',
+  // Phones, and older desktop and web formats.
+  '.3g2 .qt .f4v .asf .divx .ogm .rm .rmvb',
+  // Camcorders, discs, broadcast and surveillance recorders.
+  '.m2ts .m2t .mod .tod .dv .vob .mxf .wtv .dav',
+  // Raw streams.
+  '.h264 .264 .h265 .265 .hevc .m2v .mjpeg .ivf .y4m',
+];
+
 const [count, rate] = [z.int().positive(), z.number().positive()];
 const storedClip = storedSettingsSchema.extend({ frames: count });
 
 export const clipModality = {
   noun: 'clip',
-  extensions: new Set('.mp4 .m4v .mov .avi .mkv .webm .mpg .mpeg .ts .mts .wmv .flv .ogv .3gp'.split(' ')),
+  extensions: new Set(videoExtensions.flatMap((group) => group.split(' '))),
   hasTimeRanges: true,
   opensFiles: true,
   readsFrameFolders: true,
   async secondsOf(file) {
-    const seconds = await (await import('./clip-decoding.ts')).videoFileSeconds(file);
+    const seconds = await (await import('./clip-decoding.ts')).clipDecoding.fileSeconds(file);
     return typeof seconds === 'number' ? seconds : null;
   },
   sourceOf: videoOfClip,

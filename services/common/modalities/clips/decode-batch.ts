@@ -1,10 +1,10 @@
 // Decodes all segments and views of a video, or of several small videos, in one ffmpeg run, with the same settings as
 // the first attempt at a single span. Unusual cases fall back to single decoding: a clip with too few frames, a seek
-// that misses the start time, and any clip batched with a corrupt video.
+// that misses the start time, and any clip batched with a video that is corrupt or changes its resolution.
 
 import { groupBy } from '../../data/group-by.ts';
 import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
-import { loggedTimestamps, logOptions, videoStreamsOf, videosMax } from '../ffmpeg/ffmpeg-cli.ts';
+import { inputLogsOf, loggedTimestamps, logOptions, videoStreamsOf, videosMax } from '../ffmpeg/ffmpeg-cli.ts';
 import { contentKey } from '../read-content.ts';
 import { type HdrTransfer, hdrTransferIn } from './hdr-to-srgb.ts';
 import { endOf, gapSecondsMax } from './sampling.ts';
@@ -12,6 +12,7 @@ import {
   type ClipRequest,
   frameFilters,
   holdsEarlierFrame,
+  isFlawless,
   pixelsOut,
   seekedEarlyEnough,
   seekOptions,
@@ -30,7 +31,7 @@ export interface ClipPixels {
 const batchTimeoutSeconds = 60;
 
 /** Container formats with continuous timestamps, by ffmpeg name. */
-const continuousFormats = /^\d+, (mov|matroska|avi),/;
+const continuousFormats = /^\[info\] Input #\d+, (mov|matroska|avi),/;
 /** BT.2020 video may be HDR even if the header declares no HDR transfer function. */
 const possiblyHdr = /\bbt2020\b/;
 
@@ -84,15 +85,18 @@ export async function decodeClipBatch(
   const inputOptions = await Promise.all(
     starts.map(async ({ video, span: { first } }, input) => [
       ...(await dropFrameOptions(video, inputs[input]?.map(({ span }) => span) ?? [])),
+      // Rebuilding a filter graph with several inputs for a new resolution can deadlock.
+      ...['-reinit_filter', '0'],
       ...seekOptions(first > 0 ? first : null, input),
     ]),
   );
   const filters = ['-filter_complex_threads', '1', '-filter_complex', filterGraph(inputs, requests)];
   const options = [...logOptions, ...inputOptions.flat(), ...filters, '-map', '[clips]', '-fps_mode', 'passthrough'];
-  const { output, stderr, succeeded } = await shell.run([...options, ...pixelsOut], batchTimeoutSeconds);
+  const decoded = await shell.run([...options, ...pixelsOut], { seconds: batchTimeoutSeconds });
+  const { output, stderr } = decoded;
   const ends = endsOf(requests.map(({ span, wanted }) => span.frames * wanted.height * wanted.width * 3));
-  if (!succeeded || output.length !== ends.at(-1)) return [];
-  const [, ...headers] = (stderr.split('[info] Stream mapping:')[0] as string).split(/^\[info\] Input #/m);
+  if (!isFlawless(decoded) || output.length !== ends.at(-1)) return [];
+  const headers = inputLogsOf(stderr);
   const seeks = starts.map(({ span }) => span.first > 0);
   return requests.map((request, id) => {
     const [{ span, wanted }, input] = [request, inputs.findIndex((spans) => spans.includes(request))];

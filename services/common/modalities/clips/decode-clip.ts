@@ -4,27 +4,26 @@
 import type { FileSeconds } from '../../data/duration-cache.ts';
 import type { TimeRange } from '../../data/manifest.ts';
 import { ffmpegVersion } from '../../environment/ffmpeg-program.ts';
-import { BadSample } from '../../errors/bad-sample.ts';
+import { BadSample, TooFewFrames } from '../../errors/bad-sample.ts';
 import { knownFile, sniffedBytes } from '../../text/known-files.ts';
-import type { Decoded, DecodingShell } from '../ffmpeg/decoding-shell.ts';
-import { explainFailure, firstErrorOf, videoStreamsOf } from '../ffmpeg/ffmpeg-cli.ts';
+import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import type { Content } from '../modality.ts';
 import { withReader } from '../read-content.ts';
-import { type ClipDecoding, clipDecoding, probeVideo } from './clip-decoding.ts';
+import { type ClipDecoding, clipDecoding } from './clip-decoding.ts';
 import type { ClipFrames } from './clip-frames.ts';
 import type { ClipPixels } from './decode-batch.ts';
+import { decodePackets, type SpanFrames } from './decode-packets.ts';
 import { hdrToSrgb, hdrTransferOf } from './hdr-to-srgb.ts';
-import { type ClipSampling, sampleTimes, spansOf } from './sampling.ts';
-import { type ClipSpan, decodeFramesAt, lastFrame } from './seek.ts';
+import { sampleTimes, spansOf } from './sampling.ts';
+import { type ClipSpan, decodeFramesAt } from './seek.ts';
+import { isSeekable } from './timeline.ts';
+import { decodedSeconds, requireWhole, scannedSeconds } from './video-duration.ts';
 
 /** The decoder version. Together with the options in this folder, it determines the decoded frames. */
 export const clipDecoder = `ffmpeg ${ffmpegVersion}`;
 
 /** Center sampling rejects a clip with less than this fraction of its frames, and loops any other short clip. */
 const frameFractionMin = 0.5;
-
-/** Thrown if the requested range has too few frames. Another range or stream of the file may have enough. */
-class TooFewFrames extends BadSample {}
 
 /** A time range of a file, with the file's duration if known. */
 export interface ClipTimeRange extends Partial<TimeRange> {
@@ -42,41 +41,54 @@ export async function decodeClip(
   wanted: ClipFrames,
   decoding: ClipDecoding = clipDecoding,
 ): Promise<Uint8Array> {
-  const { video, bytes } = await decoding.open(content);
+  const { video, bytes, isStream } = await decoding.open(content);
   if (bytes === 0) throw new BadSample('the file is empty');
-  const fileSeconds = await fileSecondsFor(video, { timeRange, wanted, decoding });
-  const last = timeRange.end ?? fileSeconds;
-  if (typeof last === 'number') {
-    const isLarge = !isSmall(bytes, fileSeconds);
-    const found = await Promise.all(
-      spansOf(timeRange, last, wanted).map((span) =>
-        decoding.clips.submit({ video, wanted, span: { ...span, stream: 0 }, isLarge }),
-      ),
-    );
-    const clip = found.every((one) => one !== null) && (await catchTooFewFrames(async () => joined(found, wanted)));
-    if (clip instanceof Uint8Array) return clip;
+  try {
+    const fileSeconds = await fileSecondsFor(video, { timeRange, wanted, decoding });
+    const canSeek = !wanted.concealsDamage && (!isStream || isSeekable(await decoding.timelines.of(video)));
+    const clip = { video, timeRange: { ...timeRange, fileSeconds }, wanted, decoding, canSeek };
+    const batched = canSeek ? await decodeBatched(clip, !isSmall(bytes, fileSeconds)) : null;
+    return batched ?? (await decoding.shells.use((shell) => decodeSingle(shell, clip)));
+  } catch (thrown) {
+    throw thrown instanceof BadSample ? ((await wrongFileTypeError(video)) ?? thrown) : thrown;
   }
-  return decoding.shells
-    .use((shell) => decodeSingle(shell, video, { ...timeRange, fileSeconds }, wanted))
-    .catch(async (thrown: unknown) => {
-      throw thrown instanceof BadSample ? ((await wrongFileTypeError(video)) ?? thrown) : thrown;
-    });
 }
 
 interface Lookup {
   readonly timeRange: ClipTimeRange;
-  readonly wanted: ClipSampling;
+  readonly wanted: ClipFrames;
   readonly decoding: ClipDecoding;
 }
 
-/** Center sampling uses the header's rounded duration, which includes the audio. */
+interface Clip extends Lookup {
+  readonly video: Content;
+  /** Whether the fast paths apply, which find frames by the file's own timestamps and accept no damage. */
+  readonly canSeek: boolean;
+}
+
+/** Center sampling uses the file's duration, which includes the audio. */
 async function fileSecondsFor(
   video: Content,
   { timeRange, wanted, decoding }: Lookup,
 ): Promise<FileSeconds | undefined> {
   if (timeRange.end !== undefined) return timeRange.fileSeconds;
-  if (wanted.sampling) return (await decoding.videoSeconds(video)) ?? undefined;
-  return timeRange.fileSeconds ?? (await decoding.headers.submit(video)) ?? undefined;
+  return wanted.sampling ? decoding.videoSeconds(video) : (timeRange.fileSeconds ?? decoding.fileSeconds(video));
+}
+
+/** Returns null if the clip must be decoded on its own. */
+async function decodeBatched(
+  { video, timeRange, wanted, decoding }: Clip,
+  isLarge: boolean,
+): Promise<Uint8Array | null> {
+  const last = timeRange.end ?? timeRange.fileSeconds;
+  if (typeof last !== 'number') return null;
+  const found = await Promise.all(
+    spansOf(timeRange, last, wanted).map((span) =>
+      decoding.clips.submit({ video, wanted, span: { ...span, stream: 0 }, isLarge }),
+    ),
+  );
+  const clip = found.every((one) => one !== null) && (await catchTooFewFrames(async () => joined(found, wanted)));
+  return clip instanceof Uint8Array ? clip : null;
 }
 
 /** Identifies a file that is not a video, such as a web page saved instead of it. Returns null for an unknown type. */
@@ -94,19 +106,14 @@ function isSmall(bytes: number, seconds: FileSeconds | undefined): boolean {
   return bytes <= smallBytes || (typeof seconds === 'number' && bytes <= seconds * smallBytesPerSecond);
 }
 
-async function decodeSingle(
-  shell: DecodingShell,
-  video: Content,
-  timeRange: ClipTimeRange,
-  wanted: ClipFrames,
-): Promise<Uint8Array> {
-  await shell.setInputs(video);
-  const found = await catchTooFewFrames(() => clipOf(shell, video, timeRange, { ...wanted, stream: 0 }));
+async function decodeSingle(shell: DecodingShell, clip: Clip): Promise<Uint8Array> {
+  await shell.setInputs(clip.video);
+  const found = await catchTooFewFrames(() => clipOf(shell, clip, 0));
   if (!(found instanceof TooFewFrames)) return found;
   // The first video stream may be a still image, followed by the actual video.
-  const { stderr } = await probeVideo(shell);
-  for (let stream = 1; stream < Math.min(videoStreamsOf(stderr).length, videoStreamsMax); stream++) {
-    const other = await catchTooFewFrames(() => clipOf(shell, video, timeRange, { ...wanted, stream }));
+  const { header } = await clip.decoding.timelines.of(clip.video, 0, shell);
+  for (let stream = 1; stream < Math.min(header.videoStreams, videoStreamsMax); stream++) {
+    const other = await catchTooFewFrames(() => clipOf(shell, clip, stream));
     if (!(other instanceof TooFewFrames)) return other;
   }
   throw found;
@@ -124,36 +131,32 @@ async function catchTooFewFrames<T>(decode: () => Promise<T>): Promise<T | TooFe
   }
 }
 
-/** `stream` is the index of the video stream in the file. */
-type StreamFrames = ClipFrames & { readonly stream: number };
-
-async function clipOf(
-  shell: DecodingShell,
-  video: Content,
-  timeRange: ClipTimeRange,
-  wanted: StreamFrames,
-): Promise<Uint8Array> {
+/** Decodes the clip from the video stream with the given index. */
+async function clipOf(shell: DecodingShell, clip: Clip, stream: number): Promise<Uint8Array> {
+  const { video, timeRange, wanted, decoding, canSeek } = clip;
   const { start = 0, end, fileSeconds } = timeRange;
+  const scan = () => decoding.timelines.of(video, stream, shell);
   const clipIn = async (range: Partial<TimeRange>, seconds: number): Promise<Uint8Array> => {
     const parts: ClipPixels[] = [];
     for (const frameSpan of spansOf(range, seconds, wanted)) {
-      const span = { ...frameSpan, stream: wanted.stream };
-      parts.push(pixelsOf(await decodeFramesAt(shell, { video, wanted, span }), wanted, span));
+      const request = { video, wanted, span: { ...frameSpan, stream }, concealsDamage: wanted.concealsDamage };
+      const sought = canSeek ? await decodeFramesAt(shell, request) : null;
+      const frames = sought ?? (await decodePackets(shell, { ...request, timeline: await scan() }));
+      parts.push(pixelsOf(frames, wanted, request.span));
     }
     return joined(parts, wanted);
   };
   if (end !== undefined && !wanted.sampling) return clipIn(timeRange, end);
-  const isKnown = fileSeconds !== undefined && fileSeconds !== 'unreadable';
-  const seconds = end ?? (isKnown ? fileSeconds : ((await probeVideo(shell)).seconds ?? 'unsaid'));
-  const found = seconds === 'unsaid' ? null : await catchTooFewFrames(() => clipIn(timeRange, seconds));
+  const seconds = end ?? (typeof fileSeconds === 'number' ? fileSeconds : scannedSeconds(await scan()));
+  const found = seconds === 'unreadable' ? null : await catchTooFewFrames(() => clipIn(timeRange, seconds));
   if (found instanceof Uint8Array) return found;
-  // The audio or a time range may outlast the video, and an interrupted recording has no duration in its header.
-  const last = await lastFrame(shell, wanted.stream);
-  if (seconds !== 'unsaid' && !last.succeeded)
-    throw new BadSample(`the file is truncated: copy it again (${firstErrorOf(last.stderr)})`);
-  if (last.frames < 2) throw new TooFewFrames('the video has a single frame');
-  if (wanted.sampling && last.seconds <= start) throw noFrameAt(start);
-  return clipIn({ start }, Math.min(last.seconds, end ?? last.seconds));
+  // The audio or a time range may outlast the video.
+  const timeline = await scan();
+  requireWhole(timeline);
+  if (timeline.packets.length < 2) throw new TooFewFrames('the video has a single frame');
+  const last = decodedSeconds(timeline);
+  if (wanted.sampling && last <= start) throw noFrameAt(start);
+  return clipIn({ start }, Math.min(last, end ?? last));
 }
 
 function noFrameAt(second: number): TooFewFrames {
@@ -161,9 +164,8 @@ function noFrameAt(second: number): TooFewFrames {
 }
 
 /** Checks the decoder's output for a span. Throws BadSample. */
-function pixelsOf({ output, succeeded, stderr }: Decoded, { height, width }: ClipFrames, span: ClipSpan): ClipPixels {
+function pixelsOf({ output, stderr }: SpanFrames, { height, width }: ClipFrames, span: ClipSpan): ClipPixels {
   const second = Math.max(0, span.first);
-  if (!succeeded) throw new BadSample(explainFailure(stderr, second) || 'the decoder exited without an error message');
   if (output.length === 0) throw noFrameAt(second);
   const frames = output.length / (height * width * 3);
   if (!span.isTrimmed && frames < span.frames) throw noFrameAt(sampleTimes(span)[Math.floor(frames)] as number);

@@ -4,7 +4,7 @@ import { BadSample } from '../../errors/bad-sample.ts';
 import { decodeConcurrency } from '../ffmpeg/decoding-shells.ts';
 import type { Content, ResolvedSamples, RowReader, SampleCheck } from '../modality.ts';
 import { augmentedClip, type ClipAugmentation, sampleClipCrop } from './augment-clip.ts';
-import { clipConcurrency, videoFileSeconds } from './clip-decoding.ts';
+import { clipConcurrency, clipDecoding } from './clip-decoding.ts';
 import type { ClipFrames } from './clip-frames.ts';
 import { type ClipTimeRange, clipDecoder, decodeClip } from './decode-clip.ts';
 import type { ClipInput } from './input-fields.ts';
@@ -18,9 +18,9 @@ const readerOptions = {
   opensFiles: true,
 } satisfies Partial<RowReader>;
 
-/** Only center sampling uses the cached duration from the file's header. */
+/** Only center sampling uses the file's cached duration. */
 function durationOptions({ sampling }: ClipSampling): Pick<RowReader, 'secondsOf'> {
-  return sampling ? {} : { secondsOf: (video) => videoFileSeconds(video) };
+  return sampling ? {} : { secondsOf: clipDecoding.fileSeconds };
 }
 
 type ResolvedClips = Omit<ResolvedSamples<ClipSettings, ClipAugmentation>, 'warnings'>;
@@ -34,9 +34,10 @@ export function openClipReader({ settings, augment }: ResolvedClips): RowReader 
     rowBytes: totalFrames(settings) * height * width * 3,
     ...readerOptions,
     ...durationOptions(settings),
-    async read({ bytes, timeRange: sampleRange, fileSeconds, framing }, randomStream) {
+    async read({ bytes, timeRange: sampleRange, fileSeconds, framing, concealsDamage }, randomStream) {
       const timeRange = { ...sampleRange, fileSeconds };
-      if (randomStream === null || augment.length === 0) return clipAt(bytes, timeRange, { ...settings, ...framing });
+      if (randomStream === null || augment.length === 0)
+        return clipAt(bytes, timeRange, { ...settings, ...framing, concealsDamage });
       const clip = await clipAt(bytes, timeRange, {
         ...settings,
         ...sampleClipCrop({ augment, stream: randomStream }),

@@ -179,7 +179,7 @@ async function encode(
 function countWork(context: TestContext): { readonly runs: number; readonly frames: number } {
   const [work, { run }] = [{ runs: 0, frames: 0 }, DecodingShell.prototype];
   context.mock.method(DecodingShell.prototype, 'run', async function (this: DecodingShell, options: readonly string[]) {
-    const { stderr } = await run.call(this, options.with(options.indexOf('level+info'), 'verbose'));
+    const { stderr } = await run.call(this, options.with(options.indexOf('repeat+level+info'), 'verbose'));
     work.runs += 1;
     for (const [, frames] of stderr.matchAll(/(\d+) frames decoded/g)) work.frames += Number(frames);
     return run.call(this, options);

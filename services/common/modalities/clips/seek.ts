@@ -1,13 +1,16 @@
 // Frame-accurate seeking: returns the same frames as decoding the file from the start. ffmpeg's seek does not guarantee
 // that. In a file without an index it lands after the target, and the frames there may be gray. A filter therefore logs
-// the first decoded timestamp, and decoding restarts earlier if that timestamp is too late.
+// the first decoded timestamp, and decoding restarts earlier if that timestamp is too late. ffmpeg also reads ahead of
+// the clip by an unpredictable amount, so a failure here says nothing about the clip; decode-packets.ts decides.
 
 import type { Decoded, DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import {
+  decodingLogOf,
   inputPlaceholder,
   logFirstTimestamp,
   loggedTimestamps,
   logOptions,
+  originalTimestamps,
   strictOptions,
 } from '../ffmpeg/ffmpeg-cli.ts';
 import type { Content } from '../modality.ts';
@@ -31,7 +34,7 @@ const prerollSeconds = [0, 3, 12];
  * Maximum gap in seconds that the next frame may fill. Screen recordings hold a frame for longer, and the next frame
  * then shows different content.
  */
-const gapMax = 0.5;
+export const gapMax = 0.5;
 
 export interface ClipRequest {
   readonly video: Content;
@@ -39,16 +42,28 @@ export interface ClipRequest {
   readonly span: ClipSpan;
 }
 
-/** Decodes the requested frames of the shell's video. The return value includes ffmpeg's log, also on failure. */
-export async function decodeFramesAt(shell: DecodingShell, clip: ClipRequest): Promise<Decoded> {
+/** Decodes the requested frames of the shell's video. Returns null if a run met an error or a change of resolution. */
+export async function decodeFramesAt(shell: DecodingShell, clip: ClipRequest): Promise<Decoded | null> {
   for (const preroll of prerollSeconds) {
     const from = clip.span.first - preroll;
     if (from <= 0) break;
     const decoded = await decodeFramesFrom(shell, clip, from);
-    const hasFrames = decoded.succeeded && decoded.output.length > 0;
-    if (hasFrames && seekedEarlyEnough(clip.span, loggedTimestamps(decoded.stderr))) return decoded;
+    if (!isFlawless(decoded)) return null;
+    if (decoded.output.length > 0 && seekedEarlyEnough(clip.span, loggedTimestamps(decoded.stderr))) return decoded;
   }
-  return decodeFramesFrom(shell, clip, null);
+  const decoded = await decodeFramesFrom(shell, clip, null);
+  return isFlawless(decoded) ? decoded : null;
+}
+
+/**
+ * A damaged reference frame fails a run only when it is output, which may be after the frames that depend on it. A
+ * change of resolution resets the filters that count frames.
+ */
+const flaws = /\] (concealing \d+ DC|Reconfiguring filter graph|Changing video frame properties)/;
+
+/** Returns whether a run's frames can be trusted. */
+export function isFlawless({ succeeded, stderr }: Decoded): boolean {
+  return succeeded && !flaws.test(decodingLogOf(stderr));
 }
 
 /**
@@ -87,8 +102,15 @@ async function decodeFramesFrom(shell: DecodingShell, clip: ClipRequest, from: n
 
 /** Returns the options that open one of the run's videos and seek to `from`. */
 export function seekOptions(from: number | null, video?: number): string[] {
-  const seek = from === null ? [] : ['-copyts', '-start_at_zero', '-noaccurate_seek', '-ss', from.toFixed(6)];
-  return [...strictOptions, '-max_pixels', '40000000', ...seek, ...inputPlaceholder(video)];
+  const seek = from === null ? [] : seekTo(from);
+  return [...strictOptions, ...pixelLimit, ...seek, ...inputPlaceholder(video)];
+}
+
+export const pixelLimit = ['-max_pixels', '40000000'];
+
+/** Returns the input options that start at the last keyframe before a time. */
+export function seekTo(seconds: number): string[] {
+  return [...originalTimestamps, '-noaccurate_seek', '-ss', seconds.toFixed(6)];
 }
 
 /** `id` identifies the span's logged timestamps among those of the run. */
@@ -109,15 +131,3 @@ export function frameFilters(wanted: FrameGeometry, span: ClipSpan, trimChain: r
 }
 
 export const pixelsOut = ['-f', 'rawvideo', '-pix_fmt', 'rgb24', 'pipe:1'];
-
-/** Returns a stream's frame count and the timestamp of its last frame in seconds, without decoding. */
-export async function lastFrame(
-  shell: DecodingShell,
-  stream: number,
-): Promise<Decoded & { readonly seconds: number; readonly frames: number }> {
-  const copied = ['-map', `0:V:${stream}`, '-c', 'copy', '-f', 'null', '-progress', 'pipe:1', '-'];
-  const decoded = await shell.run([...logOptions, '-xerror', ...inputPlaceholder(), ...copied]);
-  const progressValue = (name: string): number =>
-    Number([...decoded.output.toString().matchAll(new RegExp(`^${name}=(\\d+)$`, 'gm'))].at(-1)?.[1] ?? 0);
-  return { ...decoded, seconds: progressValue('out_time_us') / 1e6, frames: progressValue('frame') };
-}

@@ -10,9 +10,10 @@ import { type ClipSampling, samplingText } from './sampling.ts';
 
 /**
  * Version of the clip decoding rules. It is part of cache keys, so changing the string invalidates cached clips.
- * Version 2 seeks accurately in every container, ignores cover art and converts to sRGB.
+ * Version 3 differs from 2 only for raw streams, discontinuous timestamps, changes of resolution and damaged files. A
+ * cache key cannot tell those from other videos.
  */
-export const clipRules = 'clips 2';
+export const clipRules = 'clips 3';
 
 export type ClipSettings = ImageSettings & ClipSampling;
 

@@ -22,8 +22,14 @@ interface ScannedFrame extends CodedFrame {
 
 /** Returns ffmpeg input options that drop the frames which none of the spans needs. */
 export async function dropFrameOptions(video: Content, spans: readonly FrameSpan[]): Promise<string[]> {
+  const condition = await unneededCondition(video, spans);
+  return condition === null ? [] : ['-bsf:V:0', `noise=drop='${condition}'`];
+}
+
+/** Returns an expression that is nonzero for the packets of those frames, or null. It uses variable 0. */
+export async function unneededCondition(video: Content, spans: readonly FrameSpan[]): Promise<string | null> {
   const isTrimmed = spans.some((span) => span.isTrimmed);
-  if (isTrimmed && !spans.every((span) => span.isTrimmed)) return [];
+  if (isTrimmed && !spans.every((span) => span.isTrimmed)) return null;
   const first = Math.min(...spans.map((span) => span.first));
   const scan = async (read: FileReader): Promise<string | null> => {
     const movie = await findMoovBox(read);
@@ -32,8 +38,7 @@ export async function dropFrameOptions(video: Content, spans: readonly FrameSpan
     return isTrimmed ? prerollCondition(track, first, read) : dropCondition(await scanTrack(track, spans, read));
   };
   // A file that cannot be read is reported when it is decoded.
-  const condition = await withReader(video, scan).catch(() => null);
-  return condition === null ? [] : ['-bsf:V:0', `noise=drop='${condition}'`];
+  return withReader(video, scan).catch(() => null);
 }
 
 /** Limits on the frames that center sampling scans and drops. */

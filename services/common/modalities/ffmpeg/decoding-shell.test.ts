@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { readdir, symlink, writeFile } from 'node:fs/promises';
+import { readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -93,7 +95,7 @@ test('a decoder runs under CPU time and memory limits', async (context) => {
 
 test('a hung decoder is killed with its shell, which is then unusable', async (context) => {
   const { shell } = await shellIn(context, '/bin/sh');
-  await assert.rejects(shell.run(['-c', 'exec sleep 600'], 0.001), (thrown: Error) => {
+  await assert.rejects(shell.run(['-c', 'exec sleep 600'], { seconds: 0.001 }), (thrown: Error) => {
     assert.match(thrown.message, /timed out.* 0\.001 s$/);
     return thrown instanceof BadSample;
   });
@@ -122,4 +124,31 @@ test('a shell that is killed by another process leaves no files', { timeout: 60_
   const { shell, folder } = await shellIn(context, '/bin/sh');
   await assert.rejects(shell.run(['-c', 'kill -KILL $PPID; exec sleep 600']), { message: /shell .*exited/ });
   while (existsSync(folder)) await delay(1, null, { signal: context.signal });
+});
+
+/** Whether a process group has a live member. A container may never reap its zombies. */
+function isGroupAlive(group: number): boolean {
+  const rows = execFileSync('ps', ['-A', '-o', 'pgid=,stat='], { encoding: 'utf8' }).split('\n');
+  return rows.some((row) => new RegExp(`^ *${group} +[^Z ]`).test(row));
+}
+
+test('after SIGKILL of the process, a blocked decoder and its files go too', { timeout: 60_000 }, async (context) => {
+  const folder = await temporaryFolder(context);
+  // The decoder blocks without using CPU time, reports its shell, and kills the process that started the shell.
+  const script = `
+    const { DecodingShell } = await import(${JSON.stringify(path.resolve('services/common/modalities/ffmpeg/decoding-shell.ts'))});
+    const shell = await DecodingShell.start('/bin/sh', ${JSON.stringify(decodingLimits)});
+    await shell.run(['-c', 'echo $PPID >../group; kill -KILL ' + process.pid + '; exec sleep 600']);`;
+  const child = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script], {
+    env: { ...process.env, TMPDIR: folder },
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
+  assert.deepEqual(await once(child, 'exit'), [null, 'SIGKILL']);
+  const group = Number(await readFile(path.join(folder, 'group'), 'utf8'));
+  context.after(() => isGroupAlive(group) && process.kill(-group, 'SIGKILL'));
+  while (isGroupAlive(group)) await delay(10, null, { signal: context.signal });
+  assert.deepEqual(
+    (await readdir(folder)).filter((name) => name.startsWith('thaw-video-')),
+    [],
+  );
 });

@@ -2,18 +2,17 @@
 // trainer that holds gigabytes blocks it for tenths of a second while its page tables are copied. A long-lived helper
 // shell starts ffmpeg in half a millisecond instead.
 
-import { type ChildProcessByStdio, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import type { Readable, Writable } from 'node:stream';
 import type { FileRange } from '../../data/sample-file.ts';
 import { BadSample } from '../../errors/bad-sample.ts';
 import { storageFailed } from '../../errors/storage-failed.ts';
 import { ThawError, toThawError } from '../../errors/thaw-error.ts';
 import type { Content } from '../modality.ts';
-import { firstErrorOf, firstVideoFd, inputOptions } from './ffmpeg-cli.ts';
+import { expandInput, firstErrorOf, firstVideoFd } from './ffmpeg-cli.ts';
 
 export interface DecodingLimits {
   /** CPU time limit per run. On a busy machine, wall-clock time does not reflect the cost of a file. */
@@ -31,6 +30,13 @@ export interface Decoded {
   readonly stderr: string;
 }
 
+export interface RunLimits {
+  /** Overrides the wall-clock limit. */
+  readonly seconds?: number;
+  /** Overrides the length of the captured stderr. */
+  readonly stderrBytes?: number;
+}
+
 /**
  * Maximum length of the captured stderr. It is generous because file metadata, such as a title, precedes the errors.
  */
@@ -38,18 +44,22 @@ const stderrLengthMax = 65_536;
 
 /**
  * The shell script. For each input line it sources the file `run` and prints the exit status. ffmpeg receives the
- * videos as file descriptors and may open nothing else. The script deletes its folder when the parent process exits.
- * ffmpeg passes every frame through a pipeline of threads; batch scheduling (`chrt`) stops them from preempting each
- * other, which saves 10% of CPU time.
+ * videos as file descriptors and may open nothing else. ffmpeg passes every frame through a pipeline of threads; batch
+ * scheduling (`chrt`) stops them from preempting each other, which saves 10% of CPU time.
+ *
+ * The parent process never writes to descriptor 3, which therefore ends only when that process does, even by SIGKILL.
+ * A background job waits for that, deletes the folder and kills the process group. The loop cannot do so itself while
+ * it waits for a blocked decoder.
  */
 const program = `trap '' HUP
 chrt -b -p 0 $$ >/dev/null 2>&1
 cd "$2" || exit 1
+(read -r _ <&3; cd /; rm -rf "$2" || rm -rf "$2"; kill -s KILL 0) >/dev/null &
+exec 3<&-
 while read -r _; do
   (ulimit -S -t "$3"; ulimit -v "$4" 2>/dev/null; . ./run) >output 2>said </dev/null
   echo $?
-done
-cd / && rm -rf "$2"`;
+done`;
 
 /** Exit statuses of ffmpeg, and those that the shell reports for a program killed by a signal. */
 const statuses = { interrupted: 255, notRun: 126, notFound: 127, abort: 134, killed: 137, segmentation: 139 } as const;
@@ -65,7 +75,8 @@ const isBusy = /Resource temporarily unavailable/;
 export class DecodingShell {
   readonly #folder: string;
   readonly #limits: DecodingLimits;
-  readonly #shell: ChildProcessByStdio<Writable, Readable, null>;
+  readonly #shell: ChildProcess;
+  readonly #pipes: readonly [requests: Socket, statuses: Socket, lifeline: Socket];
   /** Locations of the videos: temporary copies, or read-only files or byte ranges of files. */
   #videos: readonly (string | FileRange)[] = [];
   #hasEnded = false;
@@ -79,7 +90,7 @@ export class DecodingShell {
     const scriptArguments = [ffmpeg, folder, String(cpuSeconds), String(Math.floor(memoryBytes / 1024))];
     // The shell leads its own process group, so its children are killed with it and Ctrl-C reaches only the command.
     this.#shell = spawn('/bin/sh', ['-c', program, 'thaw-decoding', ...scriptArguments], {
-      stdio: ['pipe', 'pipe', 'ignore'],
+      stdio: ['pipe', 'pipe', 'ignore', 'pipe'],
       detached: true,
       env: { PATH: '/usr/bin:/bin' },
     });
@@ -87,9 +98,11 @@ export class DecodingShell {
       this.end();
       this.#onExit(null);
     };
-    this.#shell.on('error', ended).on('close', ended);
-    this.#shell.stdin.on('error', ended);
-    this.#shell.stdout.on('data', (status: Buffer) => this.#onExit(Number(status.toString())));
+    const [requests, statusLines, , lifeline] = this.#shell.stdio as unknown as [Socket, Socket, null, Socket];
+    this.#pipes = [requests, statusLines, lifeline];
+    this.#shell.on('error', ended).on('exit', ended);
+    for (const pipe of this.#pipes) pipe.on('error', ended);
+    statusLines.on('data', (status: Buffer) => this.#onExit(Number(status.toString())));
     this.#hold(false);
   }
 
@@ -118,18 +131,13 @@ export class DecodingShell {
     );
   }
 
-  /**
-   * Runs ffmpeg. `seconds` overrides the wall-clock limit. Throws BadSample if the decoder crashes or exceeds a limit.
-   */
-  async run(options: readonly string[], seconds = this.#limits.seconds): Promise<Decoded> {
+  /** Runs ffmpeg. Throws BadSample if the decoder crashes or exceeds a limit. */
+  async run(options: readonly string[], limits: RunLimits = {}): Promise<Decoded> {
+    const { seconds = this.#limits.seconds, stderrBytes = stderrLengthMax } = limits;
     this.#requireUsable();
     const files = this.#videos.map((video) => (typeof video === 'string' ? video : video.file));
     const redirections = files.map((file, i) => `${firstVideoFd + i}<${quoted(file)}`);
-    const words = options.flatMap((option) => {
-      const [, number] = /^video:(\d)$/.exec(option) ?? [];
-      const video = this.#videos[Number(number)];
-      return video === undefined ? option : inputOptions(Number(number), typeof video === 'string' ? null : video);
-    });
+    const words = options.flatMap((option) => expandInput(option, this.#videos));
     // Pass the command in a file, because shells read a pipe one character at a time.
     await writeFile(
       path.join(this.#folder, 'run'),
@@ -145,13 +153,13 @@ export class DecodingShell {
       const status = await new Promise<number | null>((resolve) => {
         this.#onExit = resolve;
         if (this.#hasEnded) resolve(null);
-        else this.#shell.stdin.write('\n');
+        else this.#pipes[0].write('\n');
       });
       if (status === null) {
         if (hasTimedOut) throw new BadSample(`the decoder timed out after ${seconds} s`);
         throw shellExited();
       }
-      const stderr = (await this.#read('said')).toString('utf8', 0, stderrLengthMax);
+      const stderr = (await this.#read('said')).toString('utf8', 0, stderrBytes);
       this.#requireDecoder(status, stderr);
       return { output: await this.#read('output'), succeeded: status === 0, stderr };
     } finally {
@@ -208,7 +216,7 @@ export class DecodingShell {
 
   /** Keeps the event loop alive only while the shell is running a command. */
   #hold(isWorking: boolean): void {
-    for (const one of [this.#shell, this.#shell.stdin as Socket, this.#shell.stdout as Socket]) {
+    for (const one of [this.#shell, ...this.#pipes]) {
       if (isWorking) one.ref();
       else one.unref();
     }

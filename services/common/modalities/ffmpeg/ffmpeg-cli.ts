@@ -12,38 +12,81 @@ export const firstVideoFd = 3;
 export const videosMax = 7;
 
 /** Options that select the log format that the parsers in this file expect. */
-export const logOptions = ['-nostdin', '-hide_banner', '-nostats', '-v', 'level+info'];
+export const logOptions = ['-nostdin', '-hide_banner', '-nostats', '-v', 'repeat+level+info'];
 
-/** Returns a placeholder argument that the shell expands to the input options of one video. */
-export function inputPlaceholder(video = 0): readonly string[] {
-  return [`video:${video}`];
+/** Options that keep the file's timestamps, counted from its start. Otherwise they depend on the seek. */
+export const originalTimestamps = ['-copyts', '-start_at_zero'];
+
+/** A byte range of a video. Without `bytes`, it extends to the video's end. */
+export interface VideoPart {
+  readonly offset: number;
+  readonly bytes?: number | undefined;
+}
+
+/** Returns a placeholder argument that the shell expands to the input options of one video, or of a part of it. */
+export function inputPlaceholder(video = 0, part?: VideoPart): readonly string[] {
+  return [`video:${video}${part ? `:${part.offset}:${part.bytes ?? ''}` : ''}`];
 }
 
 /**
- * Expands such a placeholder. The input is a file descriptor or a byte range of one. The protocol whitelist prevents a
- * playlist from opening other files.
+ * Expands such a placeholder, and keeps any other option. The input is a file descriptor or a byte range of one. The
+ * protocol whitelist prevents a playlist from opening other files.
  */
-export function inputOptions(video: number, piece: Pick<FileRange, 'offset' | 'bytes'> | null): readonly string[] {
-  const file = ['-fd', String(firstVideoFd + video)];
-  if (piece === null) return ['-protocol_whitelist', 'fd', ...file, '-i', 'fd:'];
-  const { offset, bytes } = piece;
-  return ['-protocol_whitelist', 'fd,subfile', ...file, '-i', `subfile,,start,${offset},end,${offset + bytes},,:fd:`];
+export function expandInput(option: string, videos: readonly (string | FileRange)[]): readonly string[] {
+  const [, number, partOffset, partBytes] = /^video:(\d)(?::(\d+):(\d*))?$/.exec(option) ?? [];
+  const video = videos[Number(number)];
+  if (video === undefined) return [option];
+  const file = ['-fd', String(firstVideoFd + Number(number))];
+  if (typeof video === 'string' && !partOffset) return ['-protocol_whitelist', 'fd', ...file, '-i', 'fd:'];
+  // An end of 0 is the end of the file.
+  const { offset, bytes } = typeof video === 'string' ? { offset: 0, bytes: 0 } : video;
+  const start = offset + Number(partOffset ?? 0);
+  const end = partBytes ? start + Number(partBytes) : offset + bytes;
+  return ['-protocol_whitelist', 'fd,subfile', ...file, '-i', `subfile,,start,${start},end,${end},,:fd:`];
 }
 
-/** Options that make a corrupt frame an error and the output bitwise identical on every CPU. */
-export const strictOptions = ['-xerror', '-threads', '1', '-flags', 'bitexact'];
+/** Options that make the output bitwise identical on every CPU. */
+export const bitexactOptions = ['-threads', '1', '-flags', 'bitexact'];
+/** These also make a corrupt frame an error. */
+export const strictOptions = ['-xerror', ...bitexactOptions];
 
-/** Parses the duration in seconds; null if the header has none. Throws BadSample if there is no video stream. */
-export function videoSeconds(stderr: string): number | null {
-  if (videoStreamsOf(stderr).length === 0)
-    throw new BadSample(explainFailure(stderr) || 'the file has no video stream');
+export interface VideoHeader {
+  /** ffmpeg's first name for the container, such as `mov` or `mpegts`. */
+  readonly format: string;
+  /** The duration of the longest stream; null if the header has none. */
+  readonly seconds: number | null;
+  /** The first timestamp, in seconds. */
+  readonly start: number;
+  readonly videoStreams: number;
+}
+
+/** Parses the header of a run's first input. Throws BadSample if there is no video stream. */
+export function headerOf(stderr: string): VideoHeader {
+  const videoStreams = videoStreamsOf(stderr).length;
+  if (videoStreams === 0) throw new BadSample(explainFailure(stderr) || 'the file has no video stream');
+  const [, format = ''] = /^\[info\] Input #\d+, (\w+)/m.exec(stderr) ?? [];
   const [, hours, minutes, seconds] = /^\[info\] +Duration: (\d+):(\d+):([\d.]+)/m.exec(stderr) ?? [];
-  return hours === undefined ? null : Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds);
+  const [, start = 0] = /^\[info\] +Duration: [^,]*, start: (-?[\d.]+)/m.exec(stderr) ?? [];
+  const duration = hours === undefined ? null : Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds);
+  return { format, seconds: duration, start: Number(start), videoStreams };
+}
+
+/** Splits a log into the descriptions of its inputs. */
+export function inputLogsOf(stderr: string): string[] {
+  const [inputs = ''] = stderr.split(decodingStart, 1);
+  return inputs.split(/^(?=\[info\] Input #)/m).filter((input) => input.startsWith('[info] Input #'));
+}
+
+const decodingStart = '[info] Stream mapping:';
+
+/** Returns the log without the messages about the header, for which ffmpeg decodes frames that a clip does not need. */
+export function decodingLogOf(stderr: string): string {
+  return stderr.slice(Math.max(0, stderr.indexOf(decodingStart)));
 }
 
 /** Returns ffmpeg's descriptions of a file's video streams, excluding cover art and thumbnails. */
 export function videoStreamsOf(stderr: string): string[] {
-  const [input = ''] = stderr.split('[info] Stream mapping:');
+  const [input = ''] = stderr.split(decodingStart, 1);
   const streams = input.match(/^\[info\] +Stream #.*: Video: .*$/gm) ?? [];
   return streams.filter((stream) => !/\((attached pic|timed thumbnails)\)/.test(stream));
 }
