@@ -31,6 +31,14 @@ export interface Answer {
    * used.
    */
   readonly cut?: { readonly tokens: number; readonly read: number };
+  /** Action detection: the time ranges, in seconds, that could not be decoded. */
+  readonly undecoded?: readonly {
+    readonly start: number;
+    readonly end: number;
+    readonly reason: string;
+    /** Whether the model saw the frames with their damage concealed. Otherwise it saw nothing. */
+    readonly concealed: boolean;
+  }[];
   readonly error?: string;
   readonly [field: string]: unknown;
 }

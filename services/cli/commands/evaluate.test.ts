@@ -111,7 +111,7 @@ describe('refuses', () => {
   }
 });
 
-it('names twenty samples that cannot be decoded in the order of their names, and counts the others', async (context) => {
+it('names every sample that cannot be decoded, in the order of their names', async (context) => {
   const ids = Array.from({ length: 23 }, (_, i) => `${10 + i}.png`);
   scriptedModels(context, {
     open({ model }) {
@@ -129,7 +129,10 @@ it('names twenty samples that cannot be decoded in the order of their names, and
   await assert.rejects(evaluating, { code: 'DataInvalid' });
   const [warning = '', ...others] = world.stderrText().split('\n').slice(0, -1);
   assert.match(warning, /^warning: 1 of 3 texts .*first 48/);
-  assert.deepEqual(others, [...ids.slice(0, 20).map((id) => `${id} cannot be decoded: torn`), 'and 3 more']);
+  assert.deepEqual(
+    others,
+    ids.map((id) => `${id} cannot be decoded: torn`),
+  );
 });
 
 it('loads the trained model with its temperature, test views and loss', async (context) => {

@@ -22,7 +22,7 @@ import { type InferenceSession, withInferenceSession } from '../inference/infere
 import { listFiles, type NamedFile } from '../inference/list-files.ts';
 import { createLocalizer } from '../inference/localizer.ts';
 import { openTrainedModel, readsPairs, type TrainedModel } from '../inference/open-trained-model.ts';
-import { predictSamples } from '../inference/predict-samples.ts';
+import { predictSamples, undecodedWarnings } from '../inference/predict-samples.ts';
 import { progressLine } from '../inference/progress-line.ts';
 import { chooseSamples } from '../labelling/choose-samples.ts';
 import { destinationPath, requireNew } from '../labelling/destination.ts';
@@ -112,6 +112,10 @@ async function suggest(world: World, { inference, samples, refuse, result, optio
   const onProgress = (done: number, total: number): void => progress.show('predicted', done, total);
   for await (const found of predictSamples(samples, { result, inference, regions }, onProgress)) {
     const { sample, prediction } = found;
+    if (prediction && found.undecoded) {
+      progress.clear();
+      writeText(world.stderr, undecodedWarnings(sample.name, found.undecoded));
+    }
     const suggestion = prediction && predictions.suggest?.(found.outputs, result.labels, found.seen);
     if (suggestion) suggested.push({ ...sample, ...suggestion, size: found.seen?.size });
     else if (!prediction) {

@@ -67,8 +67,13 @@ it('writes a table with the first labels', async () => {
 it('reports what cannot be read, predicts the others, and ends with status 1', async () => {
   const world = await predict('job/out', 'gone.png', 'torn.png', 'empty', 'job/images/circle/000.png', '--json');
   assert.deepEqual(
-    linesOf(world).map(({ file }) => file),
-    ['job/images/circle/000.png'],
+    linesOf(world).map((line) => [line.file, 'error' in line]),
+    [
+      ['gone.png', true],
+      ['empty', true],
+      ['torn.png', true],
+      ['job/images/circle/000.png', false],
+    ],
   );
   assert.equal(world.status(), 1);
   const complaints = world.stderrText().replaceAll(/(contains no image|decoded).*/g, '$1');

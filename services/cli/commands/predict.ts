@@ -24,7 +24,7 @@ import { listQuestions, type QuestionOptions } from '../inference/list-questions
 import { createLocalizer, type LocalizationOptions } from '../inference/localizer.ts';
 import type { InputSample } from '../inference/model-inputs.ts';
 import { openTrainedModel, readsPairs, type TrainedModel } from '../inference/open-trained-model.ts';
-import { predictSamples } from '../inference/predict-samples.ts';
+import { predictSamples, undecodedWarnings } from '../inference/predict-samples.ts';
 import { type FilePrediction, lowConfidenceHint, predictionTable } from '../inference/prediction.ts';
 import { detailedPredictionLines } from '../inference/prediction-lines.ts';
 import type { NamedPrediction } from '../inference/predictions-csv.ts';
@@ -105,7 +105,15 @@ async function predict(world: World, { out, names: typed, options }: Request): P
             files: [...listed.files, ...piped],
           }),
         );
-    const listed = { result, engine: options.engine, gpus: options.gpus, unreadable, files, folder };
+    const listed = {
+      result,
+      engine: options.engine,
+      gpus: options.gpus,
+      json: options.json,
+      unreadable,
+      files,
+      folder,
+    };
     await withInferenceSession(world, listed, (session) =>
       predictAll(world, { ...session, result, options, writeCsv }),
     );
@@ -157,6 +165,10 @@ async function predictAll(world: World, work: PredictContext): Promise<void> {
       progress.clear();
       refuse(name, found.reason);
       continue;
+    }
+    if (found.undecoded) {
+      progress.clear();
+      writeText(world.stderr, undecodedWarnings(name, found.undecoded));
     }
     const { fields, ...display } = found.prediction;
     const { moments } = display;

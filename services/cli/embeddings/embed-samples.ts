@@ -64,7 +64,7 @@ export async function embedSamples(
     const { written, kept } = await writeAll(work, samples, { computing, writer, notes });
     if (written === 0) throw noSamplesError;
     ending.removeEventListener('abort', writer.discard);
-    await writer.finish();
+    await writer.finish(notes.unreadable);
     notes.end(samples.length + unreadable.length);
     const ids = isNpy(out) ? `, their ids in ${plainText(npySidecars(out).ids)}` : '';
     const summary = `${plural(written, 'embedding')} of dimension ${embedder.width}`;

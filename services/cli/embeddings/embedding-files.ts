@@ -95,7 +95,7 @@ export async function embeddingWriter(
         fail(thrown);
       }
     },
-    finish: () => writer.finish().catch(fail),
+    finish: (unreadable) => writer.finish(unreadable).catch(fail),
     discard: writer.discard,
   };
 }

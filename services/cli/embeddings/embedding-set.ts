@@ -38,11 +38,17 @@ export const entrySchema = z.object({
 export type Entry = Readonly<z.infer<typeof entrySchema>>;
 export type EntryField = keyof Entry;
 
+/** A sample that has no embedding. */
+export interface UnreadableEntry {
+  readonly id: string;
+  readonly error: string;
+}
+
 export interface EmbeddingWriter {
   /** Adds samples. `vectors`: one for each entry. */
   add(entries: readonly Entry[], vectors: readonly Float32Array[]): void;
-  /** Renames the temporary files to their final names. */
-  finish(): Promise<void>;
+  /** Lists any unreadable samples in the metadata, and renames the temporary files to their final names. */
+  finish(unreadable?: readonly UnreadableEntry[]): Promise<void>;
   /** Removes what was written, unless it is finished. */
   discard(): void;
 }

@@ -43,10 +43,14 @@ export function npyWriter(file: string, about: EmbeddingMetadata): EmbeddingWrit
       ids.add(entries.map((entry) => `${JSON.stringify(entry)}\n`).join(''));
       count += entries.length;
     },
-    async finish() {
+    async finish(unreadable = []) {
       writeSync(matrix.descriptor, headerOf(count, about.width), 0, headerBytes, 0);
       const contents = { count, vectorsSha256: matrix.end(), idsSha256: ids.end() };
-      await writeJsonAtomic(sidecars.about, { ...about, ...contents }, 'writing the embeddings');
+      await writeJsonAtomic(
+        sidecars.about,
+        { ...about, ...contents, ...(unreadable.length > 0 && { unreadable }) },
+        'writing the embeddings',
+      );
       await Promise.all([putInPlace(ids.temporary, sidecars.ids), putInPlace(matrix.temporary, file)]);
     },
     discard() {

@@ -42,7 +42,6 @@ export function parquetWriter(file: string, about: EmbeddingMetadata, fields: re
   const writer = new ParquetWriter({
     writer: fileWriter(temporary),
     schema: [{ name: 'root', num_children: fields.length + 1 }, ...entryFields, ...vectorColumn],
-    kvMetadata: [{ key: metadataKey, value: JSON.stringify(about) }],
   });
   let group: { entry: Entry; vector: Float32Array }[] = [];
   let size = 0;
@@ -62,8 +61,10 @@ export function parquetWriter(file: string, about: EmbeddingMetadata, fields: re
         if (size >= groupSizeMax) writeGroup();
       }
     },
-    async finish() {
+    async finish(unreadable = []) {
       writeGroup();
+      const value = JSON.stringify({ ...about, ...(unreadable.length > 0 && { unreadable }) });
+      writer.kvMetadata = [{ key: metadataKey, value }];
       await writer.finish();
       const descriptor = openSync(temporary, 'r+');
       fsyncSync(descriptor);

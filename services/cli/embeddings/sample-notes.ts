@@ -7,12 +7,15 @@ import { elideEnd } from '../inference/text-columns.ts';
 import { plainText } from '../view/display-width.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
+import type { UnreadableEntry } from './embedding-set.ts';
 
 export type EmbeddedSample = Extract<Embedded, { readonly kind: 'embedded' }> & { readonly sample: NamedFile };
 
 export interface SampleNotes {
   /** Reports an unreadable sample. The reason is printed after its name. */
   refuse(name: string, reason: string): void;
+  /** The samples that were reported so far. */
+  readonly unreadable: readonly UnreadableEntry[];
   /** Returns the samples that have an embedding and reports the rest. */
   readable(samples: readonly NamedFile[], embedded: readonly Embedded[]): EmbeddedSample[];
   /** Prints the counts and sets the exit status to 1 if any of the `total` samples was unreadable. */
@@ -23,9 +26,10 @@ export interface SampleNotes {
 const nameWidthMax = 60;
 
 export function sampleNotes(world: World): SampleNotes {
-  let [refused, cutTexts, firstCut] = [0, 0, ''];
+  const unreadable: UnreadableEntry[] = [];
+  let [cutTexts, firstCut] = [0, ''];
   const refuse = (name: string, reason: string): void => {
-    refused += 1;
+    unreadable.push({ id: name, error: reason });
     writeText(
       world.stderr,
       `${plainText(name)} ${plainText(reason).replace('thaw predict OUT', 'thaw embed MODEL -')}\n`,
@@ -33,6 +37,7 @@ export function sampleNotes(world: World): SampleNotes {
   };
   return {
     refuse,
+    unreadable,
     readable: (samples, embedded) =>
       embedded.flatMap((one, i) => {
         const sample = samples[i] as NamedFile;
@@ -51,8 +56,8 @@ export function sampleNotes(world: World): SampleNotes {
       const more =
         cutTexts > 1 ? `; ${plural(cutTexts - 1, 'more text')} ${cutTexts === 2 ? 'was' : 'were'} truncated` : '';
       if (cutTexts > 0) writeText(world.stderr, `${firstCut}${more}\n`);
-      if (refused === 0) return;
-      writeText(world.stderr, `${refused} of ${total} could not be read\n`);
+      if (unreadable.length === 0) return;
+      writeText(world.stderr, `${unreadable.length} of ${total} could not be read\n`);
       world.exitWith(1);
     },
   };

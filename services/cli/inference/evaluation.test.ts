@@ -7,7 +7,7 @@ import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPar
 import { fc } from '../../../test/support/fast-check.ts';
 import { displayWidth } from '../view/display-width.ts';
 import { confusionText } from './confusion-text.ts';
-import { evaluationOf, evaluationText } from './evaluation.ts';
+import { badSampleText, evaluationOf, evaluationText, withBadWindows } from './evaluation.ts';
 
 /** Named classes and a matrix whose cells are computed by `count`. */
 function aConfusion(size: number, count: (truth: number, guess: number) => number, name = (i: number) => `class ${i}`) {
@@ -143,4 +143,14 @@ it('aligns the metrics of classes below their headings, however long the names a
     'certainly     66.7 %    100.0 %      0.800          2',
   ];
   assert.ok(evaluationText(evaluationOf(evaluated, result, { ids: [], badSamples: [] })).includes(table.join('\n')));
+});
+
+it("lists a long video's bad windows as merged time ranges", () => {
+  const windows = [3, 0, 1, 1].map((number) => ({ id: 'a', start: number * 1.28, end: (number + 1) * 1.28 }));
+  const sample = withBadWindows({ id: 'a', reason: 'torn' }, [...windows, { id: 'b', start: 2, end: 4 }]);
+  assert.deepEqual(sample.undecoded, [
+    { start: 0, end: 2.56 },
+    { start: 3.84, end: 5.12 },
+  ]);
+  assert.equal(badSampleText(sample), 'a cannot be decoded from 0:00.0 to 0:02.6, from 0:03.8 to 0:05.1: torn');
 });

@@ -10,7 +10,7 @@ import { metricText, namedMetricsIn, operatingPointText } from '@thaw/common/res
 import { classifierTest, type TestReport } from '@thaw/common/results/report.ts';
 import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
-import { none } from '@thaw/common/text/number-text.ts';
+import { none, timeText } from '@thaw/common/text/number-text.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { LabeledSamples } from '@thaw/trainer/inference/messages.ts';
 import { padToWidth, plainText } from '../view/display-width.ts';
@@ -22,6 +22,31 @@ import { elideEnd, widest } from './text-columns.ts';
 export interface BadSample {
   readonly id: string;
   readonly reason: string;
+  /** The time ranges that could not be decoded, in seconds, if the sample is a long video. The rest is evaluated. */
+  readonly undecoded?: readonly Seconds[];
+}
+
+interface Seconds {
+  readonly start: number;
+  readonly end: number;
+}
+
+export type BadWindow = Seconds & Pick<BadSample, 'id'>;
+
+/** Adds the sample's bad windows to it, in order and merged where they touch. */
+export function withBadWindows(sample: BadSample, windows: readonly BadWindow[]): BadSample {
+  const undecoded: Seconds[] = [];
+  for (const window of windows.filter(({ id }) => id === sample.id).sort((a, b) => a.start - b.start)) {
+    const [start, end] = [Number(window.start.toFixed(3)), Number(window.end.toFixed(3))];
+    const continued = start <= (undecoded.at(-1)?.end ?? -1) ? undecoded.pop() : undefined;
+    undecoded.push({ start: continued?.start ?? start, end });
+  }
+  return undecoded.length > 0 ? { ...sample, undecoded } : sample;
+}
+
+export function badSampleText({ id, reason, undecoded = [] }: BadSample): string {
+  const ranges = undecoded.map(({ start, end }) => ` from ${timeText(start)} to ${timeText(end)}`).join(',');
+  return plainText(`${id} cannot be decoded${ranges}: ${reason}`);
 }
 
 /** An evaluation in the format of the test section of report.json. */

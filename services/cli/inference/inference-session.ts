@@ -16,6 +16,8 @@ export interface InferenceInputs extends ListedFiles, DeviceChoice {
   readonly result: TrainedModel;
   /** Folder for temporary files. */
   readonly folder: string;
+  /** Whether stdout also gets a JSON line for each unreadable file. */
+  readonly json?: boolean;
 }
 
 export interface InferenceSession {
@@ -34,13 +36,14 @@ const fewRowsMax = 4;
 /** Calls `work` with the open model, unless no file can be read. */
 export async function withInferenceSession(
   world: World,
-  { result, files, unreadable, folder, ...choice }: InferenceInputs,
+  { result, files, unreadable, folder, json, ...choice }: InferenceInputs,
   work: (session: InferenceSession) => Promise<void>,
 ): Promise<void> {
   let refused = 0;
   const refuse = (name: string, reason: string): void => {
     refused += 1;
     writeText(world.stderr, `${plainText(name)} ${plainText(reason)}\n`);
+    if (json) writeText(world.stdout, `${JSON.stringify({ file: name, error: reason })}\n`);
   };
   for (const { name, reason } of unreadable) refuse(name, reason);
   const { samples, preprocessing, unreadable: untokenizable } = await prepareInputs(files, result, folder);

@@ -9,7 +9,7 @@ import { modelOutput } from '@thaw/common/model/model-output.ts';
 import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { labelRulesOf } from '@thaw/common/tasks.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
-import type { Prediction, SampleInput } from '@thaw/trainer/inference/messages.ts';
+import type { Prediction, SampleInput, UndecodedRange } from '@thaw/trainer/inference/messages.ts';
 import type { NamedFile } from './list-files.ts';
 import type { TrainedModel } from './open-trained-model.ts';
 import { pretokenizedSettings, tokenizeSequences } from './tokenize-sequences.ts';
@@ -80,6 +80,8 @@ export interface SampleOutputs {
   readonly reason: string;
   /** Set if the sample is a text that was truncated. */
   readonly cut?: CutText | undefined;
+  /** Set if parts of a long video could not be decoded. */
+  readonly undecoded?: readonly UndecodedRange[];
 }
 
 /** Yields model outputs in sample order. `inputsPerRequest` is the number of inputs per request, one block by default. */
@@ -95,14 +97,15 @@ export async function* computeOutputs(
     const outputs: Float32Array[] = [];
     let reason = '';
     let cut: CutText | undefined;
+    let undecoded: SampleOutputs['undecoded'];
     for (const _ of sample.rows) {
       const { value: prediction } = await predictions.next();
       if (prediction?.kind === 'predicted') {
         outputs.push(prediction.outputs);
-        cut = prediction.cut;
+        ({ cut, undecoded } = prediction);
       } else reason = prediction?.reason ?? 'has no prediction';
     }
-    yield { sample, outputs: reason === '' ? joined(outputs) : null, reason, cut };
+    yield { sample, outputs: reason === '' ? joined(outputs) : null, reason, cut, ...(undecoded && { undecoded }) };
   }
 }
 

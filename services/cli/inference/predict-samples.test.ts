@@ -7,7 +7,7 @@ import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';
 import type { Localizer } from './localizer.ts';
 import type { InputSample } from './model-inputs.ts';
 import type { TrainedModel } from './open-trained-model.ts';
-import { predictSamples, type SamplePrediction } from './predict-samples.ts';
+import { predictSamples, type SamplePrediction, undecodedWarnings } from './predict-samples.ts';
 
 interface Asking {
   readonly samples?: readonly InputSample[];
@@ -36,6 +36,14 @@ test('applies per-label thresholds and reports truncation', async () => {
   const cut = { tokens: 64, read: 48 };
   const { fields } = await ask({ task: 'textTagging', thresholds: [0.2, 0.9] }, { ...predicted, cut });
   assert.deepEqual(fields, { labels: ['cat'], probabilities: { cat: 0.25, dog: 0.75 }, cut });
+});
+
+test('the fields that are printed and served, and a warning, name the ranges that could not be decoded', async () => {
+  const undecoded = [{ start: 10, end: 75.5, reason: 'is torn', concealed: false }];
+  const { fields } = await ask({ task: 'videoClassification' }, { ...predicted, undecoded });
+  assert.deepEqual(fields?.undecoded, undecoded);
+  assert.match(undecodedWarnings('a.mp4', undecoded), /^warning: a\.mp4 .* 0:10\.0 to 1:15\.5, .*: is torn\n$/);
+  assert.equal(undecodedWarnings('a.mp4'), '');
 });
 
 test('a prediction includes the geometry of its image', async () => {

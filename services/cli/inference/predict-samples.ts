@@ -5,6 +5,9 @@ import { textsPerBatch } from '@thaw/common/model/length-buckets.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
 import type { FormattedPrediction, PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { timeText } from '@thaw/common/text/number-text.ts';
+import type { UndecodedRange } from '@thaw/trainer/inference/messages.ts';
+import { plainText } from '../view/display-width.ts';
 import type { Localizer } from './localizer.ts';
 import { computeOutputs, type InputSample, type Predicting, windowContext } from './model-inputs.ts';
 import type { TrainedModel } from './open-trained-model.ts';
@@ -25,12 +28,13 @@ function thresholdContext({ graph, thresholds }: TrainedModel): PredictionContex
 export type SamplePrediction =
   | {
       readonly sample: InputSample;
-      /** Includes a `cut` field if the text was truncated. */
+      /** Includes a `cut` field if the text was truncated, and `undecoded` if the video is damaged. */
       readonly prediction: FormattedPrediction;
       readonly outputs: Float32Array;
       /** The context that postprocessing used, such as the image size or the words of a text. */
       readonly seen?: PredictionContext;
       readonly cut?: CutText | undefined;
+      readonly undecoded?: readonly UndecodedRange[] | undefined;
     }
   /** The sample is unreadable. The reason is printed after its name. */
   | { readonly sample: InputSample; readonly prediction: null; readonly reason: string };
@@ -45,7 +49,7 @@ export async function* predictSamples(
   const { windows: hasWindows, canBeInline } = modalityOf(result.task);
   // A long video's prediction is yielded as soon as it is ready. Texts need large requests to fill their buckets.
   const inputsPerRequest = hasWindows ? 1 : canBeInline ? textsPerBatch : undefined;
-  for await (const { sample, outputs, reason, cut } of computeOutputs(
+  for await (const { sample, outputs, reason, cut, undecoded } of computeOutputs(
     samples,
     inference,
     onProgress,
@@ -60,7 +64,17 @@ export async function* predictSamples(
       ? windowContext(result, windows)
       : ((await regions?.seen(sample, outputs)) ?? (await wordContext(result, sample)) ?? thresholdContext(result));
     const prediction = rule.format(name, outputs, result.labels, seen);
-    const fields = cut ? { ...prediction.fields, cut } : prediction.fields;
-    yield { sample, prediction: { ...prediction, fields }, outputs, ...(seen && { seen }), cut };
+    const fields = { ...prediction.fields, ...(cut && { cut }), ...(undecoded && { undecoded }) };
+    yield { sample, prediction: { ...prediction, fields }, outputs, ...(seen && { seen }), cut, undecoded };
   }
+}
+
+/** Returns a warning line for each time range of a video that could not be decoded. */
+export function undecodedWarnings(name: string, ranges: readonly UndecodedRange[] = []): string {
+  const lines = ranges.map(({ start, end, reason, concealed }) => {
+    const effect = concealed ? 'predictions there are from damaged frames' : 'actions there are missed';
+    const found = `${name} cannot be decoded from ${timeText(start)} to ${timeText(end)}`;
+    return `warning: ${plainText(`${found}, so ${effect}: ${reason}`)}\n`;
+  });
+  return lines.join('');
 }

@@ -7,6 +7,7 @@ import { addTotals } from '@thaw/common/evaluation/totals.ts';
 import type { TestViews } from '@thaw/common/modalities/test-views.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
+import type { LoadBlock } from '../cache/input-level.ts';
 import { programSource } from '../cache/program-source.ts';
 import { windowsIn } from '../cache/sample-windows.ts';
 import { featuresOfWindows } from '../cache/window-features.ts';
@@ -108,6 +109,7 @@ async function evaluate(
     memoryBytes: featureBytesMax,
     blockSize,
     ...rows,
+    loadBlock: reportingWindows(rows.loadBlock, manifest, notify),
     board,
     checkCanceled,
   });
@@ -131,6 +133,19 @@ async function evaluate(
     board,
     checkCanceled,
   });
+}
+
+/** The row source reports a long video only once, however many of its windows are bad. */
+function reportingWindows(load: LoadBlock, { sets }: DataManifest, notify: EvaluateOptions['notify']): LoadBlock {
+  return async (refs, ...rest) => {
+    const block = await load(refs, ...rest);
+    for (const [row, { index, window }] of refs.entries()) {
+      if (!window || block.present[row]) continue;
+      const { start, end = start } = window.timeRange;
+      notify({ kind: 'badWindow', id: sets.test.ids.at(index) as string, start, end });
+    }
+    return block;
+  };
 }
 
 function columnOfPieces(pieces: readonly Uint8Array[]): PieceColumn {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BadSample } from '@thaw/common/errors/bad-sample.ts';
-import type { RowReader } from '@thaw/common/modalities/modality.ts';
+import { BadSample, TooFewFrames } from '@thaw/common/errors/bad-sample.ts';
+import type { RowReader, Sample } from '@thaw/common/modalities/modality.ts';
 import type { StageProgram } from '../engine/engine.ts';
 import { predictWindows } from '../engine/sliding-windows.ts';
 import { predictLongSample } from './long-samples.ts';
@@ -42,7 +42,7 @@ const ask = { content: 'match.mp4', onProgress: () => undefined };
 test('a long video gives the same outputs as a single pass, and each window is read once', async () => {
   for (const windows of [1, 7, 8, 9, 30]) {
     const { network, read } = networkOf(2 * windows);
-    const found = await predictLongSample(network, windowing, ask);
+    const { outputs: found } = await predictLongSample(network, windowing, ask);
     const numberAt = (i: number): number => (i < 0 || i >= windows ? 0 : i + 1);
     const whole = Array.from({ length: windows }, (_, i) => numberAt(i - 1) + numberAt(i) + numberAt(i + 1));
     assert.deepEqual([...found], whole);
@@ -50,11 +50,27 @@ test('a long video gives the same outputs as a single pass, and each window is r
   }
 });
 
-test('a corrupt window is skipped, and a video with only corrupt windows is rejected', async () => {
+test('a corrupt window is reported and skipped, and a video with only corrupt windows is rejected', async () => {
   const found = await predictLongSample(networkOf(8, (window) => window === 1).network, windowing, ask);
-  assert.deepEqual([...found], [1, 4, 7, 7]);
+  assert.deepEqual([...found.outputs], [1, 4, 7, 7]);
+  assert.deepEqual(found.undecoded, [{ start: 2, end: 4, reason: 'damaged', concealed: false }]);
   await assert.rejects(predictLongSample(networkOf(8, () => true).network, windowing, ask), /damaged/);
-  await assert.rejects(predictLongSample(networkOf('unreadable').network, windowing, ask), /no duration/);
+  await assert.rejects(predictLongSample(networkOf('unreadable', () => true).network, windowing, ask), /damaged/);
+});
+
+test('damaged windows are concealed and reported as one range, but a short last window is not', async ({ mock }) => {
+  const { network } = networkOf(10);
+  const { read } = network.reader;
+  mock.method(network.reader, 'read', async (sample: Sample) => {
+    const start = sample.timeRange?.start;
+    if (start === 8) throw new TooFewFrames('too short');
+    if ((start === 2 || start === 4) && !sample.concealsDamage) throw new BadSample(`damaged at ${start}`);
+    return read(sample, null);
+  });
+  assert.deepEqual(await predictLongSample(network, windowing, ask), {
+    outputs: Float32Array.of(3, 6, 9, 7, 4),
+    undecoded: [{ start: 2, end: 6, reason: 'damaged at 2', concealed: true }],
+  });
 });
 
 test('a last window counts where half of it is there, and the shortest video has one', async () => {
@@ -63,7 +79,11 @@ test('a last window counts where half of it is there, and the shortest video has
     [4.9, 2],
     [5, 3],
   ] as const) {
-    assert.equal((await predictLongSample(networkOf(seconds).network, windowing, ask)).length, windows, `${seconds} s`);
+    assert.equal(
+      (await predictLongSample(networkOf(seconds).network, windowing, ask)).outputs.length,
+      windows,
+      `${seconds} s`,
+    );
   }
 });
 

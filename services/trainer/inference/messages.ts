@@ -59,10 +59,25 @@ export interface InferenceModel {
 /** A sample given as an absolute path, a byte range of a file, or its raw bytes. */
 export type SampleInput = string | (Piece & { readonly file: string }) | Uint8Array;
 
+/** A time range of a video that could not be decoded, in seconds. */
+export interface UndecodedRange {
+  readonly start: number;
+  readonly end: number;
+  readonly reason: string;
+  /** Whether the model saw the frames with their damage concealed, as in a player. Otherwise it saw nothing. */
+  readonly concealed: boolean;
+}
+
 /** The prediction for one sample, or why it could not be read. */
 export type Prediction =
   /** The model's outputs for the sample, [outputs]. `cut` is set if a text was truncated to the sequence length. */
-  | { readonly kind: 'predicted'; readonly outputs: Float32Array; readonly cut?: CutText }
+  | {
+      readonly kind: 'predicted';
+      readonly outputs: Float32Array;
+      readonly cut?: CutText;
+      /** Set if parts of a long video could not be decoded. */
+      readonly undecoded?: readonly UndecodedRange[];
+    }
   | { readonly kind: 'unreadable'; readonly reason: string };
 
 /** A model that computes embeddings. */
@@ -184,6 +199,8 @@ export type Notice =
       readonly total: number;
     }
   | { readonly kind: 'badSample'; readonly id: string; readonly reason: string }
+  /** A window of a long video that evaluation could not decode. A `badSample` notice has the reason. */
+  | { readonly kind: 'badWindow'; readonly id: string; readonly start: number; readonly end: number }
   /** The next chunk of generated text. */
   | { readonly kind: 'written'; readonly text: string }
   /** The prompt exceeded the context length, so only its last `kept` tokens were used. */
