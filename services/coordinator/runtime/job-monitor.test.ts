@@ -118,6 +118,18 @@ it('the steps of a quick stage do not count with the time of a slow stage that h
   assertAbout(monitor.measured(play.state, play.state).progress?.ratio, ratio, 0.05);
 });
 
+it('the time left counts down during a long step, but not beyond that step', () => {
+  const play = new JobDriver(aPlan({ replicas: 1 })).gather(1);
+  const monitor = jobMonitor(play.state, { clock: { wall: () => play.now, monotonic: () => 0 } } as never);
+  const leftAt = (compute: number) => {
+    const usage = { rows: 0, resourceSeconds: { compute } };
+    const heartbeat = { phase: 'compute', generation: 1, step: 2, stepSeconds: 25, metrics: {}, usage };
+    monitor.observe(play.state, incarnationOf(0), { heartbeat } as never);
+    return Math.round(monitor.status(play.state).progress?.remainingSeconds ?? 0);
+  };
+  assert.deepEqual([leftAt(100), leftAt(110), leftAt(150)], [151, 141, 126]);
+});
+
 it('a resumed job keeps its progress until the trainers have checked the store', () => {
   const { play, run, progress } = aPass(1);
   const { ratio, samplesDone } = run(500);

@@ -11,6 +11,7 @@ import {
   type Pace,
   passDoubling,
   passRate,
+  secondsInStep,
 } from '../core/progress/pace.ts';
 import { operationOf } from '../core/progress/position.ts';
 import type { JobState } from '../core/state/state.ts';
@@ -61,6 +62,7 @@ export function paceMeter(): PaceMeter {
         computeSecondsPerRow: pass.computeSecondsPerRow,
         // A stage's first step takes longer than those after it.
         stepSeconds: meanStepSeconds(members, state.generation?.number ?? 0, state.cursor.stageFirstStep),
+        secondsInStep: secondsInStep(members),
         limit: limitingResource(members),
         passDoubling: passDoubling(ratesByTrainers, group.trainers),
       };

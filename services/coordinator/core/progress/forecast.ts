@@ -30,7 +30,8 @@ export function forecast(state: JobState, beats: Beats, now: number, pace: Pace 
   // A new trainer group has no mean yet, and a stage's first step takes longer than those after it.
   const stepSeconds =
     pace.stepSeconds || Math.max(0, ...beats.map((beat) => (beat.step > stageFirstStep ? beat.stepSeconds : 0)));
-  const estimated = partTimes(state, { ...pace, ...position, stepSeconds, betweenSeconds });
+  const firstStepSeconds = beats.find(({ step }) => step === stageFirstStep && step === position.step)?.stepSeconds;
+  const estimated = partTimes(state, { ...pace, ...position, stepSeconds, firstStepSeconds, betweenSeconds });
   const measured = isPassDue(state) ? measuredPass(state, beats, { ...pace, ...position }) : measuredFill(state, beats);
   // A finished extraction took no longer than was spent on it, however far off its estimate is.
   const spent = position.extracted === 1 ? state.activitySeconds?.features : undefined;
@@ -39,10 +40,12 @@ export function forecast(state: JobState, beats: Beats, now: number, pace: Pace 
   const featureSecondsLeft = measured?.left ?? parts.features * (1 - position.extracted);
   const probeLeft = state.stages.length === 0 ? Math.max(0, parts.probe - (now - state.startedAt) / 1000) : 0;
   const exportLeft = Math.max(exportSecondsMin, parts.export - (state.activitySeconds?.export ?? 0));
+  const { seconds: stageLeft = 0, stepSeconds: stepCost = 0 } = parts.stages[state.cursor.stage] ?? {};
+  const stepDone = position.operation === 'Training' ? Math.min(pace.secondsInStep, stepCost, stageLeft) : 0;
   const left =
     probeLeft +
     featureSecondsLeft +
-    sumOf(parts.stages.map(({ seconds }) => seconds)) +
+    (sumOf(parts.stages.map(({ seconds }) => seconds)) - stepDone) +
     testSecondsLeft(state, beats, { parts, position }) +
     exportLeft;
   return { position, parts, featureSecondsLeft, secondsLeft: isTerminal(state) ? 0 : left };

@@ -12,13 +12,22 @@ export interface Pace {
   readonly computeSecondsPerRow: number;
   /** The mean step time of the current trainer group. */
   readonly stepSeconds: number;
+  /** The time since the last step. */
+  readonly secondsInStep: number;
   /** The resource on which the trainer that the others wait for spends the most time. */
   readonly limit: Resource | null;
   /** The expected speedup of the pass with twice the trainers, from 1 to 2. */
   readonly passDoubling: number;
 }
 
-export const noPace: Pace = { rowsPerSecond: 0, computeSecondsPerRow: 0, stepSeconds: 0, limit: null, passDoubling: 2 };
+export const noPace: Pace = {
+  rowsPerSecond: 0,
+  computeSecondsPerRow: 0,
+  stepSeconds: 0,
+  secondsInStep: 0,
+  limit: null,
+  passDoubling: 2,
+};
 
 interface Reading extends Pick<Heartbeat__Output, 'step' | 'stepSeconds' | 'generation' | 'phase'> {
   readonly clock: number;
@@ -102,6 +111,16 @@ export function meanStepSeconds(histories: readonly History[], generation: numbe
   const isOwn = (one: Reading): boolean => one.generation === generation && one.step > afterStep && one.stepSeconds > 0;
   const byStep = new Map(readings.filter(isOwn).map(({ step, stepSeconds }) => [step, stepSeconds]));
   return byStep.size === 0 ? 0 : sumOf([...byStep.values()]) / byStep.size;
+}
+
+/** As far as the recent heartbeats show. */
+export function secondsInStep(histories: readonly History[]): number {
+  const seconds = histories.flatMap(({ recent }) => {
+    const last = recent.at(-1);
+    const first = recent.find(({ step }) => step === last?.step);
+    return first && last ? [last.clock - first.clock - spent(first, last, 'idle')] : [];
+  });
+  return seconds.length === 0 ? 0 : Math.min(...seconds);
 }
 
 /** The others spend a slow trainer's time in the exchange, so only the trainer that waits least for peers counts. */

@@ -93,6 +93,12 @@ describe("with the plan's estimates", () => {
     near(training(state, { stepSeconds: 3 }), 100 * 3 + 50 * 4 + 0.2);
   });
 
+  it("a stage's first step lowers the estimate, but never raises it", () => {
+    const state = { plan, stages: [stage({ epochs: [epoch(0.2)], endedAt: 1 }), stage()] };
+    const after = (firstStepSeconds: number) => training(state, { stepShare: 100 / 150, firstStepSeconds });
+    assertNear([after(0), after(30), after(0.5)], [50 * 1.02 + 0.1, 50 * 1.02 + 0.1, 50 * 0.5 + 0.1]);
+  });
+
   it('quick steps of the head are not taken for those of the blocks', () => {
     const head = stage({ epochs: [epoch(40, 30), epoch(1)], epochsDone: 2 });
     near(training({ plan, stages: [head] }, { stepShare: 20 / 150 }), 80 * 0.1 + 50 * 1.1 + 0.2);

@@ -18,6 +18,8 @@ export interface Measurements {
   readonly stepShare: number;
   /** The mean time of the latest steps of the current stage; 0 if there are none. */
   readonly stepSeconds: number;
+  /** The time of the stage's first step, while it is the only one. It may include compilation, so it is an upper bound. */
+  readonly firstStepSeconds?: number | undefined;
   /** The frozen layers' compute time for one row of the first stage; 0 if none was computed. */
   readonly computeSecondsPerRow: number;
   /** Time to validate and store an epoch. Absent until measured. */
@@ -56,7 +58,10 @@ export function partTimes(state: TimedState, measured: Measurements, stepsOf: St
   const current = Math.max(0, stages.length - 1);
   const trainers = availableTrainers(state);
   const step = measuredStep(stages, measured.stepSeconds);
-  const { slowdown, computing, stepOf } = stepModel(state, times, { ...measured, step });
+  const { firstStepSeconds: first = 0 } = measured;
+  const modelOf = (known: MeasuredStep | null) => stepModel(state, times, { ...measured, step: known });
+  const isFasterThanModeled = first > 0 && first < modelOf(step).stepOf(current);
+  const { slowdown, computing, stepOf } = modelOf(isFasterThanModeled ? { stage: current, seconds: first } : step);
   const shared = (seconds = 0): number => (slowdown * seconds) / Math.min(trainers, plan.shards);
   // The extraction pass includes the test set.
   const testSeconds = plan.chunks === undefined ? times.testSeconds : (times.cachedTestSeconds ?? times.testSeconds);
