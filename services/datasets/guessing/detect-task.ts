@@ -62,7 +62,8 @@ export async function detectTask(dataPath: DataPath, named?: ColumnNames): Promi
   });
   if (listed) return listed;
   if (most === 0) {
-    const expected = 'expected images, videos or texts in one folder per class, or CSV, JSONL or Parquet files';
+    const known = classTasks.flatMap((one) => [...modalityOf(one).extensions]).join(' ');
+    const expected = `expected images, videos or texts in one folder per class (${known}), or CSV, JSONL or Parquet files`;
     throw new ThawError('DataInvalid', `${dataPath.location}: found ${fileKinds(all) || 'nothing'}; ${expected}`);
   }
   if (annotated.error && task === 'imageClassification' && !(await hasClasses(dataPath, files))) throw annotated.error;
