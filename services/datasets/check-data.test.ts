@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { openPretrained } from '@thaw/plan/open-pretrained.ts';
-import { writeVideo } from '../../test/support/fixtures/small-video.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { chatChanges, writeTinyChat } from '../../test/support/fixtures/tiny-texts.ts';
@@ -213,18 +212,4 @@ test('flip augmentation without keypoint pairs causes a warning', async (context
     const { warnings } = await checkedAs(context, spec, files);
     assert.equal(warnings.join().includes('flip_idx'), isWarned);
   }
-});
-
-test('clips are checked with the sampling of the job, which accepts short videos', async (context) => {
-  const folder = await temporaryFolder(context);
-  const names = ['a', 'b', 'c', 'd', 'e', 'f'];
-  for (const [i, name] of names.entries()) await writeVideo(folder, { name: `${name}.mp4`, seconds: 0.04 * (i + 2) });
-  const rows = names.map((name, i) => `${name}.mp4,${'xy'[i % 2]},${['train', 'validation', 'test'][i >> 1]}`);
-  await writeFiles(folder, { 'list.csv': ['path,label,split', ...rows].join('\n') });
-  const spec = specOf('videoClassification', { source: 'file:list.csv' });
-  const unreadable = async (defaults?: 3) => {
-    const options = { baseDirectory: folder, cacheDirectory: `${folder}/cache` };
-    return (await checkData({ ...spec, defaults }, options, () => {})).unreadable.length;
-  };
-  assert.deepEqual([await unreadable(), await unreadable(3)], [0, names.length]);
 });

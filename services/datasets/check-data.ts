@@ -2,22 +2,11 @@
 
 import { badSampleLimitOf, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
-import { DurationCache } from '@thaw/common/data/duration-cache.ts';
-import {
-  type DataManifest,
-  fileIdentityOf,
-  type SplitName,
-  splitNames,
-  timeRangeOf,
-} from '@thaw/common/data/manifest.ts';
-import { fileLocation, readSampleFile, requireOpenable, sampleFile } from '@thaw/common/data/sample-file.ts';
+import { type DataManifest, type SplitName, splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
+import { readSampleFile, requireOpenable, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { hasFourthDefaults } from '@thaw/common/job/defaults-version.ts';
+import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import { defaultSampling } from '@thaw/common/modalities/clips/default-sampling.ts';
-import type { Chunker, SampleCheck } from '@thaw/common/modalities/modality.ts';
 import { readConcurrency } from '@thaw/common/modalities/read-concurrency.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { type ChunkingOptions, openChunkerFor, type UnchunkedData } from './chunking/chunk-samples.ts';
@@ -27,6 +16,7 @@ import { incompleteRowText } from './formats/tables/missing.ts';
 import { findSamples, type IndexedDataset, indexFound, withLikelyCauses } from './index-dataset.ts';
 import type { IndexOptions } from './locate-source.ts';
 import type { SampleList } from './sample-list.ts';
+import { errorWithAddresses, withAddresses } from './storage/mounts.ts';
 
 export interface FoundSample {
   readonly id: string;
@@ -74,21 +64,36 @@ export interface TooManyBad {
 export interface CheckOptions extends IndexOptions {
   /** The job's model, for checks that need its tokenizer. */
   readonly model?: (Pick<ChunkingOptions, 'source'> & Pick<UnchunkedData, 'samples'>) | undefined;
+  /** Reads the samples as a trainer does. Clips need it, because the model's settings choose their frames. */
+  readonly decode?: ((data: IndexedDataset) => Promise<ReadFindings>) | undefined;
+}
+
+export interface ReadFindings {
+  readonly unreadable: readonly FoundSample[];
+  readonly doubtful?: readonly FoundSample[];
+  readonly warnings?: readonly string[];
+  /** The number of samples in each split, to which the job's limit on bad samples applies. */
+  readonly samples: Readonly<Record<SplitName, number>>;
 }
 
 /** Checks a job's dataset. Reports missing files and values, and throws for other problems with the source. */
 export async function checkData(
   spec: JobSpec,
-  { model, ...options }: CheckOptions,
+  { model, decode, ...options }: CheckOptions,
   onProgress: (done: number, total: number) => void,
 ): Promise<CheckedData> {
   const dataSpec = { ...dataSpecOf(spec), missingMax: 1 };
   const found = await findSamples(dataSpec, options);
   const { segmentCount } = found.listed;
-  const misplaced = found.listed.misplaced.map((one) => ({ ...one, set: null }));
+  const misplaced = withAddresses(found.listed.misplaced).map((one) => ({ ...one, set: null }));
   const missing = [
     ...found.listed.missing.map((id) => ({ id, set: null, reason: 'is missing' })),
-    ...found.listed.lacking.map((row) => ({ id: row.id, set: null, reason: incompleteRowText(row), line: row.line })),
+    ...found.listed.lacking.map((row) => ({
+      id: row.id,
+      set: null,
+      reason: withAddresses(incompleteRowText(row)),
+      line: row.line,
+    })),
     ...(segmentCount > 0 ? [] : misplaced),
   ];
   const samples = found.listed.length + missing.length;
@@ -103,7 +108,7 @@ export async function checkData(
   ];
   const data = await indexFound(found, dataSpec, options).catch((thrown: unknown) => {
     if (missing.length + misplaced.length === 0 || !(thrown instanceof ThawError))
-      throw withLikelyCauses(thrown, found);
+      throw errorWithAddresses(withLikelyCauses(thrown, found));
     return thrown;
   });
   if (data instanceof ThawError) {
@@ -114,22 +119,18 @@ export async function checkData(
       ...segmentReport,
       ...nothing,
       over: listingOverLimit,
-      ...(found.listed.length > 0 && { problem: data.message }),
+      ...(found.listed.length > 0 && { problem: withAddresses(data.message) }),
     };
   }
-  const modality = modalityOf(spec.task);
-  const chunker =
-    model && (await openChunkerFor({ data, samples: model.samples }, { modality, spec, source: model.source }));
-  const reader = await modality.openCheck(checkedInput(spec), {
-    encoding: spec.data.encoding,
-    arePairs: data.arePairs,
-  });
-  const lengths = new DurationCache(options.cacheDirectory);
-  const { unreadable, doubtful } = await readEach(data, { reader, lengths, doubtsOf: chunker?.issuesOf }, onProgress);
-  const splitsOverLimit = splitNames.flatMap((set) => {
-    const bad = unreadable.filter((one) => one.set === set).length;
-    return overLimit(set, bad, data.manifest.sets[set].ids.length);
-  });
+  const {
+    unreadable,
+    doubtful = [],
+    warnings = [],
+    samples: counts,
+  } = await (decode?.(data) ?? checkEach(spec, data, model, onProgress));
+  const splitsOverLimit = splitNames.flatMap((set) =>
+    overLimit(set, unreadable.filter((one) => one.set === set).length, counts[set]),
+  );
   const over = [...listingOverLimit, ...splitsOverLimit];
   const bad = new Set(unreadable.map(({ set, id }) => `${set} ${id}`));
   const copies = findDuplicates(data.manifest, bad);
@@ -143,6 +144,7 @@ export async function checkData(
     over,
     reading: data.reading,
     warnings: [
+      ...warnings,
       ...data.listingWarnings,
       ...flipWarnings(
         data.manifest.skeleton,
@@ -163,19 +165,18 @@ function sourceDetailsFrom(listed: SampleList): (one: FoundSample) => FoundSampl
   };
 }
 
-interface ReadContext {
-  readonly reader: SampleCheck;
-  readonly lengths: DurationCache;
-  /** Returns the warnings about a readable sample. */
-  readonly doubtsOf: Chunker['issuesOf'];
-}
-
-async function readEach(
-  { manifest, root, remote }: IndexedDataset,
-  { reader, lengths, doubtsOf }: ReadContext,
+/** Reads samples whose readability does not depend on the model's input settings. */
+async function checkEach(
+  spec: JobSpec,
+  data: IndexedDataset,
+  model: CheckOptions['model'],
   onProgress: (done: number, total: number) => void,
-): Promise<Record<'unreadable' | 'doubtful', FoundSample[]>> {
-  const { read, opensFiles, secondsOf } = reader;
+): Promise<ReadFindings> {
+  const [{ manifest, root, remote }, modality] = [data, modalityOf(spec.task)];
+  const chunker =
+    model && (await openChunkerFor({ data, samples: model.samples }, { modality, spec, source: model.source }));
+  invariant(modality.openCheck !== undefined, `${modality.noun}s are checked by decoding them as a trainer does`);
+  const reader = await modality.openCheck({ encoding: spec.data.encoding, arePairs: data.arePairs });
   const positions = splitNames.flatMap((set) => Array.from(manifest.sets[set].ids, (id, row) => ({ set, id, row })));
   const [reasons, sampleWarnings] = [new Map<number, readonly string[]>(), new Map<number, readonly string[]>()];
   let done = 0;
@@ -185,15 +186,12 @@ async function readEach(
       const columns = manifest.sets[set];
       const listed = columns.paths.at(row) as string;
       const file = sampleFile(manifest, root, { set, index: row });
-      const isOpened = opensFiles === true && !remote;
       try {
-        if (!isOpened) requireOpenable(columns.byteLengths[row]);
-        const readAll = () =>
-          remote ? remote.read({ ...file, path: listed, stamp: columns.stamps?.at(row) }) : readSampleFile(file);
-        const bytes = isOpened ? fileLocation(file) : await readAll();
-        const fileSeconds = secondsOf && (await lengths.of(fileIdentityOf(columns, row), () => secondsOf(bytes)));
-        await read({ bytes, timeRange: timeRangeOf(columns, row), fileSeconds }, null);
-        if (doubtsOf && bytes instanceof Uint8Array) sampleWarnings.set(position, doubtsOf(bytes));
+        requireOpenable(columns.byteLengths[row]);
+        const stamp = columns.stamps?.at(row);
+        const bytes = await (remote ? remote.read({ ...file, path: listed, stamp }) : readSampleFile(file));
+        await reader.read({ bytes }, null);
+        if (chunker?.issuesOf) sampleWarnings.set(position, chunker.issuesOf(bytes));
       } catch (thrown) {
         if (!(thrown instanceof BadSample)) throw thrown;
         reasons.set(position, [thrown.message]);
@@ -209,7 +207,12 @@ async function readEach(
   await Promise.all(Array.from({ length: concurrency }, worker));
   const foundIn = (messages: typeof reasons): FoundSample[] =>
     positions.flatMap(({ set, id }, index) => messages.get(index)?.map((reason) => ({ set, id, reason })) ?? []);
-  return { unreadable: foundIn(reasons), doubtful: foundIn(sampleWarnings) };
+  const samples = Object.fromEntries(splitNames.map((set) => [set, manifest.sets[set].ids.length]));
+  return {
+    unreadable: foundIn(reasons),
+    doubtful: foundIn(sampleWarnings),
+    samples: samples as ReadFindings['samples'],
+  };
 }
 
 /**
@@ -232,11 +235,4 @@ function findDuplicates({ sets, classes }: DataManifest, bad: ReadonlySet<string
       return [{ set, id, reason: `is an exact duplicate of ${first.name}${labelConflict}` }];
     }),
   );
-}
-
-/** Clips are checked with the sampling of a job whose model has no preference. */
-function checkedInput(spec: Pick<JobSpec, 'task' | 'model' | 'defaults'>): object {
-  const { input = {} } = spec.model;
-  const isSampled = modalityOf(spec.task) === clipModality && hasFourthDefaults(spec);
-  return isSampled ? { ...input, ...defaultSampling(input, {}) } : input;
 }

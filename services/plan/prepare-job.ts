@@ -72,6 +72,8 @@ export interface PrepareOptions {
   readonly defaults?: number;
   /** The dataset of a resumed run; used instead of the job's source. */
   readonly stored?: StoredDataset | undefined;
+  /** The job's dataset, if the caller has indexed it already. */
+  readonly indexed?: IndexedDataset | undefined;
   readonly fetching?: IndexOptions['fetching'];
   readonly onListed?: IndexOptions['onListed'];
   readonly dataRules?: IndexOptions['dataRules'];
@@ -94,7 +96,8 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   const { baseDir, cacheDirectory, keepsDigests, dataRules, s3, fetching, onListed, overrides = {} } = options;
   const { hub, begunWith, stored, cutting, hasTensorflow = trainersHaveTensorflow() } = options;
   const sourceOptions = { baseDirectory: baseDir, cacheDirectory, keepsDigests, dataRules, fetching, onListed, s3 };
-  const index = (endMark?: string) =>
+  const index = async (endMark?: string) =>
+    options.indexed ??
     withJobLocation(
       parsed,
       () => indexDataset({ ...dataSpecOf(parsed.job.spec), endMark }, sourceOptions),

@@ -2,23 +2,29 @@
 
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { DurationCache } from '@thaw/common/data/duration-cache.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
+import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { labelRulesOf, nounOf } from '@thaw/common/tasks.ts';
+import { labelRulesOf, modalityOf, nounOf } from '@thaw/common/tasks.ts';
 import { csvText } from '@thaw/common/text/csv-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type CheckedData, checkData, type FoundSample } from '@thaw/datasets/check-data.ts';
 import { maxBadSamplesSetting } from '@thaw/datasets/formats/tables/missing.ts';
+import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
 import { openPretrained } from '@thaw/plan/open-pretrained.ts';
 import { Command } from 'commander';
 import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '../arguments/options.ts';
+import { readAsTraining } from '../checking/read-as-training.ts';
 import { progressLine } from '../inference/progress-line.ts';
 import { plainText } from '../view/display-width.ts';
 import { downloadReporter } from '../view/download-progress.ts';
 import { readingText } from '../view/reading-text.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { prepareFile, requireLocalData } from './prepare-file.ts';
+import { jobFileFor } from './job-to-run.ts';
+import { prepareFile } from './prepare-file.ts';
 
 interface CheckOptions extends FieldOptions {
   readonly list?: string;
@@ -31,11 +37,13 @@ export function dataCommand(world: World): Command {
   const checking = command
     .command('check')
     .description('read every sample and report missing, unreadable and duplicate samples')
-    .argument('<job>', 'job file (YAML)')
+    .argument('<job>', 'job file (YAML), or a dataset as for thaw init')
     .option('--list <file>', 'write all findings to this CSV file')
     .option('--preview <file>', 'write an HTML page of preprocessed samples with their labels')
     .option('--json', 'print JSON', false)
-    .action((job: string, options: CheckOptions) => check(world, job, options));
+    .action(async (given: string, options: CheckOptions) =>
+      check(world, await jobFileFor(world, given, { set: options.set, use: 'checking its dataset' }), options),
+    );
   addFieldOptions(checking);
   return command;
 }
@@ -53,7 +61,12 @@ async function check(world: World, job: string, options: CheckOptions): Promise<
   const model = isChat ? await openPretrained({ parsed, spec }, { ...locations, hub }) : undefined;
   const line = progressLine(world.stderr, systemClock);
   const onProgress = (done: number, total: number): void => line.show('read', done, total);
-  const checked = await checkData(spec, { ...locations, model }, onProgress).finally(() => line.clear());
+  const decode = async (indexed: IndexedDataset) => {
+    const { prepared, warnings } = await preparedOrStandIn(world, { job, set, spec }, indexed);
+    return { ...(await readAsTraining(prepared, new DurationCache(cacheDirectory), onProgress)), warnings };
+  };
+  const checking = { ...locations, model, decode: modalityOf(spec.task).openCheck ? undefined : decode };
+  const checked = await checkData(spec, checking, onProgress).finally(() => line.clear());
   if (list !== undefined) await writeFile(path.resolve(world.cwd, list), findingsCsv(checked));
   writeText(
     world.stdout,
@@ -71,11 +84,33 @@ interface JobArguments {
   readonly set: readonly string[];
 }
 
+/** A dataset can be checked before its model is available, with the sampling of a model that has no preference. */
+async function preparedOrStandIn(
+  world: World,
+  { job, set, spec }: JobArguments & { readonly spec: JobSpec },
+  indexed: IndexedDataset,
+) {
+  try {
+    return { prepared: await prepareFile(world, job, { set, indexed }), warnings: [] };
+  } catch (thrown) {
+    if (!(thrown instanceof ThawError) || thrown.code === 'DataInvalid') throw thrown;
+    const { task, defaults, data, model } = spec;
+    const { frames, framesPerSecond, sampling, segments, windows } =
+      (model.input as Readonly<Record<string, unknown>>) ?? {};
+    const input = { frames, framesPerSecond, sampling, segments, windows, size: standInSize };
+    const standIn = { source: 'builtin:mobilenetV2', weights: { none: {} }, input };
+    const jobText = JSON.stringify({ task, defaults, model: standIn, data });
+    const warning = `the clips were checked without the model's settings, because the job cannot start: ${thrown.message}`;
+    return { prepared: await prepareFile(world, job, { jobText, indexed }), warnings: [warning] };
+  }
+}
+
+const standInSize = 32;
+
 /** Writes an HTML page of preprocessed samples. Also opens the model, which determines the preprocessing. */
 async function writePreview(world: World, { job, set }: JobArguments, file: string): Promise<void> {
   const { previewPage } = await import('../inference/preview-page.ts');
   const prepared = await prepareFile(world, job, { set });
-  requireLocalData(job, prepared, 'the preview is rendered');
   await writeFile(file, await previewPage(prepared));
   writeText(world.stderr, `wrote a preview of the preprocessed samples to ${file}\n`);
 }

@@ -17,7 +17,7 @@ import type { World } from '../world.ts';
 export async function prepareFile(
   world: World,
   job: string,
-  options: Partial<Pick<PrepareOptions, 'overrides' | 'keepsDigests' | 'set' | 'jobText'>> = {},
+  options: Partial<Pick<PrepareOptions, 'overrides' | 'keepsDigests' | 'set' | 'jobText' | 'indexed'>> = {},
 ): Promise<PreparedJob> {
   const file = path.resolve(world.cwd, job);
   const jobText = options.jobText ?? (await readJobText(file));

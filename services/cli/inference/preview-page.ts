@@ -11,6 +11,7 @@ import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.t
 import { openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
 import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { withLocalSamples } from '@thaw/datasets/remote/local-samples.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
 import { note, sectionMarkup } from '@thaw/pages/parts.ts';
 import { standalonePage } from '@thaw/pages/standalone-page.ts';
@@ -62,7 +63,7 @@ async function chatDecoderOf({ job, tokenizer }: Previewed): Promise<ChatDecoder
 }
 
 async function cardsOf(prepared: Previewed, set: keyof typeof shown, decoder: ChatDecoder | null): Promise<Markup[]> {
-  const { job, manifest, dataRoot: root } = prepared;
+  const { job, manifest } = prepared;
   const settings = { ...job.model.preprocessing, tokenizer: prepared.tokenizer };
   const modality = modalityOf(job.task);
   const { augment } = job.data;
@@ -73,11 +74,16 @@ async function cardsOf(prepared: Previewed, set: keyof typeof shown, decoder: Ch
     views: augment.length > 0 ? job.data.views : 1,
   });
   const bad = new Map<string, string>();
-  const rows = createRowSource({
-    ...{ manifest, root, reader, seed: job.train.seed, blockSize: refs.length },
-    onBad: (samples) => samples.forEach(({ id, reason }) => void bad.set(id, reason)),
-  });
-  const { input } = await rows.loadBlock(refs, []);
+  const { input } = await withLocalSamples(prepared, refs, (local) =>
+    createRowSource({
+      manifest: local.manifest,
+      root: local.dataRoot,
+      reader,
+      seed: job.train.seed,
+      blockSize: refs.length,
+      onBad: (samples) => samples.forEach(({ id, reason }) => void bad.set(id, reason)),
+    }).loadBlock(refs, []),
+  );
   const labels = Array.from(labelsOf(prepared, refs));
   return Promise.all(
     refs.map(async ({ index }, i) => {

@@ -116,10 +116,11 @@ export function createRowSource(
       for (const { settle } of reserved) settle(undefined);
     });
     const bad = new Map<string, UnreadableSample>();
-    for (const [row, { set, index }] of refs.entries()) {
-      const reason = reasons.get(row);
-      const id = columnsOf(manifest, set).ids.at(index) as string;
-      if (reason !== undefined) bad.set(`${set}/${id}`, { set, id, reason });
+    for (const [row, { set, index, window }] of refs.entries()) {
+      const [reason, { ids, videos }] = [reasons.get(row), columnsOf(manifest, set)];
+      const id = ids.at(index) as string;
+      // Only the determinism check reads a long video's chunk as one clip. Training reads its windows.
+      if (reason !== undefined && (window || !videos)) bad.set(`${set}/${id}`, { set, id, reason });
     }
     reportOnce([...bad.values()]);
     return { input, present: refs.map((_, row) => !reasons.has(row)) };

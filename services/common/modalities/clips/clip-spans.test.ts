@@ -53,14 +53,6 @@ test('a clip with fewer than half of its frames is retried individually, on othe
   await assert.rejects(reader.read({ bytes, timeRange: { start: 2, end: 3 } }, null), { message: 'decoded alone' });
 });
 
-test("the data check requests the job's frames, or the defaults", async (context) => {
-  const asked = decodedGrey(context);
-  const check = await clipModality.openCheck({ frames: 6, framesPerSecond: 2 });
-  await check.read({ bytes, timeRange: { start: 2, end: 9 } }, null);
-  await (await clipModality.openCheck({})).read({ bytes, fileSeconds: 11.28 }, null);
-  assertNear(asked.flat(), [4, 6, 5, 16]);
-});
-
 test('a thumbnail has four frames of its time range in reading order, and a fingerprint uses the middle frame', async (context) => {
   const asked = decodedGrey(context);
   const timeRange = { start: 2, end: 8 };

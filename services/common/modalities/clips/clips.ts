@@ -85,7 +85,6 @@ export const clipModality = {
   toInput: clipInput,
   fewOutcomes: flipOutcomes,
   open: async (samples) => (await import('./open-reader.ts')).openClipReader(samples),
-  openCheck: async (input) => (await import('./open-reader.ts')).clipCheck(input),
   warnings: async (...args) => (await import('./previews.ts')).clipWarnings(...args),
   thumbnail: async (bytes, timeRange?) => (await import('./previews.ts')).clipThumbnail(bytes, timeRange),
   preview: async (row, settings) => (await import('./previews.ts')).clipPreview(row, settings),

@@ -2,14 +2,13 @@
 
 import { BadSample } from '../../errors/bad-sample.ts';
 import { decodeConcurrency } from '../ffmpeg/decoding-shells.ts';
-import type { Content, ResolvedSamples, RowReader, SampleCheck } from '../modality.ts';
+import type { Content, ResolvedSamples, RowReader } from '../modality.ts';
 import { augmentedClip, type ClipAugmentation, sampleClipCrop } from './augment-clip.ts';
 import { clipConcurrency, clipDecoding } from './clip-decoding.ts';
 import type { ClipFrames } from './clip-frames.ts';
 import { type ClipTimeRange, clipDecoder, decodeClip } from './decode-clip.ts';
-import type { ClipInput } from './input-fields.ts';
 import { type ClipSampling, totalFrames } from './sampling.ts';
-import { type ClipSettings, clipRules, samplingOf } from './settings.ts';
+import { type ClipSettings, clipRules } from './settings.ts';
 
 /** Options shared by all clip readers. */
 const readerOptions = {
@@ -55,18 +54,4 @@ function clipAt(video: Content, timeRange: ClipTimeRange, wanted: ClipFrames): P
     if (moment === undefined || !(thrown instanceof BadSample)) throw thrown;
     return decodeClip(video, timeRange, inTheMiddle);
   });
-}
-
-/** Frame height and width for the data check, in pixels. */
-const checkedSide = 32;
-
-/** Opens a reader that checks that clips can be decoded and have enough frames. */
-export function clipCheck(input: ClipInput): SampleCheck {
-  const wanted: ClipFrames = { height: checkedSide, width: checkedSide, resize: 'squash', ...samplingOf(input) };
-  return {
-    ...readerOptions,
-    ...durationOptions(wanted),
-    read: ({ bytes, timeRange: sampleRange, fileSeconds }) =>
-      decodeClip(bytes, { ...sampleRange, fileSeconds }, wanted),
-  };
 }

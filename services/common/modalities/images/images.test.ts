@@ -38,7 +38,7 @@ test("the cache key contains exactly the settings that change an image's bytes",
 });
 
 test('the data check decodes to 32 x 32 pixels, and reports why it fails', async () => {
-  const check = await imageModality.openCheck({});
+  const check = (await imageModality.openCheck?.()) ?? assert.fail();
   const pixels = await check.read({ bytes: bitmapFile({ bits: 24, rows: [[90, 90, 90]] }) }, null);
   assert.equal(Buffer.compare(pixels, Buffer.alloc(32 * 32 * 3, 90)), 0);
   await assert.rejects(check.read({ bytes: new Uint8Array() }, null), /the file is empty/);

@@ -252,7 +252,7 @@ test("an export's chat prompt neither ends with an answer nor contains an escape
 
 test('the data check applies the code page, and requires both texts of a pair', async () => {
   const read = async (bytes: Uint8Array, options: object) =>
-    String(await (await textModality.openCheck({}, options)).read({ bytes }, null));
+    String(await (await textModality.openCheck?.(options))?.read({ bytes }, null));
   assert.equal(await read(Buffer.from('né\r\nb', 'latin1'), { encoding: 'windows-1252', arePairs: true }), 'né\nb');
   assert.equal(await read(Buffer.from('one'), {}), 'one');
   await assert.rejects(read(Buffer.from('one'), { arePairs: true }), /found one text; expected two/);

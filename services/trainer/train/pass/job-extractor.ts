@@ -71,18 +71,23 @@ function passRefs(work: FillWork): SampleRef[] {
   );
   if (!hasPretrainedPrefix(cuts, directive.stage)) return [];
   const rows = Uint32Array.from([...shards.keys()].flatMap((shard) => cachedRows(work, [shard])));
-  const [validation, { testViews }] = [splitRefs(context, 'validation'), job.data];
-  const refs = [
-    ...viewRefs(work, rows).flat(),
-    ...validation,
-    ...(testViews && fitsOnValidation(job) ? inViews(validation, testViews).filter(({ framing }) => framing) : []),
-    ...inViews(splitRefs(context, 'test'), testViews),
-  ];
+  const refs = [...viewRefs(work, rows).flat(), ...evaluationRefs(context)];
   // A block has texts of one length.
   const lengthOf = lengthsIn(context);
   return lengthOf ? refs.sort((a, b) => lengthOf(a) - lengthOf(b)) : refs;
 }
 
-function splitRefs({ manifest }: JobContext, set: 'validation' | 'test'): SampleRef[] {
+/** The validation and test samples, in all the views that the job evaluates. */
+export function evaluationRefs(context: Pick<JobContext, 'job' | 'manifest'>): SampleRef[] {
+  const { job } = context;
+  const [validation, { testViews }] = [splitRefs(context, 'validation'), job.data];
+  return [
+    ...validation,
+    ...(testViews && fitsOnValidation(job) ? inViews(validation, testViews).filter(({ framing }) => framing) : []),
+    ...inViews(splitRefs(context, 'test'), testViews),
+  ];
+}
+
+function splitRefs({ manifest }: Pick<JobContext, 'manifest'>, set: 'validation' | 'test'): SampleRef[] {
   return Array.from({ length: manifest.sets[set].ids.length }, (_, index) => ({ set, index, view: 0 }));
 }
