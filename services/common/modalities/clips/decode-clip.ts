@@ -16,7 +16,6 @@ import { decodePackets, type SpanFrames } from './decode-packets.ts';
 import { hdrToSrgb, hdrTransferOf } from './hdr-to-srgb.ts';
 import { sampleTimes, spansOf } from './sampling.ts';
 import { type ClipSpan, decodeFramesAt } from './seek.ts';
-import { isSeekable } from './timeline.ts';
 import { decodedSeconds, requireWhole, scannedSeconds } from './video-duration.ts';
 
 /** The decoder version. Together with the options in this folder, it determines the decoded frames. */
@@ -45,7 +44,7 @@ export async function decodeClip(
   if (bytes === 0) throw new BadSample('the file is empty');
   try {
     const fileSeconds = await fileSecondsFor(video, { timeRange, wanted, decoding });
-    const canSeek = !wanted.concealsDamage && (!isStream || isSeekable(await decoding.timelines.of(video)));
+    const canSeek = !wanted.concealsDamage && (!isStream || (await decoding.timelines.isSeekable(video)));
     const clip = { video, timeRange: { ...timeRange, fileSeconds }, wanted, decoding, canSeek };
     const batched = canSeek ? await decodeBatched(clip, !isSmall(bytes, fileSeconds)) : null;
     return batched ?? (await decoding.shells.use((shell) => decodeSingle(shell, clip)));

@@ -81,6 +81,23 @@ test('a lost MPEG-TS packet is damage, even if the decoder does not notice it', 
   assert.equal(await verdictsOf(damaged, whole, center), '...xx...');
 });
 
+test('frames that the Matroska demuxer skips are damage, not a pause', async (context) => {
+  const { whole, packets } = await encode(context, 'a.mkv', `${h264(0)} -cluster_time_limit 999`);
+  const { position } = packetAt(packets, 55);
+  // The demuxer resumes at the next cluster, which starts with the next keyframe.
+  const damaged = Buffer.from(whole).fill(0, position - 3, position);
+  assert.equal(await verdictsOf(damaged, whole, center), '.....xxx');
+});
+
+test('a slice that the HEVC decoder skips is damage', async (context) => {
+  const codec = '-c:v libx265 -preset ultrafast -x265-params log-level=none:bframes=0:open-gop=0:scenecut=0';
+  const { whole, packets } = await encode(context, 'a.mp4', codec);
+  const { position } = packetAt(packets, 30);
+  // The slice header follows the NAL unit's length and header, and now names a missing parameter set.
+  const damaged = Buffer.from(whole).fill(0x88, position + 6, position + 8);
+  assert.equal(await verdictsOf(damaged, whole, center), '...xx...');
+});
+
 test('on request, damage is concealed and only the clips that need the frame change', async (context) => {
   const { whole, packets } = await encode(context, 'a.mp4', h264(0));
   const { position } = packetAt(packets, 30);

@@ -6,13 +6,14 @@
 
 import { BadSample } from '../../errors/bad-sample.ts';
 import type { Decoded, DecodingShell } from '../ffmpeg/decoding-shell.ts';
-import { decodingLogOf, explainFailure, loggedTimestamps, logOptions } from '../ffmpeg/ffmpeg-cli.ts';
+import { decodingLogOf, explainFailure, loggedTimestamps, logOptions, skippedSlice } from '../ffmpeg/ffmpeg-cli.ts';
 import type { Content } from '../modality.ts';
 import { withReader } from '../read-content.ts';
 import { chooseFrames } from './frame-choice.ts';
 import { resizeFilters } from './frame-size.ts';
 import type { Packet } from './packet-scan.ts';
 import { type PacketWindow, windowInput } from './packet-window.ts';
+import { sampleTimes } from './sampling.ts';
 import { type ClipRequest, pixelsOut } from './seek.ts';
 import { endSeconds, type Timeline, timeOf } from './timeline.ts';
 import { unneededCondition } from './unneeded-frames.ts';
@@ -117,8 +118,8 @@ interface WindowRun extends SpanFrames {
 
 /** Decodes a window's packets, and outputs the first frame and the candidates for the span's frames. */
 async function decodeWindow(shell: DecodingShell, plan: Plan, window: PacketWindow): Promise<WindowRun> {
-  const { timeline, wanted, span, times, chosen, unneeded } = plan;
-  const { options, offset } = windowInput(timeline, window, { stream: span.stream, unneeded });
+  const { timeline, wanted, span, times, chosen, unneeded, concealsDamage } = plan;
+  const { options, offset } = windowInput(timeline, window, { stream: span.stream, unneeded, concealsDamage });
   const at = (frame: number, shift: number): string => ((times[frame] as number) - offset + shift).toFixed(6);
   // A packet may hold only a field or a hidden frame, so the frame before it is a candidate too.
   const terms = [...new Set(chosen)].map(
@@ -151,13 +152,27 @@ function balancedSum(terms: readonly string[]): string {
 
 function errorOf(plan: Plan, { first }: PacketWindow, { succeeded, stderr }: Decoded): string | null {
   const log = decodingLogOf(stderr);
-  const isLost = plan.timeline.packets.slice(first, plan.last + 1).some(({ isCorrupt }) => isCorrupt);
-  if (succeeded && (plan.concealsDamage || !(isLost || decoderErrors.test(log)))) return null;
+  const isLost = lacksData(plan, first);
+  if (succeeded && (plan.concealsDamage || !(isLost || decoderErrors.test(log) || skippedSlice.test(log)))) return null;
   // The demuxer reads ahead, so its messages would make the reason vary.
   const decoderLog = log.replace(/^\[in#.*$/gm, '');
   return explainFailure(
     `${decoderLog}\n[error] ${isLost ? 'data is missing' : 'a frame is damaged'}`,
     Math.max(0, plan.span.first),
+  );
+}
+
+/** Returns whether the container has lost data between a keyframe and the span's end. */
+function lacksData({ timeline: { packets, shown }, last, chosen, times, span }: Plan, first: number): boolean {
+  // A frame that is shown before its time or after its end may stand in for lost ones.
+  const isEarly = (times[chosen[0] as number] as number) > (sampleTimes(span)[0] as number) + margin;
+  const frame = chosen.at(-1) as number;
+  const shownSeconds = (sampleTimes(span).at(-1) as number) - (times[frame] as number);
+  const isOverdue = shownSeconds > (packets[shown[frame] as number] as Packet).seconds + margin;
+  const end = isOverdue ? Math.max(last, shown[frame + 1] ?? 0) : last;
+  return (
+    packets.slice(first, last + 1).some(({ isCorrupt }) => isCorrupt) ||
+    packets.slice(isEarly ? first : first + 1, end + 1).some(({ followsLoss }) => followsLoss)
   );
 }
 

@@ -3,6 +3,8 @@
 import { BadSample } from '../../errors/bad-sample.ts';
 import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import {
+  decodingLogOf,
+  demuxerError,
   firstErrorOf,
   headerOf,
   inputPlaceholder,
@@ -21,6 +23,8 @@ export interface Packet {
   readonly isKey: boolean;
   /** Whether the container reports lost or missing bytes. */
   readonly isCorrupt: boolean;
+  /** Whether the demuxer skipped damaged packets right before this one. */
+  readonly followsLoss: boolean;
 }
 
 export interface PacketScan {
@@ -33,7 +37,7 @@ export interface PacketScan {
 
 /** A bitstream filter's expression is the only place where ffmpeg shows a packet's position and unrepaired timestamps. */
 const printed = ['2*pos+key', 'pts*tb', 'dts*tb', 'd*tb*1e6'];
-const logLine = /^(?:\[Eval @ [^\]]*\] \[info\] (-?[\d.]+)$|.*\[warning\] corrupt input packet)/gm;
+const printedValue = /^\[Eval @ [^\]]*\] \[info\] (-?[\d.]+)$/;
 /** Enough for 20 hours at 30 fps, and below the maximum length of a string. */
 const logBytesMax = 500e6;
 /** A missing timestamp is printed as -2^63 ticks. */
@@ -52,17 +56,28 @@ export async function scanPackets(shell: DecodingShell, stream: number): Promise
   return { header, packets, truncation: isTruncated ? firstErrorOf(stderr) || 'its last frame is incomplete' : null };
 }
 
+/** How many packets after a demuxer's error its gap may come: in general, and if ffmpeg met it while reading the header. */
+const [delayedPacketsMax, probedPacketsMax] = [3, 100];
+
 function packetsIn(stderr: string): Packet[] {
   const packets: Packet[] = [];
-  let [values, isCorrupt]: [number[], boolean] = [[], false];
-  for (const [, value] of stderr.matchAll(logLine)) {
-    if (value === undefined) isCorrupt = true;
-    else values.push(Number(value) < missingBelow ? Number.NaN : Number(value));
+  const log = decodingLogOf(stderr);
+  let suspectUntil = demuxerError.test(stderr.slice(0, -log.length)) ? probedPacketsMax : 0;
+  let [values, isCorrupt, latestPts]: [number[], boolean, number] = [[], false, Number.NaN];
+  for (const [line] of log.matchAll(/^.+$/gm)) {
+    const [, value] = printedValue.exec(line) ?? [];
+    if (value !== undefined) values.push(Number(value) < missingBelow ? Number.NaN : Number(value));
+    else if (demuxerError.test(line)) suspectUntil = packets.length + delayedPacketsMax;
+    else isCorrupt ||= line.includes('[warning] corrupt input packet');
     if (values.length < printed.length) continue;
     const [packed = 0, pts = 0, dts = 0, microseconds = 0] = values;
-    const [position, isKey] = [Math.floor(packed / 2), packed % 2 !== 0];
-    packets.push({ position, pts, dts, seconds: microseconds / 1e6, isKey, isCorrupt });
-    [values, isCorrupt] = [[], false];
+    const [position, isKey, seconds] = [Math.floor(packed / 2), packed % 2 !== 0, microseconds / 1e6];
+    // An error that leaves no gap has cost no frame.
+    const gap = Math.max(dts - (packets.at(-1)?.dts ?? dts) || 0, pts - latestPts || 0);
+    const followsLoss = packets.length < suspectUntil && gap > 1.5 * seconds;
+    packets.push({ position, pts, dts, seconds, isKey, isCorrupt, followsLoss });
+    if (followsLoss) suspectUntil = 0;
+    [values, isCorrupt, latestPts] = [[], false, latestPts > pts ? latestPts : pts];
   }
   return packets;
 }

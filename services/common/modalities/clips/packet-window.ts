@@ -23,6 +23,7 @@ interface StreamChoice {
   readonly stream: number;
   /** An expression for further packets to drop. */
   readonly unneeded: string | null;
+  readonly concealsDamage: boolean | undefined;
 }
 
 /** Formats of which any byte range from a keyframe on is a valid file. */
@@ -50,6 +51,8 @@ export function windowInput(timeline: Timeline, window: PacketWindow, choice: St
     ...(clock === 'pts' && window.first > 0 ? [`noise=drop='lt(pts*tb,${(key.pts - seekMargin).toFixed(6)})'`] : []),
   ];
   const options = [
+    // By default, a run fails if two thirds of its frames do.
+    ...(choice.concealsDamage ? ['-max_error_rate', '1'] : []),
     ...[...bitexactOptions, ...pixelLimit, `-bsf:V:${choice.stream}`, filters.join(',')],
     ...(isSliced ? ['-f', header.format] : []),
     ...(seeks ? seekTo(timeOf(key, clock) + seekMargin) : originalTimestamps),

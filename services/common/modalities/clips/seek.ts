@@ -6,11 +6,13 @@
 import type { Decoded, DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import {
   decodingLogOf,
+  demuxerError,
   inputPlaceholder,
   logFirstTimestamp,
   loggedTimestamps,
   logOptions,
   originalTimestamps,
+  skippedSlice,
   strictOptions,
 } from '../ffmpeg/ffmpeg-cli.ts';
 import type { Content } from '../modality.ts';
@@ -63,7 +65,8 @@ const flaws = /\] (concealing \d+ DC|Reconfiguring filter graph|Changing video f
 
 /** Returns whether a run's frames can be trusted. */
 export function isFlawless({ succeeded, stderr }: Decoded): boolean {
-  return succeeded && !flaws.test(decodingLogOf(stderr));
+  const log = decodingLogOf(stderr);
+  return succeeded && !flaws.test(log) && !skippedSlice.test(log) && !demuxerError.test(stderr);
 }
 
 /**

@@ -6,10 +6,11 @@ import type { DecodingShells } from '../ffmpeg/decoding-shells.ts';
 import type { Content } from '../modality.ts';
 import { contentKey } from '../read-content.ts';
 import { scanPackets } from './packet-scan.ts';
-import { type Timeline, timelineOf } from './timeline.ts';
+import { isSeekable, type Timeline, timelineOf } from './timeline.ts';
 
 /** About 64 MB, or four hours of video. The latest timeline is kept whatever its size. */
 const packetsMax = 400_000;
+const seekableFilesMax = 100_000;
 
 interface Entry {
   readonly timeline: Promise<Timeline>;
@@ -21,6 +22,8 @@ export class TimelineCache {
   /** In order of use, the least recent first. */
   readonly #ofFiles = new Map<string, Entry>();
   readonly #ofBuffers = new WeakMap<Uint8Array, Map<string, Entry>>();
+  /** The files that need no timeline unless they are damaged. This outlasts their timelines. */
+  readonly #seekable = new Set<string>();
 
   constructor(shells: DecodingShells) {
     this.#shells = shells;
@@ -47,6 +50,16 @@ export class TimelineCache {
       return entries.get(key)?.timeline ?? remember(entries, key, scan());
     };
     return ownShell ? scanWith(ownShell) : this.#shells.use(scanWith);
+  }
+
+  /** Returns whether ffmpeg finds a time in the video by its own timestamps. Throws BadSample. */
+  async isSeekable(video: Content): Promise<boolean> {
+    const version = await versionOf(video);
+    if (this.#seekable.has(version)) return true;
+    const found = isSeekable(await this.of(video));
+    if (this.#seekable.size >= seekableFilesMax) this.#seekable.clear();
+    if (found && !(video instanceof Uint8Array)) this.#seekable.add(version);
+    return found;
   }
 
   #entriesOf(video: Content): Map<string, Entry> {

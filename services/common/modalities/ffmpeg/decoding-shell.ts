@@ -201,7 +201,9 @@ export class DecodingShell {
     if (status === statuses.killed) {
       throw new ThawError('OutOfMemory', 'ffmpeg was killed by SIGKILL, most likely because it ran out of memory');
     }
-    if (status === statuses.notFound || status === statuses.notRun || isBusy.test(stderr)) {
+    // Once a video's frames have used up the memory limit, ffmpeg cannot start threads either.
+    const isMachineBusy = isBusy.test(stderr) && !/^get_buffer/.test(firstErrorOf(stderr));
+    if (status === statuses.notFound || status === statuses.notRun || isMachineBusy) {
       throw new Error(`ffmpeg exited with status ${status}: ${firstErrorOf(stderr) || stderr.trim()}`);
     }
     if (status === statuses.interrupted) {

@@ -98,6 +98,15 @@ export function firstErrorOf(stderr: string): string {
   return words.find((line) => line !== '' && !/^At least one output/.test(line)) ?? '';
 }
 
+/**
+ * A demuxer that meets damage skips to the next packet that it can read, and the run succeeds. That of MP4 follows its
+ * index instead, and logs errors about harmless metadata.
+ */
+export const demuxerError = /^\[in#\d+\/(?!mov,)[^\]]*\] \[error\] /m;
+
+/** The HEVC decoder skips a damaged slice, whose type is below 32, and the run succeeds. */
+export const skippedSlice = /\] Skipping invalid undecodable NALU: [12]?\d$/m;
+
 /** Errors that indicate a limitation of the machine or decoder, which copying the file again would not fix. */
 const notCorruption = /alloc|memory|buffer|support|codec|implemented|encrypt/i;
 
