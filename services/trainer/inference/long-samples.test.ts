@@ -6,7 +6,7 @@ import type { StageProgram } from '../engine/engine.ts';
 import { predictWindows } from '../engine/sliding-windows.ts';
 import { predictLongSample } from './long-samples.ts';
 import type { Notice } from './messages.ts';
-import { predictLong } from './model-runner.ts';
+import { predictLong, prepareLong } from './model-runner.ts';
 import type { SizedModel, SizedModels } from './sized-models.ts';
 
 const windowing = { seconds: 2, count: 8, settings: {} };
@@ -125,5 +125,15 @@ test('each window is read at its own time range, and the reader gets the file du
   assert.deepEqual(
     reads.calls.map((call) => call.arguments),
     [0, 2].map((start) => [{ bytes: 'match.mp4', timeRange: { start, end: start + 2 }, fileSeconds: 3.5 }, null]),
+  );
+});
+
+test("a server's warm-up gives the head whole parts, and asks for one video at a time", ({ mock }) => {
+  const { network } = networkOf(8);
+  const { mock: heads } = mock.method(network.program(), 'outputs');
+  assert.equal(prepareLong(network, windowing), 1);
+  assert.deepEqual(
+    heads.calls.map(({ arguments: [features] }) => (features as Float32Array).length % windowing.count),
+    [0],
   );
 });
