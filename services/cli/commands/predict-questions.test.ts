@@ -42,6 +42,7 @@ const answersIn = (text: string): string[] =>
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line))
+    .filter(({ error }) => error === undefined)
     .map(({ file, answer, start }) => `${file} ${answer} at ${start}`);
 
 it('answers a question for each text, also beyond the first window, and lists files that are not text', async (context) => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { smallBucket } from '@thaw/datasets/remote/testing/small-bucket.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { shapeChanges, writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
@@ -64,15 +65,38 @@ it('writes a table with the first labels', async () => {
   assert.deepEqual([end, world.status()], [[''], 0]);
 });
 
+it('predicts the objects and prefixes of a bucket like local files, and reports those that it lacks', async (context) => {
+  const names = (await readdir(path.join(folder, 'job/images/square'))).sort();
+  const contents = await Promise.all(names.map((name) => readFile(path.join(folder, 'job/images/square', name))));
+  const objects = Object.fromEntries(names.map((name, i) => [`new/${name}`, contents[i] as Buffer]));
+  const endpoint = await smallBucket(context, objects, { ...objects, 'new/zz.png': 'deleted', 'notes/a.md': '' });
+  const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
+  const addresses = ['new/001.png', 'new', 'gone.png', 'notes'].map((key) => `s3://data/${key}`);
+  await predictCommand({ ...world, s3: { endpoint } }).parseAsync(
+    ['job/out', ...addresses, '--json', '--engine', 'cpu'],
+    { from: 'user' },
+  );
+  const local = linesOf(await predict('job/out', 'job/images/square/001.png', 'job/images/square', '--json'));
+  assert.deepEqual(
+    linesOf(world).filter((line) => !('error' in line)),
+    local.map((line) => ({ ...line, file: line.file.replace('job/images/square', 's3://data/new') })),
+  );
+  assert.match(
+    world.stderrText(),
+    /gone\.png does not exist\n.*notes contains no image.*\n.*zz\.png cannot be downloaded/,
+  );
+  assert.equal(world.status(), 1);
+});
+
 it('reports what cannot be read, predicts the others, and ends with status 1', async () => {
   const world = await predict('job/out', 'gone.png', 'torn.png', 'empty', 'job/images/circle/000.png', '--json');
   assert.deepEqual(
     linesOf(world).map((line) => [line.file, 'error' in line]),
     [
+      ['job/images/circle/000.png', false],
       ['gone.png', true],
       ['empty', true],
       ['torn.png', true],
-      ['job/images/circle/000.png', false],
     ],
   );
   assert.equal(world.status(), 1);

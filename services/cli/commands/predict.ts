@@ -9,6 +9,7 @@ import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { CutText, Modality } from '@thaw/common/modalities/modality.ts';
 import { readText } from '@thaw/common/modalities/texts/read-text.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { inferenceCommand, labelRulesOf, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
@@ -21,10 +22,10 @@ import { engineOption } from '../inference/engine-choice.ts';
 import { type InferenceSession, withInferenceSession } from '../inference/inference-session.ts';
 import { fromStdin, listFiles, type NamedFile } from '../inference/list-files.ts';
 import { listQuestions, type QuestionOptions } from '../inference/list-questions.ts';
-import { createLocalizer, type LocalizationOptions } from '../inference/localizer.ts';
+import { createLocalizer, type LocalizationOptions, type Localizer } from '../inference/localizer.ts';
 import type { InputSample } from '../inference/model-inputs.ts';
 import { openTrainedModel, readsPairs, type TrainedModel } from '../inference/open-trained-model.ts';
-import { predictSamples, undecodedWarnings } from '../inference/predict-samples.ts';
+import { predictSamples, type SamplePrediction, undecodedWarnings } from '../inference/predict-samples.ts';
 import { type FilePrediction, lowConfidenceHint, predictionTable } from '../inference/prediction.ts';
 import { detailedPredictionLines } from '../inference/prediction-lines.ts';
 import type { NamedPrediction } from '../inference/predictions-csv.ts';
@@ -89,6 +90,12 @@ async function predict(world: World, { out, names: typed, options }: Request): P
   try {
     const piped = names.includes(fromStdin) ? [await stdinAsFile(world, folder)] : [];
     const given = names.filter((name) => name !== fromStdin);
+    const listing = {
+      ...world,
+      columns: result.columns,
+      hasPairs: readsPairs(result),
+      bucket: { s3: world.s3, folder },
+    };
     const { files, unreadable } = hasQuestions(result.task, options)
       ? await listQuestions(
           [...given.map((name) => ({ name, file: path.resolve(world.cwd, name) })), ...piped],
@@ -99,12 +106,10 @@ async function predict(world: World, { out, names: typed, options }: Request): P
             of: modality,
           },
         )
-      : await listFiles(given, { ...world, columns: result.columns, hasPairs: readsPairs(result) }, modality).then(
-          (listed) => ({
-            ...listed,
-            files: [...listed.files, ...piped],
-          }),
-        );
+      : await listFiles(given, listing, modality).then((listed) => ({
+          ...listed,
+          files: [...listed.files, ...piped],
+        }));
     const listed = {
       result,
       engine: options.engine,
@@ -150,16 +155,15 @@ interface PredictContext extends InferenceSession {
 }
 
 async function predictAll(world: World, work: PredictContext): Promise<void> {
-  const { inference, result, samples, options, refuse, writeCsv } = work;
+  const { result, options, refuse, writeCsv } = work;
   const progress = progressLine(world.stderr, systemClock);
   const { predictions: rule, evaluation } = objectiveOf(result.task);
   const regions = await createLocalizer(result, options, world.cwd);
   const predicted: FilePrediction[] = [];
   const csvRows: NamedPrediction[] = [];
-  const onProgress = (done: number, total: number): void => progress.show('predicted', done, total);
   const truncated: TruncatedSample[] = [];
   const videos: VideoPrediction[] = [];
-  for await (const found of predictSamples(samples, { result, inference, regions }, onProgress)) {
+  for await (const found of predictDownloaded(work, regions, progress)) {
     const { name } = found.sample;
     if (found.prediction === null) {
       progress.clear();
@@ -201,6 +205,31 @@ async function predictAll(world: World, work: PredictContext): Promise<void> {
     );
   const scoreMin = options.score ?? result.confidenceThreshold ?? evaluation.confidenceThreshold?.fallback;
   if (scoreMin !== undefined) writeText(world.stderr, lowConfidenceHint(predicted, scoreMin));
+}
+
+/** Yields the predictions in order. A sample's file exists until the next prediction is requested. */
+async function* predictDownloaded(
+  { samples, result, inference, refuse }: PredictContext,
+  regions: Localizer | null,
+  progress: ReturnType<typeof progressLine>,
+): AsyncGenerator<SamplePrediction> {
+  const answering = { result, inference, regions };
+  const onProgress = (done: number, total: number): void => progress.show('predicted', done, total);
+  if (!samples.some(({ download }) => download)) return yield* predictSamples(samples, answering, onProgress);
+  const { downloadedGroups } = await import('../inference/bucket-files.ts');
+  const groups = downloadedGroups(samples, {
+    groupSize: modalityOf(result.task).windows ? 1 : blockSize,
+    refuse(name, reason) {
+      progress.clear();
+      refuse(name, reason);
+    },
+  });
+  let done = 0;
+  for await (const group of groups) {
+    yield* predictSamples(group, answering);
+    done += group.length;
+    onProgress(done, samples.length);
+  }
 }
 
 interface TruncatedSample extends CutText {

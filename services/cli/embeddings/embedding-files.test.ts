@@ -34,6 +34,16 @@ async function read(folder: string, name: string): Promise<Rows> {
 }
 
 for (const name of ['set.npy', 'set.parquet']) {
+  it(`${name}: lists the unreadable samples in its metadata`, async (context) => {
+    const folder = await temporaryFolder(context);
+    const writer = await embeddingWriter(path.join(folder, name), about, ['id']);
+    writer.add([{ id: 'a' }], [Float32Array.of(1, 2, 3)]);
+    await writer.finish([{ id: 'b.mp4', error: 'is torn' }]);
+    const stored = await readFile(path.join(folder, name.replace('npy', 'about.json')), 'latin1');
+    assert.match(stored, /"unreadable":\s*\[\s*\{\s*"id":\s*"b\.mp4",\s*"error":\s*"is torn"/);
+    assert.deepEqual(await read(folder, name), twoRows.slice(0, 1));
+  });
+
   it(`${name}: reads the entries and the bits that were written`, async (context) => {
     const folder = await temporaryFolder(context);
     const text = fc.string({ unit: 'binary' });

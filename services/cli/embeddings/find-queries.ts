@@ -17,7 +17,6 @@ import { suggestSimilarFile } from '../arguments/similar-file.ts';
 import type { DeviceChoice } from '../inference/device-choice.ts';
 import { fromStdin, type NamedFile, tableExtensions } from '../inference/list-files.ts';
 import { progressLine } from '../inference/progress-line.ts';
-import { writeText } from '../view/write-text.ts';
 import { computeEmbeddings } from './compute-embeddings.ts';
 import { type Embedder, openEmbedder } from './embedder.ts';
 import type { EmbeddingMetadata, EmbeddingSet, Entry } from './embedding-set.ts';
@@ -43,8 +42,7 @@ export interface NamedSet extends EmbeddingSet {
 export interface QueryOptions extends DeviceChoice {
   /** The model's current location, if it has moved since the set was written. */
   readonly model?: string;
-  /** Whether stdout gets a JSON line for each unreadable query. */
-  readonly json?: boolean;
+  readonly onUnreadable?: (queries: SampleNotes['unreadable']) => void;
 }
 
 /** An entry whose `file` is absolute, where it has one. */
@@ -103,8 +101,7 @@ export async function findQueries(
     }).finally(() => progress.clear());
   }
   notes.end(pending.length + refused);
-  for (const { id, error } of options.json ? notes.unreadable : [])
-    writeText(work.world.stdout, `${JSON.stringify({ query: id, error })}\n`);
+  options.onUnreadable?.(notes.unreadable);
   return pending.flatMap((one): FoundQuery[] | FoundQuery =>
     'row' in one ? { ...one, vector: stored.get(one.row) as Float32Array } : (computed.get(one) ?? []),
   );

@@ -51,8 +51,15 @@ export async function showNearest(
   if (options.page !== undefined) await requirePage(world.cwd, options.page);
   const opened = await openEmbeddingSet(world.cwd, name);
   const set = { ...opened, name, folder: path.resolve(world.cwd, path.dirname(name), opened.about.folder) };
-  const queries = await findQueries(work, set, names, options);
-  if (queries.length === 0) return;
+  let errorLines = '';
+  const queries = await findQueries(work, set, names, {
+    ...options,
+    onUnreadable(unreadable) {
+      if (options.json)
+        errorLines = unreadable.map(({ id, error }) => `${JSON.stringify({ query: id, error })}\n`).join('');
+    },
+  });
+  if (queries.length === 0) return writeText(world.stdout, errorLines);
   const found = await nearestRows(set.vectors(), queries, options.top);
   const entries = await entriesAt(set, new Set(found.flat().map(({ row }) => row)));
   const results = queries.map(({ entry: query }, i) => ({
@@ -65,6 +72,7 @@ export async function showNearest(
     const text = options.json ? jsonOf(result) : `${i > 0 ? '\n' : ''}${linesOf(result, isTTY ? columns : Infinity)}`;
     writeText(world.stdout, `${text}\n`);
   }
+  writeText(world.stdout, errorLines);
   if (options.page !== undefined) await writePage(work, options.page, { set, results });
 }
 

@@ -16,7 +16,7 @@ export interface InferenceInputs extends ListedFiles, DeviceChoice {
   readonly result: TrainedModel;
   /** Folder for temporary files. */
   readonly folder: string;
-  /** Whether stdout also gets a JSON line for each unreadable file. */
+  /** Whether stdout also gets a JSON line for each unreadable file, after the predictions. */
   readonly json?: boolean;
 }
 
@@ -39,11 +39,10 @@ export async function withInferenceSession(
   { result, files, unreadable, folder, json, ...choice }: InferenceInputs,
   work: (session: InferenceSession) => Promise<void>,
 ): Promise<void> {
-  let refused = 0;
+  const refused: { readonly file: string; readonly error: string }[] = [];
   const refuse = (name: string, reason: string): void => {
-    refused += 1;
+    refused.push({ file: name, error: reason });
     writeText(world.stderr, `${plainText(name)} ${plainText(reason)}\n`);
-    if (json) writeText(world.stdout, `${JSON.stringify({ file: name, error: reason })}\n`);
   };
   for (const { name, reason } of unreadable) refuse(name, reason);
   const { samples, preprocessing, unreadable: untokenizable } = await prepareInputs(files, result, folder);
@@ -60,7 +59,8 @@ export async function withInferenceSession(
       return work({ inference: { ...opened, predict }, samples, refuse });
     });
   }
-  if (refused === 0) return;
-  writeText(world.stderr, `${refused} of ${files.length + unreadable.length} could not be read\n`);
+  if (refused.length === 0) return;
+  if (json) writeText(world.stdout, refused.map((one) => `${JSON.stringify(one)}\n`).join(''));
+  writeText(world.stderr, `${refused.length} of ${files.length + unreadable.length} could not be read\n`);
   world.exitWith(1);
 }

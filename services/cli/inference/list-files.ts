@@ -11,12 +11,13 @@ import { DataPath, isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import { withFrameFolders } from '@thaw/datasets/formats/folders/frame-folders.ts';
 import { isTar, namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
 import type { Piece } from '@thaw/trainer/inference/messages.ts';
+import type { BucketAccess, DownloadableFile } from './bucket-files.ts';
 import { listPieces, type PieceOptions } from './list-pieces.ts';
 
 /** The argument for stdin, also used as the name of the sample read from it. */
 export const fromStdin = '-';
 
-export interface NamedFile {
+export interface NamedFile extends Pick<DownloadableFile, 'download'> {
   /** The file's name as the user would write it. */
   readonly name: string;
   /** The file's path; absolute. */
@@ -43,6 +44,8 @@ export interface ListFilesOptions {
   readonly columns?: ColumnNames | undefined;
   /** Whether each row contains a text pair. */
   readonly hasPairs?: boolean | undefined;
+  /** Set by callers that download samples from s3:// addresses. */
+  readonly bucket?: BucketAccess;
 }
 
 /** Lists the files. Throws DataInvalid for an unreadable CSV/JSONL file. */
@@ -54,20 +57,30 @@ export async function listFiles(
   const files: NamedFile[] = [];
   const unreadable: UnreadableName[] = [];
   for (const name of names) {
-    const file = path.resolve(options.cwd, name);
-    const isTable =
-      (of.canBeInline || /\.parquet$/i.test(name)) &&
-      tableExtensions.has(path.extname(name).toLowerCase()) &&
-      existsSync(file);
-    const found = isTable
-      ? await samplesIn(file, name, { labels: 'none', of, ...options })
-      : namesTars(file)
-        ? await samplesInTars(file, name, { of, ...options })
-        : await filesAt(name, file, { of, ...options });
+    const found = await samplesNamed(name, options, of);
     if (typeof found === 'string') unreadable.push({ name, reason: found });
     else for (const one of found) files.push(one);
   }
   return { files, unreadable };
+}
+
+/** Returns the samples that one argument names, or the reason why there are none. */
+async function samplesNamed(
+  name: string,
+  { bucket, ...options }: ListFilesOptions,
+  of: SampleFiles,
+): Promise<NamedFile[] | string> {
+  // Imported lazily, so that local files are read sooner.
+  if (bucket && name.startsWith('s3://')) return (await import('./bucket-files.ts')).filesInBucket(name, of, bucket);
+  if (bucket && name.startsWith('gs://'))
+    return `cannot be read; ${(await import('@thaw/common/schema/fields.ts')).googleStorageRemedy(name)}`;
+  const file = path.resolve(options.cwd, name);
+  const isTable =
+    (of.canBeInline || /\.parquet$/i.test(name)) &&
+    tableExtensions.has(path.extname(name).toLowerCase()) &&
+    existsSync(file);
+  if (isTable) return samplesIn(file, name, { labels: 'none', of, ...options });
+  return namesTars(file) ? samplesInTars(file, name, { of, ...options }) : filesAt(name, file, { of, ...options });
 }
 
 export const tableExtensions: ReadonlySet<string> = new Set(['.csv', '.tsv', '.json', '.jsonl', '.ndjson', '.parquet']);

@@ -22,9 +22,9 @@ export function segmentsCsv(videos: readonly VideoPrediction[], folder: string):
   return csvText(columns, rows);
 }
 
-/** Returns the video's path relative to a folder, or null if it was read from stdin. */
+/** Returns the video's path relative to a folder, or null if it was read from stdin or a bucket. */
 export function pathFrom(folder: string, { name, file }: Pick<NamedFile, 'name' | 'file'>): string | null {
-  return name === fromStdin ? null : path.relative(folder, file);
+  return name === fromStdin || name.startsWith('s3://') ? null : path.relative(folder, file);
 }
 
 /** Rounds start and end to 0.01 s and keeps them distinct, because datasets may not contain empty time ranges. */
