@@ -102,7 +102,7 @@ export async function findSamples(spec: DataSpec, options: IndexOptions): Promis
   const find = isInBucket(spec.source) ? findBucketSamples : isOnWeb(spec.source) ? findWebSamples : findLocalSamples;
   const found = await find(known, { ...options, ledger });
   const { reading } = ledger;
-  const implausible = labelWarnings(found.listed, spec.labels ?? 'classes', reading.labels);
+  const implausible = labelWarnings(found.listed, spec, reading.labels);
   return {
     ...found,
     reading: withAddresses(reading),

@@ -127,8 +127,7 @@ export async function findData(given: DataPath, options: SampleReadOptions): Pro
   const kind = labelRules(options.labels).title;
   const expected =
     known.length > 1 && !supportsTables(options.labels) ? `${kind} in one of these formats: ${titles}` : titles;
-  const hint = known.includes(segmentTable) && !dataPath.isFile ? '; use the annotation file as the source' : '';
-  throw new ThawError('DataInvalid', `${dataPath.field}: ${folder}: found ${found}; expected ${expected}${hint}`);
+  throw new ThawError('DataInvalid', `${dataPath.field}: ${folder}: found ${found}; expected ${expected}`);
 }
 
 /** Returns the files that a format reads, including those that are read for every format. */

@@ -14,6 +14,8 @@ import { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { nullIfInvalid } from '../formats/accounting/invalid-rows.ts';
 import { isMetadataFile } from '../formats/accounting/metadata.ts';
 import { boris } from '../formats/actions/boris.ts';
+import { labelStudio } from '../formats/actions/label-studio.ts';
+import { segmentDatabase } from '../formats/actions/segment-database.ts';
 import { masks } from '../formats/annotations/masks/masks.ts';
 import { isInClassFolder } from '../formats/annotations/pair-files.ts';
 import { DataPath, isSampleFile } from '../formats/data-path.ts';
@@ -31,6 +33,7 @@ import { headOf } from '../formats/records/read-text.ts';
 import { splitFilesAt } from '../formats/records/split-files.ts';
 import type { FoundData, SampleFormat } from '../formats/sample-format.ts';
 import { structureIn } from '../formats/shared/cell-values.ts';
+import { splitNamed } from '../formats/shared/split-names.ts';
 import { cellsOf, firstRows } from '../formats/tables/table-rows.ts';
 import { defaultPairColumns } from '../formats/tables/text-pairs.ts';
 import { isTar } from '../formats/tars/tar-names.ts';
@@ -61,6 +64,7 @@ export async function detectTask(dataPath: DataPath, named?: ColumnNames): Promi
     return nullIfInvalid(thrown);
   });
   if (listed) return listed;
+  if (task === 'videoClassification' && (await hasSegments(dataPath, files))) return { task: 'actionDetection' };
   if (most === 0) {
     const known = classTasks.flatMap((one) => [...modalityOf(one).extensions]).join(' ');
     const expected = `expected images, videos or texts in one folder per class (${known}), or CSV, JSONL or Parquet files`;
@@ -121,6 +125,16 @@ async function annotationTask(dataPath: DataPath): Promise<DetectedTask | { read
     return { task: 'objectDetection', alternatives: { ...alternatives, ...segmentation } };
   }
   return { error };
+}
+
+/** Whether videos that are not in class folders have the action segments of a dataset or an annotation tool. */
+async function hasSegments(dataPath: DataPath, files: readonly string[]): Promise<boolean> {
+  const videos = files.filter((file) => isSampleFile(modalityOf('actionDetection'), file));
+  const folders = new Set(videos.map((file) => file.slice(0, Math.max(0, file.indexOf('/')))));
+  if ([...folders].filter((folder) => !splitNamed(folder)).length > 1) return false;
+  for (const format of [segmentDatabase, labelStudio, boris])
+    if (await findFormat(format, dataPath, 'actionDetection').catch(nullIfInvalid)) return true;
+  return false;
 }
 
 const isClassImage = (file: string): boolean => isSampleFile(imageModality, file) && isInClassFolder(file);
@@ -201,8 +215,8 @@ async function taskOfFile(dataPath: DataPath, hints: TableHints): Promise<Detect
       return table;
     if (isText) return { task: 'languageModeling' };
   } else {
-    if (csvFileNames.test(location) && (await findFormat(boris, dataPath, 'actionDetection')))
-      return { task: 'actionDetection' };
+    const format = csvFileNames.test(location) ? boris : segmentDatabase;
+    if (await findFormat(format, dataPath, 'actionDetection')) return { task: 'actionDetection' };
     const annotated = await annotationTask(dataPath);
     if ('task' in annotated) return annotated;
     // The annotations were recognized, but their images are missing.

@@ -66,7 +66,11 @@ function requireClassFolders(proposal: Proposal, samples: SampleList, ledger: In
     throw unexplained({ ...proposal, task: 'semanticSegmentation' }, `${found}; ${override}; ${remedy}`, []);
   }
   const tables = [...ledger.unclaimedFiles].filter((file) => recordFileNames.some((names) => names.test(file)));
-  const role = folderRole(samples, { hasTables: tables.length > 0, hasRival: rivalTable !== undefined });
+  const role = folderRole(samples, {
+    areVideos: task === 'videoClassification',
+    hasTables: tables.length > 0,
+    hasRival: rivalTable !== undefined,
+  });
   if (role === null) return;
   const names = listText(
     samples.labels.map((name) => JSON.stringify(name)),

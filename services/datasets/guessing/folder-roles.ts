@@ -1,10 +1,12 @@
 // Recognizes folders that only look like class folders: images and their masks, splits, file types, or numbered parts.
 
 import path from 'node:path';
+import { numberedFolders } from '../formats/folders/numbered-folders.ts';
 import { splitInName, wordsOf } from '../formats/shared/split-names.ts';
 import type { SampleList } from '../sample-list.ts';
 
-interface Tables {
+interface Surroundings {
+  readonly areVideos: boolean;
   /** Whether the dataset has unused tables. */
   readonly hasTables: boolean;
   /** Whether one of them names the files. */
@@ -12,15 +14,18 @@ interface Tables {
 }
 
 /** Returns a noun phrase for the role of the folders that the labels come from; null if they can be classes. */
-export function folderRole({ labels, ids }: SampleList, { hasTables, hasRival }: Tables): string | null {
+export function folderRole(
+  { labels, ids }: SampleList,
+  { hasTables, hasRival, areVideos }: Surroundings,
+): string | null {
   // A single folder with subfolders probably contains the class folders, which another error explains.
   if (labels.length === 1) return hasTables && ids.at(0)?.split('/').length === 2 ? 'a folder of media' : null;
   const splits = new Set(labels.map((label) => splitInName(label)));
   if (splits.size > 1 && !splits.has(undefined)) return 'splits';
   if (labels.some((label) => /^(images|imgs|videos|jpegimages|annotations)$/i.test(label))) return 'file types';
-  const [stem, ...others] = new Set(labels.map((label) => /^(.*\D)\d+$/.exec(label)?.[1]));
-  const areNumbered = stem !== undefined && others.length === 0 && !/class|label|categor|^[cn]$/i.test(stem);
-  return hasRival && areNumbered ? 'numbered parts or participants' : null;
+  const evidence = numberedFolders(labels);
+  // Image datasets often number their classes, such as the people in a face dataset.
+  return evidence === 'certain' || (evidence && (hasRival || areVideos)) ? 'numbered parts or participants' : null;
 }
 
 export interface PairedFolders {

@@ -119,7 +119,7 @@ async function guessAt(location: string, given?: TaskName, named?: ColumnNames):
     ...(task === 'semanticSegmentation' && samples.length < fewMasks.imagesBelow && { shards: fewMasks.shards }),
     reading,
     warnings: [
-      ...labelWarnings(samples, labels, reading.labels),
+      ...labelWarnings(samples, { labels, of }, reading.labels),
       ...warnings,
       ...unusedWarnings(ledger),
       ...(isComplete ? [] : [`${missingText(samples)}; \`thaw data check\` lists them all`]),
@@ -131,6 +131,7 @@ async function guessAt(location: string, given?: TaskName, named?: ColumnNames):
 async function withColumns(dataPath: DataPath, task: TaskName, named: ColumnNames | undefined): Promise<DetectedTask> {
   const { labels } = objectiveOf(task);
   const of = modalityOf(task);
+  if (task === 'actionDetection') return { task, columns: await segmentColumns(dataPath, named) };
   const isPlain =
     (labelRules(labels).isUnlabeled && isSampleFile(of, dataPath.location)) || (await tarsAt(dataPath, of));
   if (isPlain || !supportsTables(labels)) return { task };
@@ -140,6 +141,14 @@ async function withColumns(dataPath: DataPath, task: TaskName, named: ColumnName
   if (file === undefined) return { task };
   const dataset = isFile ? undefined : await DatasetFiles.at(dataPath);
   return (await guessTable(file, field, { given: task, named, dataset }).catch(nullIfInvalid)) ?? { task };
+}
+
+/** Returns the columns that the dataset has as a table of clips, if the reader of action tables needs their names. */
+async function segmentColumns(dataPath: DataPath, named: ColumnNames | undefined): Promise<ColumnNames | undefined> {
+  const options = { of: modalityOf('actionDetection'), labels: objectiveOf('actionDetection').labels, columns: named };
+  const ledger = new InputLedger({ skipsRows: true });
+  if (await findData(dataPath, { ...options, ledger }).catch(nullIfInvalid)) return undefined;
+  return (await withColumns(dataPath, 'videoClassification', named).catch(nullIfInvalid))?.columns;
 }
 
 type Description = (

@@ -28,10 +28,23 @@ export function withHeaderCopy<T>(
   work: (file: string) => Promise<T>,
 ): Promise<T> {
   const { bytes = 0 } = sample;
+  let release = (): void => {};
   return withFile(sample, work, async (handle) => {
     const isLarge = bytes > 2 * headBytes && !isFrameFolder(sample.path);
-    if (isLarge && (await copyIndex(copier(remote, sample, handle), bytes))) await handle.truncate(bytes);
-    else await copySample(remote, sample, handle);
+    if (isLarge && (await copyIndex(copier(remote, sample, handle), bytes))) return handle.truncate(bytes);
+    if (bytes > pieceBytes) release = await takeCopySlot();
+    await copySample(remote, sample, handle);
+  }).finally(() => release());
+}
+
+/** Durations are read for many videos at once, but only a few large ones may occupy the temporary folder. */
+const copySlots = Array.from({ length: 4 }, () => Promise.resolve());
+
+/** Waits for the slot that was taken longest ago, and returns the function that releases it. */
+function takeCopySlot(): Promise<() => void> {
+  const previous = copySlots.shift();
+  return new Promise((taken) => {
+    copySlots.push(new Promise((release) => previous?.then(() => taken(release))));
   });
 }
 

@@ -13,7 +13,6 @@ import { parquetFileNames } from '../formats/records/parquet-file.ts';
 import { readSampleTable } from '../formats/tables/sample-table.ts';
 import { isTar } from '../formats/tars/tar-names.ts';
 import type { DataSpec } from '../list-samples.ts';
-import { noGrouping } from '../splits/likely-groups.ts';
 import { filesOf } from './remote-files.ts';
 import { listWebTars, type WebListing, type WebOptions } from './web-tars.ts';
 
@@ -30,10 +29,6 @@ export async function listWeb(spec: DataSpec, options: WebOptions): Promise<WebL
   if (parquetFileNames.test(source) || !supportsTables(labels)) {
     const found = `${supportsTables(labels) ? 'Parquet files' : 'labels for this task'} cannot be read from a web server`;
     throw new ThawError('NotSupported', `${field}: ${found}; download the data and use file:PATH`);
-  }
-  if (isTar(source) && spec.split.kind === 'hash' && ![undefined, noGrouping].includes(spec.split.group)) {
-    const expected = `expected a CSV with columns path, label and ${spec.split.group}`;
-    throw new ThawError('DataInvalid', `spec.data.split.group: a folder has no columns; ${expected}`);
   }
   if (isTar(source) && supportsTars(labels)) return listWebTars(spec, options);
   if (!isTar(source) && (format ?? 'csv') === 'csv') return readWebTable(spec, options);

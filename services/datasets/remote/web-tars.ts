@@ -60,7 +60,8 @@ export async function listWebTars(spec: DataSpec, options: WebOptions): Promise<
   for await (const tar of pMapIterable(files, (path) => statTar(root, path), { concurrency })) tars.set(tar.path, tar);
   const { shown } = root;
   options.fetching?.(`the headers of ${tars.size} tars in ${shown}`);
-  const reading = { field, of, columns, labels, ledger, dataRules, cacheDirectory, concurrency };
+  const group = spec.split.kind === 'hash' ? spec.split.group : undefined;
+  const reading = { field, of, group, columns, labels, ledger, dataRules, cacheDirectory, concurrency };
   const { samples, warnings } = await listTars({
     ...reading,
     root: shown,

@@ -2,6 +2,8 @@
 // measurements instead of classes.
 
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
+import type { SampleReadOptions } from '../formats/sample-format.ts';
+import { noVideoRegression } from '../formats/tables/reject-videos.ts';
 import type { SampleList } from '../sample-list.ts';
 
 /** Fewer samples say nothing about their labels. */
@@ -10,36 +12,40 @@ const samplesMin = 10;
 const measurementsMin = 10;
 
 /** `source` says where the labels come from. */
-export function labelWarnings(listed: SampleList, labels: LabelKind, source = 'the dataset'): string[] {
+export function labelWarnings(
+  listed: SampleList,
+  { labels = 'classes', of }: Pick<SampleReadOptions, 'labels' | 'of'>,
+  source = 'the dataset',
+): string[] {
   if (listed.length < samplesMin) return [];
-  const problem = problems[labels]?.(listed);
+  const problem = problems[labels]?.(
+    listed,
+    of.hasTimeRanges ? noVideoRegression : 'use a regression task to predict numbers',
+  );
   return problem ? [`the labels from ${source} ${problem}`] : [];
 }
 
 const otherColumn = 'if these are not the labels, set data.columns: {label: NAME}';
 
-const problems: Partial<Record<LabelKind, (listed: SampleList) => string | false>> = {
-  classes: ({ labels, length }) => classProblem(labels, length),
+const problems: Partial<Record<LabelKind, (listed: SampleList, numbersRemedy: string) => string | false>> = {
+  classes: ({ labels, length }, remedy) => measurementProblem(labels, remedy) || classProblem(labels, length),
   numbers: ({ labels }) => labels.length === 1 && `are all ${labels[0]}; ${otherColumn}`,
-  tags(listed) {
+  tags(listed, remedy) {
     const first = String(listed.at(0)?.regions);
     for (const { regions } of listed)
-      if (String(regions) !== first) return measurementProblem(listed.annotationClasses);
+      if (String(regions) !== first) return measurementProblem(listed.annotationClasses, remedy);
     return `are the same for all ${listed.length} samples; ${otherColumn}`;
   },
 };
 
 function classProblem(classes: readonly string[], samples: number): string | false {
   const found = `${classes.length} classes for ${samples} samples, such as ${JSON.stringify(classes[0]?.slice(0, 40))}`;
-  return (
-    measurementProblem(classes) ||
-    (2 * classes.length > samples && `are nearly all different (${found}); ${otherColumn}`)
-  );
+  return 2 * classes.length > samples && `are nearly all different (${found}); ${otherColumn}`;
 }
 
-function measurementProblem(classes: readonly string[]): string | false {
+function measurementProblem(classes: readonly string[], remedy: string): string | false {
   if (!areMeasurements(classes)) return false;
-  return `are read as ${classes.length} classes, but look like measurements; use a regression task to predict numbers`;
+  return `are read as ${classes.length} classes, but look like measurements; ${remedy}`;
 }
 
 /** Whether distinct labels are many numbers, most of them fractional. */

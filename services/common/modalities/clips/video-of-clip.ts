@@ -11,6 +11,8 @@ const clipSuffixes: readonly RegExp[] = [
   /_[fhlu]_[cn]m_np\d+_(ba|fr|le|ri)_(bad|goo|med)_\d+$/,
   // PySceneDetect writes names like holiday-Scene-001.
   /-Scene-\d+$/,
+  // video2dataset appends the clip's number to the video's key: 00000012_00003.
+  /(?<=^\d{5,})_0\d{4}$/,
 ];
 
 /** Returns the source video's name, or null if the clip's name matches no known scheme. */

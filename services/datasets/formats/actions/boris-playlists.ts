@@ -6,12 +6,11 @@ import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { pMapIterable } from 'p-map';
+import { lastSecond, secondsFrom } from '../shared/times.ts';
 import type { Row } from '../tables/table-rows.ts';
-import { lastSecond } from './convert-segments.ts';
 import type { FoundVideo } from './find-videos.ts';
 import { findVideos } from './find-videos.ts';
 import type { SegmentSource } from './listed-video.ts';
-import { secondsIn } from './segment-times.ts';
 import { durationConcurrency, videoDuration } from './video-durations.ts';
 
 export interface BorisEvent {
@@ -41,7 +40,7 @@ export async function borisPlaylists(events: readonly BorisEvent[], source: Segm
     if (known) known.push(event);
     else observations.set(keyOf(event), [event]);
   }
-  const hasOnlyTotal = ({ cell }: BorisEvent) => cell('Source') === '' && secondsIn(cell('Total length')) > 0;
+  const hasOnlyTotal = ({ cell }: BorisEvent) => cell('Source') === '' && secondsFrom(cell('Total length')) > 0;
   const durations = await durationsOf(isReadBy(4, source.dataRules) ? [] : events.filter(hasOnlyTotal), source);
   const playlists = new Map<string, Playlist>();
   const warnings: string[] = [];
@@ -51,7 +50,7 @@ export async function borisPlaylists(events: readonly BorisEvent[], source: Segm
     if (!hasOnlyTotal(first)) playlists.set(key, listedPlaylist(first, videos, source));
     const measured = videos.map((video) => ({ video, seconds: durations.get(video) ?? NaN }));
     const [total, sum] = [
-      secondsIn(first.cell('Total length')),
+      secondsFrom(first.cell('Total length')),
       measured.reduce((all, { seconds }) => all + seconds, 0),
     ];
     // A video that lasts as long as the observation has no predecessor.
@@ -89,7 +88,7 @@ function listedPlaylist({ cell }: BorisEvent, videos: readonly string[], { dataR
 
 /** Returns the durations of the events' videos by listed name; missing and unreadable videos are absent. */
 async function durationsOf(events: readonly BorisEvent[], source: SegmentSource): Promise<Map<string, number>> {
-  const { videos } = findVideos(
+  const { videos } = await findVideos(
     events.map(({ video }) => ({ name: video, segments: [] })),
     source,
   );

@@ -4,15 +4,14 @@
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { headOf } from '../records/read-text.ts';
+import { lastSecond, secondsFrom } from '../shared/times.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import type { CsvRows, Row } from '../tables/table-rows.ts';
 import type { BorisEvent, Playlist } from './boris-playlists.ts';
 import { borisPlaylists } from './boris-playlists.ts';
-import { lastSecond } from './convert-segments.ts';
 import type { SegmentSource } from './listed-video.ts';
 import { segmentFormat } from './segment-format.ts';
 import { segmentsOf } from './segment-table.ts';
-import { secondsIn } from './segment-times.ts';
 
 /** The columns that identify a BORIS table, and the standard segment columns that are derived from them. */
 const borisColumns = ['Behavior', 'Behavior type', 'Start (s)', 'Stop (s)'];
@@ -56,15 +55,15 @@ async function withColumns(list: CsvRows, source: SegmentSource): Promise<CsvRow
   const { header } = list;
   const events = Array.from(list.rows, (row): BorisEvent => {
     const cell = (name: string): string => row.values[header.indexOf(name)] ?? '';
-    const offset = secondsIn(cell('Time offset (s)')) || 0;
+    const offset = secondsFrom(cell('Time offset (s)')) || 0;
     // Older BORIS versions use another column name.
     const video = cell('Media file name') || cell('Media file');
     return {
       row,
       cell,
       video,
-      start: secondsIn(cell('Start (s)')) - offset,
-      end: secondsIn(cell('Stop (s)')) - offset,
+      start: secondsFrom(cell('Start (s)')) - offset,
+      end: secondsFrom(cell('Stop (s)')) - offset,
     };
   });
   const { playlistOf, warnings } = await borisPlaylists(events, source);
@@ -83,7 +82,7 @@ async function withColumns(list: CsvRows, source: SegmentSource): Promise<CsvRow
     }
     const values = row.values.map((value, i) => (value === 'None' && header[i]?.startsWith('Modifier') ? '' : value));
     const timeText = (seconds: number, written: string): string =>
-      Number.isNaN(seconds) || seconds === secondsIn(written) ? written : String(Number(seconds.toFixed(3)));
+      Number.isNaN(seconds) || seconds === secondsFrom(written) ? written : String(Number(seconds.toFixed(3)));
     return partsOf(event, playlistOf(event), source).map(({ video, start, end }) => {
       const times = [timeText(start, cell('Start (s)')), timeText(end, cell('Stop (s)'))];
       return { ...row, values: [...values, video, ...times, cell('Behavior')] };

@@ -7,6 +7,7 @@ import { background } from '@thaw/common/labels/label.ts';
 import { durationText, plural } from '@thaw/common/text/number-text.ts';
 import { ClassIndices } from '../annotations/classes/class-indices.ts';
 import { normalizeClassName } from '../annotations/classes/reserved-classes.ts';
+import { lastSecond } from '../shared/times.ts';
 import { columnKey } from '../tables/column-names.ts';
 import type { FoundVideo } from './find-videos.ts';
 import type { ListedSegment, ListedVideos } from './listed-video.ts';
@@ -19,16 +20,6 @@ export interface MeasuredVideo extends FoundVideo {
 
 /** Maximum video duration, which is limited by the width field of packed annotations. */
 const secondsMax = 2 ** 16 - 1;
-/**
- * How far a segment may extend past the end: one second plus 0.1% of the duration, for players that round 29.97 fps to
- * 30.
- */
-const [toleranceSeconds, toleranceFraction] = [1, 0.001];
-
-/** Returns the latest end time that a segment may have in a video of this duration. */
-export function lastSecond(seconds: number): number {
-  return seconds + toleranceSeconds + toleranceFraction * seconds;
-}
 
 export class SegmentConverter {
   readonly classes = new ClassIndices();

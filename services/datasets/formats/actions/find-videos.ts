@@ -1,9 +1,13 @@
 // Finds the video files that an annotation file refers to, and merges the rows of each video.
 
 import path from 'node:path';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
-import { FileFinder } from '../shared/find-file.ts';
+import { storageOf } from '../../storage/mounts.ts';
+import { listedFiles } from '../joins/listed-files.ts';
+import { namesOf } from '../shared/find-file.ts';
+import type { Row } from '../tables/table-rows.ts';
 import type { ListedSegment, ListedVideo, SegmentSource } from './listed-video.ts';
 
 export interface FoundVideo extends ListedVideo {
@@ -14,20 +18,21 @@ export interface FoundVideo extends ListedVideo {
 }
 
 /** Returns the videos in order of first mention. Throws DataInvalid if rows contradict each other. */
-export function findVideos(
+export async function findVideos(
   videos: readonly ListedVideo[],
-  { file: list, of, dataRules }: Pick<SegmentSource, 'file' | 'of' | 'dataRules'>,
-): { readonly videos: FoundVideo[]; readonly searched: string } {
+  source: SegmentSource,
+): Promise<{ readonly videos: FoundVideo[]; readonly searched: string }> {
+  const { file: list } = source;
   const root = path.dirname(list);
-  const listed = () => videos.map(({ name }) => name);
-  const finder = new FileFinder({ folders: [root], below: root, extensions: of.extensions, listed, dataRules });
-  const byName = new Map<string, string | null>();
+  const named = await filesByName(
+    videos.map(({ name }) => name),
+    source,
+  );
+  const unknown = videos.flatMap(({ name, alias }) => (alias === undefined || named.files.get(name) ? [] : [alias]));
+  const aliased = await filesByName(unknown, source);
   const found = new Map<string, FoundVideo & { readonly segments: ListedSegment[] }>();
   for (const video of videos) {
-    const known = byName.get(video.name);
-    const file =
-      known === undefined ? (finder.find(video.name) ?? (video.alias ? finder.find(video.alias) : null)) : known;
-    byName.set(video.name, file);
+    const file = named.files.get(video.name) ?? aliased.files.get(video.alias ?? '') ?? null;
     const id = file?.startsWith(root + path.sep) ? path.relative(root, file) : video.name;
     const first = found.get(file ?? id);
     if (first) {
@@ -38,7 +43,21 @@ export function findVideos(
       found.set(file ?? id, { ...video, segments: [...video.segments], id, file });
     }
   }
-  return { videos: [...found.values()], searched: finder.searched };
+  return { videos: [...found.values()], searched: named.searched };
+}
+
+/** Resolves names like the column of a clip table. */
+async function filesByName(listed: readonly string[], source: SegmentSource) {
+  const { file, dataset, dataRules } = source;
+  const names = [...new Set(listed)];
+  await storageOf(file).include(() => names.map((name) => path.resolve(path.dirname(file), name)));
+  const rowOf = (name: string, line: number): Row => ({ values: [name], line });
+  const table = { header: ['path'], rows: names.map(rowOf), file, column: 0, dataset, searchesMissing: true };
+  const { find, searched } = listedFiles(table, source);
+  const spellingsOf = (name: string) => (isReadBy(4, dataRules) ? namesOf(name) : [name]);
+  const fileOf = (name: string, line: number) =>
+    spellingsOf(name).reduce<string | null>((found, one) => found ?? find(rowOf(one, line)), null);
+  return { files: new Map(names.map((name, line) => [name, fileOf(name, line)])), searched };
 }
 
 function requireSame(first: FoundVideo, video: ListedVideo, list: string): void {

@@ -3,13 +3,17 @@
 
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { SourceTable } from '../../sample-list.ts';
+import type { DatasetFiles } from '../joins/dataset-files.ts';
 import type { ReaderOptions } from '../sample-format.ts';
+import type { ListedTimes } from '../shared/times.ts';
 
 export interface SegmentSource extends ReaderOptions {
   /** Absolute path of the annotation file. */
   readonly file: string;
   /** The job field to name in errors. */
   readonly field: string;
+  /** The files among which the videos are searched. */
+  readonly dataset: DatasetFiles;
 }
 
 export interface ListedVideos {
@@ -42,16 +46,9 @@ export interface ListedVideo {
   readonly seconds?: number | undefined;
 }
 
-export interface ListedSegment {
+export interface ListedSegment extends ListedTimes {
   /** The class name. */
   readonly name: string;
-  /** Seconds from the start of the video. */
-  readonly start: number;
-  readonly end: number;
-  /** Whether the times are written with colons, and so cannot be frames or milliseconds. */
-  readonly isClockTime?: boolean;
   /** True for an ambiguous segment, which training and evaluation ignore. */
   readonly isIgnored?: boolean | undefined;
-  /** File and line of the segment, for messages. */
-  readonly location: string;
 }

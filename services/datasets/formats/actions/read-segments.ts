@@ -7,22 +7,24 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
 import { pMapIterable } from 'p-map';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
-import { lastSecond, type MeasuredVideo, SegmentConverter } from './convert-segments.ts';
+import { unitProblem } from '../shared/times.ts';
+import { type MeasuredVideo, SegmentConverter } from './convert-segments.ts';
 import { type FoundVideo, findVideos } from './find-videos.ts';
 import type { ListedVideos, SegmentSource } from './listed-video.ts';
 import { durationConcurrency, videoDuration } from './video-durations.ts';
 
-/** The column that supplies a video's duration if its header has none. */
+/** The column that supplies a video's duration if the file cannot be read. */
 const durationColumn = 'video_duration';
-const why = 'and the file reports no duration, so it may be corrupt';
+const why = "and the file's duration cannot be read, so it may be corrupt";
 
 /** Throws DataInvalid. */
 export async function readSegments(listed: ListedVideos, source: SegmentSource): Promise<SampleListing> {
   const samples = new SampleList(path.dirname(source.file));
-  const found = findVideos(listed.videos, source);
+  const found = await findVideos(listed.videos, source);
   samples.searched = found.searched;
   const videos = await measureVideos(found.videos, { samples, source });
-  requireSeconds(videos, source.file);
+  const problem = unitProblem(videos);
+  if (problem?.isFatal) throw new ThawError('DataInvalid', `${source.file}: ${problem.text}`);
   const converter = new SegmentConverter();
   const boxes = videos.map((video) => converter.boxesOf(video));
   const labels = [...converter.classes.names.keys()];
@@ -46,7 +48,7 @@ export async function readSegments(listed: ListedVideos, source: SegmentSource):
   if (lines.length > 0) samples.lists.push({ file: source.file, lines, separator: listed.separator });
   for (const one of [...listed.misplaced, ...converter.misplaced]) samples.misplaced.push(one);
   samples.segmentCount = videos.reduce((sum, { segments }) => sum + segments.length, listed.misplaced.length);
-  return { samples, warnings: [...listed.warnings, ...converter.warnings] };
+  return { samples, warnings: [...listed.warnings, ...(problem ? [problem.text] : []), ...converter.warnings] };
 }
 
 interface MeasureContext {
@@ -71,39 +73,4 @@ async function measureVideos(
     else found.push({ ...video, file, seconds });
   }
   return found;
-}
-
-/** Fraction of late segments that indicates a wrong unit. Fewer are reported individually. */
-const lateFractionMin = 0.5;
-/** Highest frame rate of common videos. */
-const fpsMax = 62;
-
-/**
- * Throws DataInvalid if most segments start after the end of their videos, which suggests another unit than seconds.
- * `list` is the file to name in the message.
- */
-function requireSeconds(videos: readonly MeasuredVideo[], list: string): void {
-  let [count, late, furthest, areIntegers] = [0, 0, 0, true];
-  let example = '';
-  let areMinutes = true;
-  for (const { id, seconds, segments } of videos) {
-    for (const { start, end, location, isClockTime = false } of segments) {
-      count += 1;
-      furthest = Math.max(furthest, end / seconds);
-      areMinutes &&= isClockTime && start % 60 === 0 && end / 60 <= lastSecond(seconds);
-      areIntegers &&= !isClockTime && Number.isInteger(start) && Number.isInteger(end);
-      if (start <= lastSecond(seconds)) continue;
-      late += 1;
-      example ||= `${location} starts at ${start}, but ${id} lasts ${Number(seconds.toFixed(2))} s`;
-    }
-  }
-  if (late <= lateFractionMin * count) return;
-  const found = `${late} of ${count} segments start after the end of their videos (${example})`;
-  if (areMinutes) {
-    const cause = 'a spreadsheet seems to have saved minutes and seconds (1:09) as hours and minutes (01:09:00)';
-    throw new ThawError('DataInvalid', `${list}: ${found}; ${cause}; divide the times by 60, or enter them as 0:01:09`);
-  }
-  const likely = furthest <= fpsMax ? 'frames: divide by the frame rate' : 'milliseconds: divide by 1000';
-  const remedy = areIntegers ? `, but these look like ${likely}` : ' from the start of each file';
-  throw new ThawError('DataInvalid', `${list}: ${found}; expected seconds${remedy}`);
 }

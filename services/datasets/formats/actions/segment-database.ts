@@ -1,9 +1,10 @@
-// Reads the JSON format of ActivityNet and other public datasets: a `database` object that maps video names to their
-// action segments.
+// Reads the JSON format of ActivityNet and other public datasets: an object that maps video names to their action
+// segments, under the key `database` or at the top level.
 
 import path from 'node:path';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { z } from 'zod';
 import { ignored } from '../annotations/classes/reserved-classes.ts';
 import { numberSchema, parseWithSchema } from '../annotations/parse-labels.ts';
@@ -19,6 +20,7 @@ const schema = z.looseObject({
     z.looseObject({
       subset: z.string().optional(),
       duration: numberSchema.optional(),
+      duration_second: numberSchema.optional(),
       annotations: z
         .array(z.looseObject({ segment: z.tuple([numberSchema, numberSchema]), label: z.string() }))
         .default([]),
@@ -26,31 +28,33 @@ const schema = z.looseObject({
   ),
 });
 
-const videoMetadata = ['resolution', 'fps', 'frame', 'frames', 'frame_num', 'duration_frame'];
+const videoMetadata = ['resolution', 'fps', 'frame', 'frames', 'frame_num', 'duration_frame', 'feature_frame', 'rfps'];
 const segmentFields = { parent: 'annotations', used: ['segment', 'label'], metadata: ['label_id', 'segment(frames)'] };
 
 /** The class that THUMOS gives to ambiguous segments. */
 const ambiguousClass = 'Ambiguous';
 
 export const segmentDatabase = segmentFormat(
-  'ActivityNet or THUMOS JSON with a "database" key',
+  'ActivityNet or THUMOS JSON',
   async (source) => {
     const { file, ledger, dataRules } = source;
     const text = jsonFileNames.test(file) ? await textOf(file, source) : '';
-    if (!/^\s*\{/.test(text) || !/"database"\s*:\s*\{/.test(text)) return null;
-    const parsed = parseWithSchema(schema, jsonIn(text, file), () => file);
+    const json = databaseIn(text, file);
+    if (!json) return null;
+    const parsed = parseWithSchema(schema, json, () => file);
     const { database } = parsed;
     ledger.useFields(parsed, { used: ['database'], metadata: ['taxonomy'] }, file);
     const hasSplits =
       !ledger.ignore.hasName('subset') &&
       Object.values(database).every(({ subset = '' }) => splitNamed(subset, dataRules));
-    const used = ['duration', 'annotations', ...(hasSplits ? ['subset'] : [])];
+    const used = ['duration', 'duration_second', 'annotations', ...(hasSplits ? ['subset'] : [])];
     for (const [name, video] of Object.entries(database)) {
       ledger.useFields(video, { used, metadata: videoMetadata }, `${file}:${name}`);
       for (const segment of video.annotations) ledger.useFields(segment, segmentFields, `${file}:${name}`);
     }
     ledger.describe({ labels: 'field "annotations"', ...(hasSplits && { splits: 'field "subset"' }) });
-    const videos = Object.entries(database).map(([name, { subset = '', duration, annotations }]): ListedVideo => {
+    const videos = Object.entries(database).map(([name, video]): ListedVideo => {
+      const { subset = '', duration = video.duration_second, annotations } = video;
       const location = `${path.basename(file)}:${name}`;
       const segments = annotations.map(({ segment: [start, end], label }) => {
         return { name: label === ambiguousClass ? ignored : label, start, end, location };
@@ -60,8 +64,26 @@ export const segmentDatabase = segmentFormat(
     });
     return { ...withSplits(videos, source), misplaced: [] };
   },
-  ({ database }) => typeof database === 'object' && database !== null,
+  ({ database }) => isFields(database),
 );
+
+/** Returns the file's content with its videos under `database`; null if it has another format. */
+function databaseIn(text: string, file: string): unknown {
+  if (!/^\s*\{/.test(text)) return null;
+  if (/"database"\s*:\s*\{/.test(text)) return jsonIn(text, file);
+  if (!/^\s*\{\s*"[^"]*"\s*:\s*\{/.test(text) || !/"segment"\s*:/.test(text) || /^\s*\{.*\}\s*\n\s*\{/.test(text))
+    return null;
+  const database = jsonIn(text, file);
+  return isFields(database) && areVideos(database) ? { database } : null;
+}
+
+function areVideos(object: Fields): boolean {
+  const values = Object.values(object);
+  const annotations = values.flatMap((video) => (isFields(video) && video.annotations) || []);
+  return (
+    values.every(isFields) && annotations.length > 0 && annotations.every((one) => isFields(one) && 'segment' in one)
+  );
+}
 
 function jsonIn(text: string, file: string): unknown {
   try {

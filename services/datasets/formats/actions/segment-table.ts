@@ -6,6 +6,7 @@ import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { structureIn } from '../shared/cell-values.ts';
 import { splitNamed } from '../shared/split-names.ts';
+import { expectedTime, secondsFrom, unitRemedy } from '../shared/times.ts';
 import { accountForColumns } from '../tables/account-columns.ts';
 import {
   columnKey,
@@ -14,24 +15,24 @@ import {
   type TimeRangeColumns,
   timeKey,
 } from '../tables/column-names.ts';
-import { readRows } from '../tables/csv-rows.ts';
 import { structureText } from '../tables/json-rows.ts';
 import { completeRows } from '../tables/missing.ts';
 import { whyNoValue } from '../tables/missing-values.ts';
+import { readWithNames } from '../tables/open-table.ts';
 import { withSources } from '../tables/source-columns.ts';
 import { findColumns } from '../tables/table-columns.ts';
 import type { CsvRows, Row } from '../tables/table-rows.ts';
 import { findSeparator, readTags, tagsInList } from '../tags/read-tags.ts';
 import type { ListedVideo, ListedVideos, SegmentSource } from './listed-video.ts';
 import { segmentFormat } from './segment-format.ts';
-import { secondsIn } from './segment-times.ts';
 
 /** Column names for the duration of the whole video. */
 const durationColumns = new Set(['videoduration', 'videolength', 'mediaduration', 'medialength', 'fileduration']);
 
-export const segmentTable = segmentFormat('a table with the columns path, start, end and label', async (source) =>
-  segmentsOf(await readRows({ ...source, encoding: source.encoding }), source),
-);
+export const segmentTable = segmentFormat('a table with the columns path, start, end and label', async (source) => {
+  const { given, named } = await readWithNames(source.file, source.field, source);
+  return segmentsOf(given, { ...source, columns: named });
+});
 
 /** Columns that repeat the times in another form, or that describe the video file. */
 const metadataColumns = /^(duration|length|fps?|framerate|width|height|resolution|(start|end|stop)frame)$/;
@@ -105,7 +106,7 @@ function missingTimesMessage({ header }: CsvRows): string {
   const remedy = 'expected "start" and "end" in seconds, or their names in data.columns: {start: NAME, end: NAME}';
   if (other.length === 0) return `found the columns ${header.join(', ')}; ${remedy}`;
   const found = `found times in "${other.join('" and "')}"`;
-  return `${found}; ${remedy}. Divide frame numbers by the frame rate, and milliseconds by 1000`;
+  return `${found}; ${remedy}; ${unitRemedy}`;
 }
 
 interface RowContext {
@@ -146,7 +147,7 @@ function videoOf(row: Row, { columns, seconds: durationColumn, header, file, lab
       'DataInvalid',
       `${file}:${line}: unknown split "${value(split)}"; expected train, validation or test`,
     );
-  const seconds = secondsIn(value(durationColumn));
+  const seconds = secondsFrom(value(durationColumn));
   const video = {
     ...{ name: value(pathColumn), line, segments: [] },
     ...(set && { set }),
@@ -159,10 +160,10 @@ function videoOf(row: Row, { columns, seconds: durationColumn, header, file, lab
   if (lacking !== undefined) return { video, reason: `has no "${header[lacking]}"` };
   const noValueReason = whyNoValue(name);
   if (noValueReason !== null) return { video, reason: `has the label "${name}", ${noValueReason}` };
-  const [start, end] = [secondsIn(first), secondsIn(last)];
+  const [start, end] = [secondsFrom(first), secondsFrom(last)];
   const invalidTime = Number.isNaN(start) ? first : Number.isNaN(end) ? last : null;
   if (invalidTime !== null)
-    return { video, reason: `has the invalid time "${invalidTime}" (expected a form like 62.5 or 0:01:02.5)` };
+    return { video, reason: `has the invalid time "${invalidTime}" (${expectedTime(invalidTime)})` };
   const times = { start, end, isClockTime: last.includes(':'), location: locationOf(row, file) };
   return { video: { ...video, segments: names.map((one) => ({ name: one, ...times })) } };
 }

@@ -9,7 +9,7 @@ import type { SampleReadOptions } from '../sample-format.ts';
 /** Number of concurrent duration requests. One ffmpeg process serves several of them. */
 export const durationConcurrency = 64;
 
-/** Returns a video's duration in seconds; null if the file is unreadable or its header has no duration. */
+/** Returns a video's duration in seconds; null if the file is unreadable. */
 export async function videoDuration(
   file: string,
   { of, lengths }: Pick<SampleReadOptions, 'of' | 'lengths'>,

@@ -15,6 +15,7 @@ import type { SampleFormat } from '../sample-format.ts';
 import { splitFilesText } from '../shared/split-names.ts';
 import { fileKinds, noClassesError } from './file-kinds.ts';
 import { sequenceWarnings, withFrameGroups } from './frame-groups.ts';
+import { numberedFolderWarnings } from './numbered-folders.ts';
 import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
 import { folderWriter } from './write-folders.ts';
 
@@ -47,7 +48,14 @@ interface FolderOptions {
 export function readClassFolders(listing: FolderListing, options: FolderOptions): SampleListing {
   const found = readClasses(listing, options);
   const samples = withFrameGroups(found.samples, options.root);
-  return { samples, warnings: [...found.warnings, ...(options.group ? [] : sequenceWarnings(samples))] };
+  return {
+    samples,
+    warnings: [
+      ...found.warnings,
+      ...numberedFolderWarnings(samples),
+      ...(options.group ? [] : sequenceWarnings(samples)),
+    ],
+  };
 }
 
 function readClasses(listing: FolderListing, { root, field, of, dataRules, ledger }: FolderOptions): SampleListing {

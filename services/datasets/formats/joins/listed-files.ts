@@ -37,6 +37,11 @@ export interface ListingTable extends Pick<CsvRows, 'header' | 'rows'> {
   /** Index of the column that names the files. */
   readonly column: number;
   readonly dataset: DatasetFiles;
+  /**
+   * Whether a file is searched even if most others are at their paths, as for annotations that a tool exported. Files
+   * that were trimmed from the named video do not match.
+   */
+  readonly searchesMissing?: boolean;
 }
 
 /** Number of evenly spaced rows whose paths are tried as they are written. */
@@ -46,7 +51,7 @@ export function listedFiles(
   table: ListingTable,
   { of, dataRules, ledger }: Pick<ReaderOptions, 'of' | 'dataRules' | 'ledger'>,
 ): ListedFiles {
-  const { file, column } = table;
+  const { file, column, searchesMissing } = table;
   const folder = path.dirname(file);
   const spellings = new FileSpellings(isReadBy(3, dataRules) ? undefined : of.extensions);
   const at = (name: string): string | null => {
@@ -73,7 +78,7 @@ export function listedFiles(
   if (isReadBy(4, dataRules)) return direct;
   const probed = spread([...cellsOf(table.rows, column)], probedRows);
   const present = probed.filter(asWritten).length;
-  if (2 * present >= probed.length) return direct;
+  if (searchesMissing ? [...cellsOf(table.rows, column)].every(asWritten) : 2 * present >= probed.length) return direct;
   const rows = [...table.rows];
   const { root } = table.dataset.listed;
   const { files, naming, repeatsNames, ambiguity } = matchRows(table.dataset.media(of), {
@@ -85,13 +90,14 @@ export function listedFiles(
   });
   // If few rows have a namesake and several paths exist as written, the other files are simply missing.
   const isPartial = 2 * files.filter(Boolean).length <= rows.length;
-  if (isPartial && rows.filter(direct.find).length > 1) return direct;
+  if (searchesMissing ? naming === 'times' : isPartial && rows.filter(direct.find).length > 1) return direct;
   const byRow = new Map(rows.map(({ position, line }, i) => [position ?? line, files[i]]));
   const prefix = path.join(root, path.sep);
   const find = (row: Row): string | null => {
     const matched = byRow.get(row.position ?? row.line);
     // Only a path can lead out of the searched folder.
-    const mayExist = present > 0 || (matched === undefined && /[/\\]/.test(row.values[column] ?? ''));
+    const mayExist =
+      searchesMissing || present > 0 || (matched === undefined && /[/\\]/.test(row.values[column] ?? ''));
     return (mayExist ? direct.find(row) : null) ?? (matched === undefined ? null : prefix + matched);
   };
   return {

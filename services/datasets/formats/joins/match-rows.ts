@@ -5,8 +5,8 @@ import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { namesOf, pathKey } from '../shared/find-file.ts';
 import { splitNamed } from '../shared/split-names.ts';
+import { secondsFrom } from '../shared/times.ts';
 import { spread } from '../shared/typical.ts';
-import { secondsFrom } from '../tables/time-ranges.ts';
 import { folderNameOf, looseKey, type MediaIndex, type Naming } from './media-index.ts';
 import { inChosenFolders } from './rival-folders.ts';
 

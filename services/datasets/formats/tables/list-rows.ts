@@ -17,6 +17,7 @@ import type { ListedFiles } from '../joins/listed-files.ts';
 import type { ReaderOptions, SampleReadOptions } from '../sample-format.ts';
 import { isMinusOne, skipMinusOne, type TrainingLabels } from '../shared/minus-one.ts';
 import { splitNamed } from '../shared/split-names.ts';
+import { expectedTime } from '../shared/times.ts';
 import type { TagIndices } from '../tags/tag-indices.ts';
 import type { TableColumns, TimeRangeColumns } from './column-names.ts';
 import { structureText } from './json-rows.ts';
@@ -214,7 +215,7 @@ function timeRangeIn(
   const timeRange = parseTimeRange(start, end);
   if (timeRange) return timeRange;
   const [first, last] = [`"${header[columns.start]}"`, `"${header[columns.end]}"`];
-  const expected = `expected seconds from the start of the file, such as 12.5, with ${first} before ${last}`;
+  const expected = `${expectedTime(start, end)}, with ${first} before ${last}`;
   throw new ThawError('DataInvalid', `${position}: invalid time range from "${start}" to "${end}"; ${expected}`);
 }
 

@@ -59,7 +59,7 @@ export async function openTable(
 }
 
 /** Returns the rows, and the column names that the job or the values determine. */
-async function readWithNames(file: string, field: string, reading: TableReadOptions & ReaderOptions) {
+export async function readWithNames(file: string, field: string, reading: TableReadOptions & ReaderOptions) {
   const { of, encoding, remote, mayLackNamed, dataRules, labels, columns = {} } = reading;
   // A job that names columns expects a header, unless it names them by position.
   const { separator: _separator, ...roles } = columns;

@@ -180,7 +180,11 @@ for (const [what, text, message] of [
     'path,label,start,end\na.mp4,run,3,1\n',
     /:2: invalid time range from "3" to "1"; expected seconds/,
   ],
-  ['a time of day', 'path,label,start,end\na.mp4,run,0:01,0:02\n', /:2: invalid time range from "0:01" to "0:02"/],
+  [
+    'a time of day',
+    'path,label,start,end\na.mp4,run,1:01 PM,1:02 PM\n',
+    /:2: invalid time range from "1:01 PM" to "1:02 PM"/,
+  ],
   ['one twice', 'path,label,start,end\na.mp4,run,1,2\na.mp4,jump,1,2\n', /:3: "a.mp4 1-2" is also on line 2, .*"run"/],
 ] as const) {
   test(`rejected: ${what}`, async (context) => {

@@ -20,11 +20,12 @@ import type { TableReadOptions } from './list-rows.ts';
 import { listRows } from './list-rows.ts';
 import { completeRows, requireCompleteRows } from './missing.ts';
 import { openTable, trainingLabelsOf } from './open-table.ts';
+import { rejectVideos } from './reject-videos.ts';
 import { withoutRepeatedRows } from './repeated-rows.ts';
 import { describeTextGroups, withUniqueIds } from './shared-ids.ts';
 import { withSources } from './source-columns.ts';
-import type { CsvRows, Row } from './table-rows.ts';
-import { areRangesInFiles } from './time-ranges.ts';
+import { type CsvRows, firstRows, type Row } from './table-rows.ts';
+import { areRangesInFiles, probeUnit, type SecondsOf } from './time-ranges.ts';
 import { accountForTable } from './unused-columns.ts';
 
 /** Reads a table of samples. Throws SourceNotFound or DataInvalid. */
@@ -41,13 +42,15 @@ export async function readSampleTable(file: string, field: string, given: TableR
   const pathOf = ({ values }: Row): string => path.resolve(path.dirname(file), values[known.path] ?? '');
   if (hasListedFiles) await storageOf(file).include(() => Array.from(completeTable.rows, pathOf));
   const files = hasListedFiles ? listedFiles({ ...completeTable, file, column: known.path, dataset }, reading) : null;
+  if (files && field.startsWith('spec.'))
+    rejectVideos({ ...completeTable, file, column: known.path, dataset }, files, reading);
   const mayGroup = field === 'spec.data.source' && group === undefined && known.likelyGroup === undefined;
   const hasClasses = labelRules(labels).stored === 'class';
   const found = mayGroup && !isByEarlierRules ? withSources(known, completeTable, { of, hasClasses }) : known;
   // Times that are part of the file names are no ranges, and need no warning.
   const { columns, warnings: columnWarnings } = files?.match?.areTrimmed
     ? { columns: { ...found, timeRange: undefined }, warnings: found.warnings.slice(known.warnings.length) }
-    : await ignoreSourceVideoTimes(found, completeTable, async (row) => {
+    : await withCheckedTimes(found, { ...completeTable, file }, async (row) => {
         if (!files) return null;
         const video = files.find(row) ?? resolveListed(path.dirname(file), row.values[known.path] as string);
         return video === null ? null : videoDuration(video, reading);
@@ -85,25 +88,41 @@ export async function readSampleTable(file: string, field: string, given: TableR
   const warnings = [...notices, ...columnWarnings];
   const arePairs = columns.textPair === undefined ? undefined : true;
   if (samples.length + samples.missing.length + samples.lacking.length > 0) return { samples, warnings, arePairs };
-  const problem = unlabeled > 0 ? 'no row with a label' : 'no row below its header';
+  const hasRows = firstRows(rows, 1).length > 0;
+  const problem = unlabeled > 0 ? 'no row with a label' : hasRows ? 'no usable row' : 'no row below its header';
   throw new ThawError('DataInvalid', `${field}: ${file} has ${problem}`);
 }
 
-/** Ignores the time columns if they refer to a longer video from which the files were already trimmed. */
-async function ignoreSourceVideoTimes(
+/**
+ * Ignores the time columns if they refer to a longer video from which the files were already trimmed. Throws DataInvalid
+ * if they are ranges within the files, but not in seconds.
+ */
+async function withCheckedTimes(
   columns: TableColumns,
-  { header, rows }: CsvRows,
-  secondsOf: (row: Row) => Promise<number | null>,
+  table: CsvRows & { readonly file: string },
+  durationOf: SecondsOf,
 ): Promise<{ readonly columns: TableColumns; readonly warnings: readonly string[] }> {
   const { timeRange, warnings } = columns;
-  if (!timeRange || timeRange.isCertain) return { columns, warnings };
-  const areWithinFiles = await areRangesInFiles(rows, { ...columns, timeRange }, secondsOf);
-  const [start, end] = [header[timeRange.start], header[timeRange.end]];
+  if (!timeRange) return { columns, warnings };
+  const durations = new Map<string | undefined, Promise<number | null>>();
+  const secondsOf: SecondsOf = (row) => {
+    const seconds = durations.get(row.values[columns.path]) ?? durationOf(row);
+    durations.set(row.values[columns.path], seconds);
+    return seconds;
+  };
+  const timed = { ...columns, timeRange };
+  const problem = await probeUnit(table, timed, secondsOf);
+  const areWithinFiles = timeRange.isCertain || (await areRangesInFiles(table.rows, timed, secondsOf));
+  if (areWithinFiles === true) {
+    if (problem?.isFatal) throw new ThawError('DataInvalid', `${table.file}: ${problem.text}`);
+    return { columns, warnings: problem ? [...warnings, problem.text] : warnings };
+  }
+  const [start, end] = [table.header[timeRange.start], table.header[timeRange.end]];
   const remedy = `to use them as time ranges, set data.columns: {start: "${start}", end: "${end}"}`;
-  if (areWithinFiles === true) return { columns, warnings };
+  const advice = problem?.unit ? `; if they are not: ${problem.text}` : problem?.isFatal ? '' : `; ${remedy}`;
   const why =
-    areWithinFiles === false ? 'the files are shorter and seem to be trimmed already' : 'no file reports its duration';
-  const warning = `using whole files and ignoring the times in "${start}" and "${end}", because ${why}; ${remedy}`;
+    areWithinFiles === null ? 'no file reports its duration' : 'the files are shorter and seem to be trimmed already';
+  const warning = `using whole files and ignoring the times in "${start}" and "${end}", because ${why}${advice}`;
   return { columns: { ...columns, timeRange: undefined }, warnings: [...warnings, warning] };
 }
 

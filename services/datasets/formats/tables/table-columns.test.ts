@@ -123,9 +123,9 @@ for (const [what, text, message] of [
     /"start_frame" and "end_frame" cannot be read/,
   ],
   [
-    'minutes or hours',
-    'path,label,start_time,end_time\na.mp4,run,0:10,0:20\n',
-    /"start_time" \(with "0:10"\) and "end_time"/,
+    'timecodes',
+    'path,label,start_time,end_time\na.mp4,run,0:00:10:05,0:00:20:00\n',
+    /"start_time" \(with "0:00:10:05"\) and "end_time".* timecode ends in a frame number/,
   ],
   ['a split column', 'path,label,subset\na.mp4,run,train\n', /"subset".* data\.columns: \{split: "subset"\}/],
 ] as const) {

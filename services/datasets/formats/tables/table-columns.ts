@@ -8,6 +8,7 @@ import type { ColumnNames, NamedColumn } from '@thaw/common/job/resolved-job.ts'
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
+import { areTypically } from '../shared/typical.ts';
 import {
   columnKey,
   commonColumnNames,
@@ -224,6 +225,8 @@ function holdsFiles(rows: Iterable<Row>, index: number, { extensions }: SampleFi
   return 2 * head.filter(isFile).length > head.length;
 }
 
+const plainTime = /^\d+:[0-5]\d:[0-5]\d(\.\d+)?$/;
+
 /** Returns the time range columns. Without them, each file is one sample. */
 function timeRangeColumns(list: CsvRows, options: ColumnOptions): TimeRangeColumns | undefined {
   const { header } = list;
@@ -233,8 +236,14 @@ function timeRangeColumns(list: CsvRows, options: ColumnOptions): TimeRangeColum
   );
   const isCertain = explicit.some((index) => index !== undefined);
   const isInSeconds = (index: number): boolean => isCertain || notSeconds(list, index) === undefined;
+  // Of two columns, the one with plain seconds or full clock times wins: 10:30 may be a time of day.
+  const isPlain = (index: number): boolean =>
+    isCertain || areTypically(cellsOf(list.rows, index), (cell) => plainTime.test(cell) || Number(cell) >= 0);
   const defaultColumns = (column: 'start' | 'end'): number | undefined =>
-    isReadBy(2, dataRules) ? undefined : aliasedColumn(column, list, options, isInSeconds);
+    isReadBy(2, dataRules)
+      ? undefined
+      : (aliasedColumn(column, list, options, isPlain) ??
+        (isReadBy(4, dataRules) ? undefined : aliasedColumn(column, list, options, isInSeconds)));
   const [start, end] = [explicit[0] ?? defaultColumns('start'), explicit[1] ?? defaultColumns('end')];
   if (start !== undefined && end !== undefined) return { start, end, isCertain };
   if (isCertain) {

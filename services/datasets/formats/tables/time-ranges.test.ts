@@ -1,19 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { areRangesInFiles, parseTimeRange, secondsFrom } from './time-ranges.ts';
+import { areRangesInFiles, parseTimeRange } from './time-ranges.ts';
 
-test('times are seconds, or hours, minutes and seconds', () => {
-  for (const [text, seconds] of [
-    ['12.5', 12.5],
-    ['0:00:12.5', 12.5],
-    ['1:02:03', 3723],
-    ['', Number.NaN],
-    [' ', Number.NaN],
-    ['1:30', Number.NaN],
-    ['0:60:00', Number.NaN],
-  ] as const) {
-    assert.equal(secondsFrom(text), seconds, text);
-  }
+test('a time range must start before it ends, and may have an open end', () => {
   assert.deepEqual([parseTimeRange('0', '1'), parseTimeRange('3', '')], [{ start: 0, end: 1 }, { start: 3 }]);
   for (const [start, end] of [
     ['1', '1'],

@@ -1,19 +1,11 @@
 // Parses time ranges in tables, and decides whether they refer to the listed files.
 
+import path from 'node:path';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
+import { secondsFrom, type UnitProblem, unitProblem } from '../shared/times.ts';
 import { areExceptions, spread } from '../shared/typical.ts';
 import type { TableColumns, TimeRangeColumns } from './column-names.ts';
-import type { Row } from './table-rows.ts';
-
-/**
- * Parses 12.5 or 0:00:12.5 as seconds; NaN for anything else. A time with one colon is ambiguous between minutes and
- * hours.
- */
-export function secondsFrom(text: string): number {
-  const [, hours, minutes, seconds] = /^(\d+):([0-5]\d):([0-5]\d(?:\.\d+)?)$/.exec(text) ?? [];
-  if (hours !== undefined) return 3600 * Number(hours) + 60 * Number(minutes) + Number(seconds);
-  return text.trim() === '' ? Number.NaN : Number(text);
-}
+import { cellsOf, type Row } from './table-rows.ts';
 
 /** Largest time in seconds, whose milliseconds fit into 32 bits. */
 const secondsMax = 4_000_000;
@@ -28,18 +20,22 @@ export function parseTimeRange(start: string, end: string): TimeRange | null {
 /** Number of files to probe, and the number for a second look if a single file disagrees. */
 const [probedFiles, probedFilesMax] = [8, 40];
 
+type TimedColumns = TableColumns & { readonly timeRange: TimeRangeColumns };
+/** Returns the duration of a row's file; null if it is unknown. */
+export type SecondsOf = (row: Row) => Promise<number | null>;
+
 /**
  * Whether the times are ranges within the listed files. Public datasets often list where each clip was trimmed from a
  * longer video; a file that ends before the middle of its range is such a clip. Returns null if no duration is known.
  */
 export async function areRangesInFiles(
   rows: Iterable<Row>,
-  { path, timeRange }: TableColumns & { readonly timeRange: TimeRangeColumns },
-  secondsOf: (row: Row) => Promise<number | null>,
+  { path: name, timeRange }: TimedColumns,
+  secondsOf: SecondsOf,
 ): Promise<boolean | null> {
   const listed = [...rows];
-  const files = new Set(listed.map(({ values }) => values[path]));
-  const rangeKey = ({ values }: Row): string => `${values[path]} ${values[timeRange.start]} ${values[timeRange.end]}`;
+  const files = new Set(listed.map(({ values }) => values[name]));
+  const rangeKey = ({ values }: Row): string => `${values[name]} ${values[timeRange.start]} ${values[timeRange.end]}`;
   const ranges = files.size < listed.length ? new Set(listed.map(rangeKey)).size : files.size;
   // A trimmed clip has only one range.
   if (ranges > files.size && !areExceptions(ranges - files.size, ranges)) return true;
@@ -58,4 +54,30 @@ export async function areRangesInFiles(
   const { known, outside } = first.outside === 1 && listed.length > probedFiles ? await probe(probedFilesMax) : first;
   if (known === 0) return ranges > files.size || null;
   return areExceptions(outside, known);
+}
+
+/** Compares all ranges of a few files with their durations. More files are probed only if the first ones disagree. */
+export async function probeUnit(
+  { rows, file }: { readonly rows: Iterable<Row>; readonly file: string },
+  { path: name, timeRange }: TimedColumns,
+  secondsOf: SecondsOf,
+): Promise<UnitProblem | null> {
+  const names = spread([...new Set(cellsOf(rows, name))], probedFilesMax);
+  const byFile = new Map(names.map((one) => [one, [] as Row[]]));
+  for (const row of rows) byFile.get(row.values[name] ?? '')?.push(row);
+  const timesOf = ({ values, line, position }: Row) => {
+    const [first = '', last = ''] = [values[timeRange.start], values[timeRange.end]];
+    const [start, end] = [secondsFrom(first), secondsFrom(last || first)];
+    const location = `${path.basename(file)}:${position ?? line}`;
+    return end >= start ? [{ start, end, isClockTime: (last || first).includes(':'), location }] : [];
+  };
+  const probe = async (count: number) => {
+    const videos = spread([...byFile], count).map(async ([id, own]) => {
+      const seconds = own[0] && (await secondsOf(own[0]));
+      return seconds ? [{ id, seconds, segments: own.flatMap(timesOf) }] : [];
+    });
+    return unitProblem((await Promise.all(videos)).flat());
+  };
+  const problem = await probe(probedFiles);
+  return problem && byFile.size > probedFiles ? probe(probedFilesMax) : problem;
 }

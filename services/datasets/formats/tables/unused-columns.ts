@@ -3,6 +3,7 @@
 import type { ListedFiles } from '../joins/listed-files.ts';
 import type { ReaderOptions } from '../sample-format.ts';
 import { splitNamed } from '../shared/split-names.ts';
+import { expectedTime, secondsFrom, unitRemedy } from '../shared/times.ts';
 import { areTypically } from '../shared/typical.ts';
 import { accountForColumns } from './account-columns.ts';
 import type { TableColumns } from './column-names.ts';
@@ -17,7 +18,6 @@ import {
 } from './column-names.ts';
 import { type CsvRows, cellsOf } from './table-rows.ts';
 import { otherTexts } from './text-pairs.ts';
-import { secondsFrom } from './time-ranges.ts';
 
 /** Returns the column index if the column contains split names. */
 export function asSplitColumn({ rows }: CsvRows, index: number | undefined): number | undefined {
@@ -108,14 +108,17 @@ function restatesLabel({ header, rows }: CsvRows, name: string, label: number | 
 /** Warns about time columns that cannot be used, and shows an invalid value. */
 export function unusedTimeWarnings(list: CsvRows): string[] {
   const times = [...commonColumnNames('start'), ...commonColumnNames('end')].flat();
+  const invalid: string[] = [];
   const found = list.header.flatMap((name, index) => {
     if (nonSecondTimeColumns.test(columnKey(name))) return [`"${name}"`];
     if (!times.includes(timeKey(name))) return [];
     const wrong = notSeconds(list, index);
+    if (wrong !== undefined) invalid.push(wrong);
     return [wrong === undefined ? `"${name}"` : `"${name}" (with "${wrong}")`];
   });
   if (found.length === 0) return [];
-  const expected = 'expected a start and an end in seconds, such as 12.5 or 0:00:12.5';
+  const hasUnits = list.header.some((name) => nonSecondTimeColumns.test(columnKey(name)));
+  const expected = hasUnits ? `expected "start" and "end" in seconds; ${unitRemedy}` : expectedTime(...invalid);
   return [`using whole files, because ${found.join(' and ')} cannot be read as time ranges: ${expected}`];
 }
 

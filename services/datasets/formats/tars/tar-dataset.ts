@@ -14,6 +14,7 @@ import { filterSamples } from '../shared/filter-samples.ts';
 import { isMinusOne, isMinusOneUnlabeled, skipMinusOne } from '../shared/minus-one.ts';
 import { skipFiles } from '../shared/skip-files.ts';
 import { splitFilesText, splitInName, splitNamed, splitsOfFiles } from '../shared/split-names.ts';
+import { isCoarserThanNames, namedGroup } from './tar-groups.ts';
 import type { TarSource } from './tar-index-cache.ts';
 import { tarReader } from './tar-index-cache.ts';
 import { areCaptions } from './tar-labels.ts';
@@ -52,6 +53,7 @@ export async function listTars(about: TarDataset): Promise<SampleListing> {
   const read = async (name: string): Promise<ReadTar> => ({ name, ...(await samplesOf(await about.open(name))) });
   const unused: SkippedInput[] = [];
   let first: ReadTar | undefined;
+  let groupField: string | undefined;
   for await (const tar of pMapIterable(names, read, { concurrency: about.concurrency })) {
     const { name, labelledBy } = tar;
     // All tars need the same label source, so the listing restarts if a source turns out to be unsuitable.
@@ -62,7 +64,16 @@ export async function listTars(about: TarDataset): Promise<SampleListing> {
       const found = `${name} has its labels in ${labelledBy}, but ${first.name} in ${first.labelledBy}`;
       throw new ThawError('DataInvalid', `${field}: ${root}: ${found}; choose with data.columns: {label: EXTENSION}`);
     }
+    groupField ??= tar.groups?.field;
     addSamples(tar, sets.get(name), { samples: all, unused }, about);
+  }
+  const group = namedGroup(about);
+  if (group !== undefined && groupField === undefined) {
+    const found = `no .json file in the tars of ${root} has the field "${group}"`;
+    throw new ThawError(
+      'DataInvalid',
+      `spec.data.split.group: ${found}; expected a field with the group of each sample`,
+    );
   }
   if (all.length === 0) throw nothingFound(all, unused, about);
   if (first?.labelledBy === '.txt') rejectCaptions(all, about);
@@ -72,6 +83,9 @@ export async function listTars(about: TarDataset): Promise<SampleListing> {
     ...(sets.size > 0 && { splits: splitFilesText(sets) }),
   });
   const samples = withoutUnlabeled(all, first?.labelledBy ?? '', about);
+  const mayInfer = groupField !== undefined && about.group === undefined && !isReadBy(4, about.dataRules);
+  if (mayInfer && !ledger.ignore.hasName(`json.${groupField}`) && isCoarserThanNames(samples, about))
+    samples.likelyGroupSource = `from the field "${groupField}" of .json`;
   for (const one of unused) ledger.skip(one);
   for (const name of names) ledger.useFile(fileAt(root, name));
   const stems = new Set(names.map((name) => name.replace(/\.tar$/i, '')));
@@ -119,6 +133,7 @@ function addSamples(
 ): void {
   const { root, names, hasLabels, ledger, mayMiss, dataRules } = about;
   const file = fileAt(root, tar.name);
+  const named = namedGroup(about);
   const inner = tarSet || isReadBy(4, dataRules) ? null : splitsOfMembers(tar);
   const sets = names.length === 1 && !ledger.ignore.hasName('split folders') ? inner : null;
   if (sets) ledger.describe({ splits: `folders in ${tar.name}` });
@@ -138,9 +153,12 @@ function addSamples(
     const pattern = ledger.ignore.isEmpty
       ? undefined
       : (ledger.ignore.patternOf(id) ?? ledger.ignore.patternOf(inside));
+    const value = tar.groups?.values[i];
+    const group = value && (named === undefined ? { likelyGroup: value } : { group: value });
     if (pattern !== undefined) unused.push({ kind: 'member', name: pattern, location: id });
     else if (label === undefined && hasLabels) samples.lacking.push({ id, column: 'label' });
-    else samples.push({ id, file, label: label ?? '', offset, bytes, ...(set && { set }) });
+    else if (named !== undefined && !group) samples.lacking.push({ id, column: named });
+    else samples.push({ id, file, label: label ?? '', offset, bytes, ...group, ...(set && { set }) });
   }
   for (const [inside, problem] of tar.invalid) {
     if (!mayMiss) throw new ThawError('DataInvalid', problem);

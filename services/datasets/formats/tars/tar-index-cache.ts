@@ -5,6 +5,7 @@ import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { KeyedFile } from '@thaw/common/data/keyed-file.ts';
+import { namedGroup } from './tar-groups.ts';
 import type { OpenTar } from './tar-members.ts';
 import { readTarSamples, type TarOptions, type TarSamples } from './tar-samples.ts';
 
@@ -12,7 +13,7 @@ import { readTarSamples, type TarOptions, type TarSamples } from './tar-samples.
 export const tarFolder = 'tars';
 
 /** Version of the cached index format. */
-const version = 3;
+const version = 4;
 const stampDigits = 32;
 
 export interface TarSource {
@@ -44,6 +45,7 @@ export function tarReader(
     columns,
     hasLabels,
     without,
+    namedGroup(options),
     isReadBy(4, dataRules),
   ]);
   const name = `${path.posix.basename(root)}-${digestOf(source).slice(-12)}`;

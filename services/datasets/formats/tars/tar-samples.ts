@@ -7,13 +7,14 @@ import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import type { SkippedInput } from '../accounting/input-ledger.ts';
+import { groupField, groupOf, type TarGroupOptions } from './tar-groups.ts';
 import type { Sidecar, TarLabelOptions } from './tar-labels.ts';
 import { areCaptions, LabelSources } from './tar-labels.ts';
 import { type OpenTar, type TarMember, tarMembers } from './tar-members.ts';
 import { UnusedMembers } from './unused-members.ts';
 
-export interface TarOptions extends TarLabelOptions {
-  readonly of: Pick<SampleFiles, 'noun' | 'extensions'>;
+export interface TarOptions extends TarLabelOptions, TarGroupOptions {
+  readonly of: Pick<SampleFiles, 'noun' | 'extensions'> & TarGroupOptions['of'];
 }
 
 export interface TarSamples {
@@ -27,6 +28,8 @@ export interface TarSamples {
   readonly labelNames: readonly string[];
   /** Whether the labels are captions, although a JSON field has classes. */
   readonly hasCaptions: boolean;
+  /** The JSON field that groups the samples, and each sample's value. */
+  readonly groups?: { readonly field: string; readonly values: readonly string[] };
   /** The members and fields that are not used. */
   readonly unused: readonly SkippedInput[];
   /** The samples whose label files cannot be read. */
@@ -133,6 +136,11 @@ function withLabels(
   const mayUseFolders = hasLabels && best === Infinity && (columns?.label === undefined || isByEarlierRules);
   const areInFolders = mayUseFolders && all.length > 0 && all.every(({ member }) => member.name.includes('/'));
   const [samples, invalid]: [TarSample[], [string, string][]] = [[], []];
+  const field = groupField(
+    all.map(({ sidecars }) => sidecars),
+    options,
+  );
+  const values: string[] = [];
   for (const {
     member: { name, offset, bytes },
     sidecars,
@@ -142,13 +150,20 @@ function withLabels(
     const label = areInFolders ? path.posix.basename(path.posix.dirname(name)) : used?.label?.[1];
     if (problem) invalid.push([name, `${tar.shown}: ${problem}`]);
     else samples.push(label === undefined ? [name, offset, bytes] : [name, offset, bytes, label]);
+    if (!problem && field !== undefined) values.push(groupOf(sidecars, field));
     // A sample without a label is counted as a whole, unless no sample has one.
-    if (used || best === Infinity) unused.addSidecars(sidecars, used);
+    if (used || best === Infinity) unused.addSidecars(sidecars, used, field);
   }
   const labelledBy = areInFolders ? 'names of folders' : best < Infinity ? sources.titleOf(best) : undefined;
   const hasCaptions =
     labelledBy === '.txt' && !isByEarlierRules && columns?.label === undefined && hasClassesAndCaptions(all);
-  return { samples, invalid, hasCaptions, ...(labelledBy && { labelledBy }) };
+  return {
+    samples,
+    invalid,
+    hasCaptions,
+    ...(labelledBy && { labelledBy }),
+    ...(field !== undefined && { groups: { field, values } }),
+  };
 }
 
 function hasClassesAndCaptions(all: readonly Sample[]): boolean {

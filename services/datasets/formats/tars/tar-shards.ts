@@ -22,6 +22,7 @@ export const tarShards: SampleFormat = {
     const found = await tarsAt(dataPath, options.of);
     if (!found) return null;
     return {
+      hasColumns: true,
       read: () => readTars(found, dataPath, options),
       files: async () =>
         [...found.tars, ...found.otherFiles.filter(isClassList)].map((file) => path.join(found.root, file)),

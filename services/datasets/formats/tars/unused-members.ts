@@ -45,8 +45,8 @@ export class UnusedMembers {
     });
   }
 
-  /** Adds the members that accompany a sample. `used` supplies its label. */
-  addSidecars(sidecars: readonly Sidecar[], used: Sidecar | undefined): void {
+  /** Adds the members that accompany a sample. `used` supplies its label, and the field `group` its group. */
+  addSidecars(sidecars: readonly Sidecar[], used: Sidecar | undefined, group?: string): void {
     const [rank, label] = used?.label ?? [];
     // img2dataset stores the caption twice, next to its download status.
     const isDownload = sidecars.some(({ fields }) => fields && 'caption' in fields && 'status' in fields);
@@ -60,7 +60,7 @@ export class UnusedMembers {
         const repeated = keys.filter((key) => String(fields[key]) === label);
         const known = {
           parent: 'json',
-          used: [...read, ...repeated],
+          used: [...read, ...repeated, ...(group === undefined ? [] : [group])],
           metadata: isDownload ? [...metadata, 'caption'] : metadata,
         };
         this.#ledger.useFields(fields, known, location);
