@@ -292,6 +292,16 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       accumulates: true,
       load: async () => (await import('./large-video/large-video.ts')).benchLargeVideo,
     },
+    monitoring: {
+      summary: "The dashboard's answers and the alerts for a simulated video job, with a real Prometheus",
+      options: {
+        cases: 'elastic,bucket,decoding,gpu,time-left-gpu,time-left-cpu,alerts',
+        seconds: '1200 (of the healthy pass)',
+        folder: 'keeps the logs, and the first screen of every second',
+      },
+      accumulates: true,
+      load: async () => (await import('./large-video/monitoring.ts')).benchMonitoring,
+    },
     bucket: {
       summary: 'Feature extraction from videos in an S3 bucket',
       options: { images: '60 (videos)', networks: 'tiny (or resnet18, which adds a PyTorch baseline)' },

@@ -33,6 +33,10 @@ export interface HostedJobOptions {
   readonly bucketEnv: NodeJS.ProcessEnv;
   /** The null driver's settings; absent for CPU trainers. */
   readonly gpu?: NodeJS.ProcessEnv | undefined;
+  /** The coordinator's metrics port. The trainers take the following ports, in the order in which they start. */
+  readonly metricsPort?: number | undefined;
+  /** A trainer's decoder sleeps this long for each video, which simulates slow decoding without using a core. */
+  readonly decodeSeconds?: number | undefined;
 }
 
 interface Pod {
@@ -133,6 +137,7 @@ export class HostedJob {
       THAW_OUT: path.join(this.#folder, 'out'),
       THAW_CACHE: this.#options.workspace,
       THAW_LISTEN: this.#address,
+      THAW_METRICS_LISTEN: this.#metricsListen(0),
       THAW_PAGE_LISTEN: '127.0.0.1:0',
       THAW_NATS_URL: (await this.#broker).url,
     });
@@ -147,6 +152,11 @@ export class HostedJob {
     return (await readFile(path.join(this.#folder, 'decodes')).catch(() => '')).length;
   }
 
+  #metricsListen(offset: number): string {
+    const { metricsPort } = this.#options;
+    return `127.0.0.1:${metricsPort === undefined ? 0 : metricsPort + offset}`;
+  }
+
   #trainers(): string[] {
     return [...this.#pods.keys()].filter((name) => name !== 'coordinator');
   }
@@ -158,7 +168,7 @@ export class HostedJob {
     const env = gpu
       ? { ...(await nullGpu(disk, { ...gpu, NODE_OPTIONS: '' })).env, ...loaderEnvironment }
       : { THAW_CACHE: await ownCache(path.join(disk, 'cache')) };
-    await countDecodes(env, path.join(this.#folder, 'decodes'));
+    await countDecodes(env, path.join(this.#folder, 'decodes'), this.#options.decodeSeconds);
     const isolated = [
       'unshare',
       '--uts',
@@ -177,6 +187,7 @@ export class HostedJob {
       THAW_COORDINATOR: this.#address,
       THAW_TRAINER_NAME: name,
       THAW_NODE_NAME: name,
+      THAW_METRICS_LISTEN: this.#metricsListen(this.#trainersStarted),
     });
   }
 
@@ -217,12 +228,13 @@ function peakBytesOf(pid: number): number {
 }
 
 /** Replaces a cache's ffmpeg with a script that appends one byte per input to `file`, and then runs the real one. */
-async function countDecodes(env: NodeJS.ProcessEnv, file: string): Promise<void> {
+async function countDecodes(env: NodeJS.ProcessEnv, file: string, sleepSeconds = 0): Promise<void> {
   const wrapper = cachedFfmpeg(env);
   await rm(path.join(env.THAW_CACHE as string, 'ffmpeg'), { recursive: true });
   await mkdir(path.dirname(wrapper), { recursive: true });
+  const sleep = sleepSeconds > 0 ? `sleep ${sleepSeconds}; ` : '';
   // A run without raw output reads only a header.
-  const count = `case "$*" in *rawvideo*) for one; do [ "$one" != -i ] || echo >>'${file}'; done; esac`;
+  const count = `case "$*" in *rawvideo*) for one; do [ "$one" != -i ] || { ${sleep}echo >>'${file}'; }; done; esac`;
   const script = `#!/bin/sh\n${count}\nexec '${cachedFfmpeg(process.env)}' "$@"\n`;
   await writeFile(wrapper, script, { mode: 0o755 });
 }

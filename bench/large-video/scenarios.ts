@@ -22,6 +22,8 @@ export interface Setup extends Omit<BucketOptions, 'videos'> {
   readonly model: object;
   /** The null driver's settings; absent for CPU trainers. */
   readonly gpu?: NodeJS.ProcessEnv;
+  /** Extra seconds that a trainer's decoder takes for each video. */
+  readonly decodeSeconds?: number;
 }
 
 export interface RunOptions {
@@ -32,6 +34,9 @@ export interface RunOptions {
   readonly fields?: object;
   readonly trainers?: object;
   readonly disturb?: Disturbance;
+  readonly metricsPort?: number;
+  /** Runs once the job has succeeded, while its processes are still alive. */
+  readonly linger?: () => Promise<void>;
 }
 
 export type Disturbance = (job: HostedJob, bucket: SimulatedBucket) => Promise<void>;
@@ -64,10 +69,11 @@ async function withBucket<T>(setup: Setup, work: (bucket: SimulatedBucket) => Pr
 
 /** Runs a job on new hosts, from the start of its processes to the exported model. */
 export async function runJob(setup: Setup, options: RunOptions) {
-  const { folder, gpu, clips } = setup;
+  const { folder, gpu, clips, decodeSeconds } = setup;
   const workspace = options.workspace ?? (await emptyWorkspace(folder));
+  const hosts = { folder, workspace, gpu, decodeSeconds, metricsPort: options.metricsPort };
   return withBucket(setup, (bucket) =>
-    HostedJob.run({ folder, workspace, gpu, job: jobOf(setup, options), bucketEnv: bucket.env }, async (job) => {
+    HostedJob.run({ ...hosts, job: jobOf(setup, options), bucketEnv: bucket.env }, async (job) => {
       await options.disturb?.(job, bucket);
       await job.until(isTraining);
       const passEnd = job.seconds;
@@ -76,6 +82,8 @@ export async function runJob(setup: Setup, options: RunOptions) {
       const secondsAgo = (kind: string): number =>
         (Date.now() - Date.parse(String(events.find((event) => event.kind === kind)?.at))) / 1000;
       const startSeconds = seconds - secondsAgo('stageStarted');
+      const headSeconds = seconds - secondsAgo('stageEnded') - passEnd;
+      await options.linger?.();
       return {
         workspace,
         events,
@@ -86,7 +94,7 @@ export async function runJob(setup: Setup, options: RunOptions) {
           startSeconds,
           passSeconds: passEnd - startSeconds,
           /** From the end of the pass to the end of the first stage. */
-          headSeconds: seconds - secondsAgo('stageEnded') - passEnd,
+          headSeconds,
           downloadsPerClip: bucket.counts.downloads / clips,
           decodesPerClip: (await job.decodes()) / clips,
           refusedRequests: bucket.counts.refused,

@@ -27,7 +27,9 @@ export function inState(...states: readonly string[]): string {
 export function latest(metric: string): string {
   const series = jobMetric(metric);
   const endedLast = `topk(1, max_over_time(timestamp(${series})[$__range:10s]))`;
-  return `${series} or on () (last_over_time(${series}[$__range]) and ${endedLast})`;
+  const last = `last_over_time(${series}[$__range])`;
+  // The subquery misses a series that lasted for less than its step.
+  return `${series} or on () (${last} and ${endedLast}) or on () topk(1, ${last})`;
 }
 
 export function dashboardOfJob(uid: string, title: string, description: string): DashboardBuilder {

@@ -18,6 +18,7 @@ import { caseName, percent, rowsByGroup, seconds, twoDecimals } from './cells.ts
 import { gpuJobTable, gpuStepTable } from './gpu-tables.ts';
 import { largeVideoTable } from './large-video-table.ts';
 import { localStepsTable, multiGpuTable } from './local-steps-tables.ts';
+import { monitoringTable } from './monitoring-table.ts';
 import { briefEventsTable, qualityTable, unfreezingTable } from './quality-tables.ts';
 import { type Summary, summaries } from './summary-tables.ts';
 
@@ -54,6 +55,7 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
   'gpu-jobs': gpuJobTable,
   gpu: gpuStepTable,
   'large-video': largeVideoTable,
+  monitoring: monitoringTable,
   'multi-gpu': multiGpuTable,
   'local-steps': localStepsTable,
   start: each<Start>(

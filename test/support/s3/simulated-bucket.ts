@@ -30,11 +30,12 @@ export interface SimulatedBucket {
   /** `downloads` counts whole clips; a range counts as its fraction. */
   readonly counts: Record<'downloads' | 'refused' | 'stalled' | 'uploads', number>;
   faults: BucketFaults;
+  latencyMilliseconds: number;
   close(): void;
 }
 
 export async function startSimulatedBucket(options: BucketOptions): Promise<SimulatedBucket> {
-  const { clips, classes, clipBytes, latencyMilliseconds } = options;
+  const { clips, classes, clipBytes } = options;
   /** A clip's number, or the bytes of an uploaded object. */
   const objects = new Map<string, number | Buffer>(
     Array.from({ length: clips }, (_, i) => [`clips/class${i % classes}/${i}.mp4`, i]),
@@ -49,7 +50,7 @@ export async function startSimulatedBucket(options: BucketOptions): Promise<Simu
       response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`);
     // Multiples of the golden ratio spread the faults and latencies evenly, without a random seed.
     const draw = (++requests * 0.618_033_988_75) % 1;
-    const [body] = await Promise.all([buffer(request), delay(latencyMilliseconds * (0.5 + draw))]);
+    const [body] = await Promise.all([buffer(request), delay(bucket.latencyMilliseconds * (0.5 + draw))]);
     const { refused = 0, stalled = 0 } = bucket.faults;
     counts.refused += Number(draw < refused);
     if (draw < refused) return refuse(503, 'SlowDown');
@@ -80,6 +81,7 @@ export async function startSimulatedBucket(options: BucketOptions): Promise<Simu
     },
     counts,
     faults: {},
+    latencyMilliseconds: options.latencyMilliseconds,
     close: () => server.close().closeAllConnections(),
   };
   return bucket;
