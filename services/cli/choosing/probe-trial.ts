@@ -23,6 +23,8 @@ import { probeOf } from './probe-scores.ts';
  * where a probe cannot show it: V-JEPA 2 on new scenes, and a CNN's feature pyramid on thin structures.
  */
 const leadMin = 0.05;
+/** From this score on, the default model has nothing to gain. */
+const saturatedMin = 0.98;
 const folds = 4;
 const trainSamplesMin = 16;
 /** A trial covers this many of the most frequent classes, so that each has enough samples. */
@@ -48,20 +50,41 @@ async function compare(world: World, job: NewJob, alternative: string): Promise<
   const counted = plural(foldOf.size, noun);
   writeText(world.stderr, `comparing ${guessed.model} with ${alternative} on ${counted}\n`);
   const probe = probeOf(guessed.task);
-  const scoreOf = async (prepared: PreparedJob): Promise<number> => {
+  const featuresOf = async (prepared: PreparedJob) => {
     await ensureEngine(prepared.job.trainers, world.env);
     const line = progressLine(world.stderr, systemClock);
     const progress = (done: number, total: number): void => line.show(`${prepared.job.model.source}:`, done, total);
     const options = { foldOf, points: probe.points, progress, ending: new AbortController().signal };
-    const { samples } = await extractFeatures(world, prepared, options).finally(() => line.clear());
-    return probe.score(samples, prepared.manifest);
+    return (await extractFeatures(world, prepared, options).finally(() => line.clear())).samples;
   };
-  const [usualScore, otherScore] = [await scoreOf(usual), await scoreOf(other)];
+  const samples = await featuresOf(other);
+  const blank = samples.map((sample) => ({ ...sample, features: sample.features.map(() => 0) }));
+  const { finding, isBetter } = await verdict({
+    other: { model: alternative, score: await probe.score(samples, other.manifest) },
+    chance: await probe.score(blank, other.manifest),
+    usual: { model: guessed.model, score: async () => probe.score(await featuresOf(usual), usual.manifest) },
+  });
+  return { finding: `a linear probe's ${probe.metric} on ${counted} is ${finding}`, isBetter };
+}
+
+interface Scores {
+  readonly other: { readonly model: string; readonly score: number };
+  /** The score without features. */
+  readonly chance: number;
+  /** The default model, which for videos takes far longer than the alternative. */
+  readonly usual: { readonly model: string; score(): Promise<number> };
+}
+
+/** Scores the default model only if the alternative is neither saturated nor at chance level. */
+export async function verdict({ other, chance, usual }: Scores): Promise<TrialResult> {
   const percent = (score: number): string => `${Math.round(100 * score)}%`;
-  const scores = `${percent(otherScore)} with ${alternative} and ${percent(usualScore)} with ${guessed.model}`;
-  const isBetter = otherScore - usualScore > leadMin;
-  const tie = !isBetter && otherScore > usualScore ? `; a lead of up to ${100 * leadMin} points may be chance` : '';
-  return { finding: `a linear probe's ${probe.metric} on ${counted} is ${scores}${tie}`, isBetter };
+  const first = `${percent(other.score)} with ${other.model}`;
+  if (other.score - chance <= leadMin) return { finding: `${first}, which is chance level`, isBetter: false };
+  if (other.score >= saturatedMin) return { finding: first, isBetter: true };
+  const usualScore = await usual.score();
+  const isBetter = other.score - usualScore > leadMin;
+  const tie = !isBetter && other.score > usualScore ? `; a lead of up to ${100 * leadMin} points may be chance` : '';
+  return { finding: `${first} and ${percent(usualScore)} with ${usual.model}${tie}`, isBetter };
 }
 
 function samplesMaxOf({ job }: PreparedJob): number {

@@ -113,7 +113,7 @@ export function meanStepSeconds(histories: readonly History[], generation: numbe
   return byStep.size === 0 ? 0 : sumOf([...byStep.values()]) / byStep.size;
 }
 
-/** Because far as the recent heartbeats show. */
+/** Judges by the recent heartbeats. */
 export function secondsInStep(histories: readonly History[]): number {
   const seconds = histories.flatMap(({ recent }) => {
     const last = recent.at(-1);
