@@ -277,7 +277,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     'joined-clips': {
       summary: 'Indexing a table of 250,000 clips vs. class folders',
-      options: { images: '250000 (clips)', passes: '3' },
+      options: { images: '250000 (clips)', passes: '3', cases: 'disk,bucket' },
       load: async () => (await import('./data/joined-clips.ts')).benchJoinedClips,
     },
     'large-video': {

@@ -12,9 +12,10 @@ export class ObjectFolder {
   readonly #names = new TextList();
   readonly #etags = new TextList();
   readonly #sizes: number[] = [];
-  /** The files in byte order of their names, and the position of the last one that was found. */
+  /** The files in byte order of their names, and the position of the last one that was found in that order. */
   #order: Uint32Array | undefined;
   #position = -1;
+  #byName: Map<string, number> | undefined;
 
   add({ path, bytes, etag }: ListedObject): void {
     const end = path.lastIndexOf('/');
@@ -22,7 +23,7 @@ export class ObjectFolder {
     folder.#names.push(path.slice(end + 1));
     folder.#etags.push(etag);
     folder.#sizes.push(bytes);
-    folder.#order = undefined;
+    [folder.#order, folder.#byName] = [undefined, undefined];
   }
 
   /** Returns the folder at a relative path, which is created if needed. */
@@ -62,19 +63,14 @@ export class ObjectFolder {
     return this.#order;
   }
 
-  /** A binary search that starts with the next file, because class folders are read in order. */
+  /** Class folders are read in order and need no index. Tables name their files in any order. */
   #indexOf(name: string): number {
-    const order = this.#sorted();
-    let [low, high] = [0, order.length - 1];
-    for (let at = Math.min(this.#position + 1, high); low <= high; at = (low + high) >> 1) {
-      const difference = compareNames(this.#names.at(order[at] as number) as string, name);
-      if (difference === 0) {
-        this.#position = at;
-        return order[at] as number;
-      }
-      if (difference < 0) low = at + 1;
-      else high = at - 1;
+    const next = this.#sorted()[this.#position + 1];
+    if (next !== undefined && this.#names.at(next) === name) {
+      this.#position += 1;
+      return next;
     }
-    return -1;
+    this.#byName ??= new Map(Array.from(this.#names, (one, index) => [one, index]));
+    return this.#byName.get(name) ?? -1;
   }
 }

@@ -12,6 +12,8 @@ export interface BucketOptions {
   /** Clip i is s3://data/clips/class(i % classes)/i.mp4. Its content is that of `videos[i % videos.length]`. */
   readonly clips: number;
   readonly classes: number;
+  /** Returns another key for a clip. */
+  readonly keyOf?: (clip: number) => string;
   readonly videos: readonly Buffer[];
   /** Each clip is padded to this size. */
   readonly clipBytes: number;
@@ -35,11 +37,9 @@ export interface SimulatedBucket {
 }
 
 export async function startSimulatedBucket(options: BucketOptions): Promise<SimulatedBucket> {
-  const { clips, classes, clipBytes } = options;
+  const { clips, classes, clipBytes, keyOf = (i) => `clips/class${i % classes}/${i}.mp4` } = options;
   /** A clip's number, or the bytes of an uploaded object. */
-  const objects = new Map<string, number | Buffer>(
-    Array.from({ length: clips }, (_, i) => [`clips/class${i % classes}/${i}.mp4`, i]),
-  );
+  const objects = new Map<string, number | Buffer>(Array.from({ length: clips }, (_, i) => [keyOf(i), i]));
   const counts = { downloads: 0, refused: 0, stalled: 0, uploads: 0 };
   let [keys, requests] = [[...objects.keys()].sort(), 0];
   const sizeOf = (key: string): number => (objects.get(key) as Partial<Buffer>).length ?? clipBytes;
@@ -106,10 +106,18 @@ function writeHead(response: ServerResponse, key: string, object: Buffer): Buffe
 
 /** One page of ListObjectsV2. */
 function listing(keys: readonly string[], query: URLSearchParams, sizeOf: (key: string) => number): string {
-  const [prefix, after] = [query.get('prefix') ?? '', query.get('continuation-token') ?? ''];
+  const [prefix, after] = [
+    query.get('prefix') ?? '',
+    query.get('continuation-token') ?? query.get('start-after') ?? '',
+  ];
   const names = new Set<string>();
-  for (const key of keys) {
-    if (key <= after || !key.startsWith(prefix)) continue;
+  let first = 0;
+  for (let step = 2 ** 30; step >= 1; step /= 2) {
+    const key = keys[first + step - 1];
+    if (key !== undefined && (key <= after || key < prefix)) first += step;
+  }
+  for (let i = first; keys[i]?.startsWith(prefix); i++) {
+    const key = keys[i] as string;
     const name = (query.has('delimiter') && key.slice(0, key.indexOf('/', prefix.length) + 1)) || key;
     if (name > after && names.add(name).size > 1000) break;
   }
