@@ -74,14 +74,14 @@ test('a split fails as soon as its bad samples exceed the allowed fraction', asy
   );
 });
 
-test('a missing file counts against the whole table', async (context) => {
+test('a missing file counts toward the bad sample limit of the whole table, not of a split', async (context) => {
   const { samples, missing, isEnough, over } = await checked(context, { '3.txt': '' }, 0.04);
   assert.deepEqual([samples, missing], [20, [{ id: '3.txt', set: null, reason: 'is missing' }]]);
   assert.deepEqual([isEnough, over], [false, [{ of: 'listed', bad: 1, samples: 20, allowed: 0 }]]);
   assert.equal((await checked(context, { '3.txt': '' }, 0.05)).isEnough, true);
 });
 
-test('a duplicate names its first occurrence, in split order', async (context) => {
+test('a duplicate is reported with its first occurrence, in split order', async (context) => {
   const { copies, isEnough } = await checked(context, { '18.txt': 'text number 4', '2.txt': 'text number 4' });
   assert.equal(isEnough, true);
   assert.deepEqual(

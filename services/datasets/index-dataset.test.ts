@@ -72,7 +72,7 @@ test('the digest ignores the location, and depends on every byte, name and label
   assert.equal(new Set(seen).size, seen.length);
 });
 
-test('a format that the source does not have is rejected', async (context) => {
+test('a data.format that does not match the source is rejected', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['a', 'b']));
   for (const [spec, message] of [
     [
@@ -88,7 +88,7 @@ test('a format that the source does not have is rejected', async (context) => {
   }
 });
 
-test('files with too many bytes to read are identified by name, length and time', async (context) => {
+test('files of a dataset too large to hash are identified by name, size and modification time', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['a', 'b']));
   const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
   const spec = { source: 'file:set', split: byHash, of: anySample };
@@ -111,7 +111,7 @@ test('files with too many bytes to read are identified by name, length and time'
   assert.notEqual((await unread()).manifest.digest, manifest.digest);
 });
 
-test('three folders are three splits, with the split in each id', async (context) => {
+test('three folders define three splits, and each id includes its split', async (context) => {
   const files = {
     ...classFolders('train', ['a', 'b']),
     ...classFolders('val', ['a'], 2),
@@ -156,7 +156,7 @@ const csvRows = (rows: readonly string[]): Record<string, string> => ({
   ...Object.fromEntries(rows.filter((row) => !row.startsWith('.')).map((row) => [row.split(',')[0] as string, row])),
 });
 
-test('a split column decides, whatever the fractions', async (context) => {
+test('a split column overrides the split fractions', async (context) => {
   const rows = splitNames.flatMap((set) => ['a', 'b'].map((label) => `${set}-${label}.png,${label},${set},p`));
   const folder = await folderWith(context, csvRows(rows));
   const { manifest, dividedBy, root } = await indexed(folder, { source: 'file:set.csv' });
@@ -174,55 +174,55 @@ const refused: readonly (readonly [
   message: RegExp,
 ])[] = [
   [
-    'one class only',
+    'having only one class',
     classFolders('set', ['a']),
     {},
     'DataInvalid',
     /^spec\.data\.source: .*set has only one class \("a"\); expected two or more$/,
   ],
   [
-    'too few samples for a set',
+    'having too few samples for a split',
     classFolders('set', ['a', 'b'], 1),
     {},
     'DataInvalid',
     /^spec\.data\.split\.validation: .*empty \(0\.2 of 2 samples\); [^;]*$/,
   ],
   [
-    'a column that names no training sample',
+    'a split column without training samples',
     csvRows(['1.png,a,test,p', '2.png,b,validation,p', '3.png,a,test,p']),
     { source: 'file:set.csv' },
     'DataInvalid',
     /^spec\.data\.source: .*splits have no train /,
   ],
   [
-    'a folder around the folder of classes',
+    'an extra folder level above the classes',
     classFolders('set/pictures', ['a', 'b']),
     {},
     'DataInvalid',
     /has only one class \("pictures"\); expected two or more, as in "file:.*set\/pictures"$/,
   ],
   [
-    'a class that is not trained',
+    'a class missing from the training set',
     { ...classFolders('train', ['a', 'b']), ...classFolders('val', ['a', 'c']), ...classFolders('test', ['b']) },
     { source: 'file:.', split: explicit },
     'DataInvalid',
     /^spec\.data\.split: .*no training sample of c;/,
   ],
   [
-    'a class whose one sample falls into another set',
+    'a class whose only sample is not in the training set',
     { ...classFolders('set', ['a', 'b'], 20), 'set/rare/1.png': 'rare' },
     { split: { kind: 'hash', train: 0.4, validation: 0.3, test: 0.3 } },
     'DataInvalid',
     /found no training sample of rare;/,
   ],
   [
-    'a set that is not there',
+    'a missing split folder',
     classFolders('train', ['a', 'b']),
     { source: 'file:.', split: explicit },
     'SourceNotFound',
     /^spec\.data\.split\.folders\.validation: file:val does not exist \(resolved to .*val\)$/,
   ],
-  ['a source that is not there', {}, {}, 'SourceNotFound', /^spec\.data\.source: file:set does not exist/],
+  ['a missing source', {}, {}, 'SourceNotFound', /^spec\.data\.source: file:set does not exist/],
   [
     'an unknown example',
     {},
@@ -230,23 +230,23 @@ const refused: readonly (readonly [
     'SourceNotFound',
     /"cats"; .*mnist-digits, emoji, skin-patches/,
   ],
-  ['a source elsewhere', {}, { source: 'hf:owner/set' }, 'NotSupported', /only file:PATH and example:NAME/],
+  ['an unsupported source scheme', {}, { source: 'hf:owner/set' }, 'NotSupported', /only file:PATH and example:NAME/],
   [
-    'a group of a folder',
+    'a group column on a folder source',
     classFolders('set', ['a', 'b']),
     { split: { ...byHash, group: 'patient' } },
     'DataInvalid',
     /^spec\.data\.split\.group: found "patient", .*no columns/,
   ],
   [
-    'a file that is not there',
+    'a missing file',
     { 'set.csv': 'path,label\n1.png,a\n2.png,b\n3.png,a\n4.png,b\n5.png,a\n6.png,b\n' },
     { source: 'file:set.csv', split: { kind: 'hash', train: 0.5, validation: 0.25, test: 0.25 } },
     'SourceNotFound',
     /^the sample .*\.png cannot be read: ENOENT/,
   ],
   [
-    'a folder among the files',
+    'a folder listed as a sample',
     csvRows(['1.png,a,train,p', '2.png,b,train,p', '3.png,a,validation,p', '.,b,test,p']),
     { source: 'file:set.csv' },
     'SourceNotFound',
@@ -255,7 +255,7 @@ const refused: readonly (readonly [
 ];
 
 for (const [what, files, spec, code, message] of refused) {
-  test(`rejected: ${what}`, async (context) => {
+  test(`a dataset is rejected for ${what}`, async (context) => {
     const folder = await folderWith(context, files);
     await assert.rejects(indexed(folder, spec), { code, message });
   });
@@ -279,7 +279,7 @@ test('no group is in two splits', async (context) => {
   assert.ok([...setsOfPatient.values()].every((sets) => sets.size === 1));
 });
 
-test('a class that is written in two ways is one, in folders and tables', async (context) => {
+test('Unicode variants of a class name are merged into one class', async (context) => {
   const folder = await folderWith(context, {
     ...classFolders('train', ['Café', 'b']),
     ...classFolders('val', ['Cafe\u0301', 'b']),
@@ -305,7 +305,7 @@ test('skipped files and suspicious class names cause warnings', async (context) 
   assert.deepEqual(others, []);
 });
 
-test('a file that is in two splits, byte for byte, is a warning', async (context) => {
+test('a byte-identical file in two splits causes a warning', async (context) => {
   const files = classFolders('set', ['a', 'b'], 40);
   const same = Object.fromEntries(Object.keys(files).map((name) => [name, 'the same']));
   const folder = await folderWith(context, same);
@@ -314,7 +314,7 @@ test('a file that is in two splits, byte for byte, is a warning', async (context
   assert.deepEqual((await indexed(await folderWith(context, files))).warnings, []);
 });
 
-test('the table of a split may name very many files that are missing', async (context) => {
+test('the table of a split may list a very large number of missing files', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['a', 'b']));
   const rows = (from: number): string[] =>
     [0, 1].flatMap((i) => ['a', 'b'].map((l) => `set/${l}/${from + i}.png,${l}`));
@@ -350,7 +350,7 @@ test('files that are missing and rows that lack a value are skipped alike, up to
   });
 });
 
-test('an error names the samples that were skipped before, which may be its cause', async (context) => {
+test('an error mentions previously skipped samples as a possible cause', async (context) => {
   const folder = await folderWith(context, { '1.png': '', 'set.csv': 'path,label\n1.png,a\ngone.png,b' });
   await assert.rejects(indexed(folder, { source: 'file:set.csv', missingMax: 0.5 }), {
     code: 'DataInvalid',
@@ -358,7 +358,7 @@ test('an error names the samples that were skipped before, which may be its caus
   });
 });
 
-test('earlier rules read no HEIC, and the first ones no JFIF either', async (context) => {
+test('data rules 2 skip HEIC files, and data rules 1 also skip JFIF files', async (context) => {
   const folder = await folderWith(context, { 'set/a/1.heic': '', 'set/a/2.jfif': '', 'set/a/3.png': '' });
   const countBy = async (dataRules: 1 | 2 | 3): Promise<number> => {
     const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
@@ -391,7 +391,7 @@ test('a brace pattern of tars is one dataset, whose duplicates are counted as sa
   assert.match(warnings.join(), /2 images .*across splits/);
 });
 
-test('a folder may have its format named, and each file as a group of its own', async (context) => {
+test('a folder source accepts an explicit format and grouping by path', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['a', 'b'], 1));
   const spec = {
     source: 'file:set',
@@ -413,7 +413,7 @@ test('a spreadsheet error is not a class, except under earlier data rules', asyn
   assert.deepEqual((await by(2)).manifest.classes, ['#N/A', 'a']);
 });
 
-test('several labels of a sample become the classes, and a split that lacks one is a warning', async (context) => {
+test('multi-label classes are collected from all samples, and a split that lacks one causes a warning', async (context) => {
   const folder = await folderWith(
     context,
     csvRows(['1.png,run|fly,train,p', '2.png,run|fly,val,p', '3.png,run,test,p']),
@@ -432,7 +432,7 @@ test('a dataset reports whether its samples are text pairs', async (context) => 
   assert.deepEqual([await arePairsWith('text_pair'), await arePairsWith('note')], [true, undefined]);
 });
 
-test('jobs that read a table in different ways do not write its texts into one file', async (context) => {
+test('jobs that read a table with different settings cache its texts in different files', async (context) => {
   const list = 'text,title,label\nIt rains.,Rain,1';
   const folder = await folderWith(context, { 'a.csv': list, 'b.csv': list });
   const fileOf = async (spec: Partial<DataSpec>, rules: { readonly dataRules?: 3 } = {}) => {

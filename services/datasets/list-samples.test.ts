@@ -58,7 +58,7 @@ test('splits share one class list, and missing samples are reported with their s
   );
 });
 
-test('an answer that is misplaced is reported with its split', async (context) => {
+test('a misaligned answer is reported with its split', async (context) => {
   const asked = (answer: string) => JSON.stringify({ question: 'Who?', context: 'Ada', answer });
   const { samples } = await listed(context, 'jsonl', [asked('Ada'), asked('Bob'), asked('Ada')], { labels: 'answers' });
   assert.deepEqual(
@@ -112,7 +112,7 @@ test('conversations that share a group are grouped across three files', async (c
   assert.match(samples.likelyGroupSource ?? '', /^of conversations .*group/);
 });
 
-test('splits keep the lines, the form and the groups of their tables', async (context) => {
+test('merged splits keep the line numbers, label format and groups of their tables', async (context) => {
   const list = (label: string) => `text,label,group\nHi,ham,1\nHo,${label},1`;
   const { samples, areParts } = await listed(context, 'csv', [list('ham'), list('spam'), list('ham')], {});
   assert.deepEqual(
@@ -134,7 +134,7 @@ test('the segments of all splits are counted together', async (context) => {
   assert.deepEqual([samples.length, samples.segmentCount], [3, 6]);
 });
 
-test('splits that are one text each are parts', async (context) => {
+test('splits that are one text file each are divided into parts', async (context) => {
   const text = 'A line of some words.\n\n'.repeat(20);
   assert.equal((await listed(context, 'txt', [text, text, text], { labels: 'none' })).areParts, true);
 });

@@ -7,7 +7,7 @@ import { FileDigestColumn } from './digests/digest-files.ts';
 import { type ManifestParts, makeManifest } from './make-manifest.ts';
 import { type ListedSample, SampleList } from './sample-list.ts';
 
-test('the digest is that of the classes, the keypoints, and each sample once, however many there are', () => {
+test('the dataset digest hashes the classes, the keypoints and each sample exactly once', () => {
   const ids = Array.from({ length: 1000 }, (_, i) => `${1000 + i}.png`);
   const listed = new SampleList(
     '/data',

@@ -19,7 +19,7 @@ test('samples are returned as they were added', () => {
   assert.deepEqual([...new SampleList('/', samples)], samples);
 });
 
-test('names that are typed in two ways are one in one spelling', () => {
+test('Unicode variants of a label or group name are merged', () => {
   const list = new SampleList('/data', samples);
   list.mergeEquivalentNames();
   assert.deepEqual(list.labels, ['b', 'é']);
@@ -29,7 +29,7 @@ test('names that are typed in two ways are one in one spelling', () => {
   );
 });
 
-test('likely groups and annotation classes get one spelling too', () => {
+test('Unicode variants of likely groups and annotation classes are merged', () => {
   const list = new SampleList(
     '/data',
     samples.map((sample) => ({ ...sample, likelyGroup: sample.label })),
@@ -45,7 +45,7 @@ test('likely groups and annotation classes get one spelling too', () => {
   );
 });
 
-test('a label is found in the first table that has it, by its line', () => {
+test('the location of a label is its line in the first table that contains it', () => {
   const lines = (...numbers: readonly number[]) => numbers;
   const list = new SampleList('/data', samples);
   assert.equal(list.locationOf('é'), '/elsewhere/7.png');

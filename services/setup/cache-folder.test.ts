@@ -4,7 +4,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { cacheDirectory } from './cache-folder.mjs';
 
-test('the cache folder is the one that is named, else in that of the user, and an empty name is none', (context) => {
+test('the cache folder comes from THAW_CACHE, XDG_CACHE_HOME or the home folder, ignoring empty values', (context) => {
   context.mock.method(os, 'homedir', () => '/users/ann');
   for (const [env, folder] of [
     [{ THAW_CACHE: 'near', XDG_CACHE_HOME: '/caches' }, path.resolve('near')],

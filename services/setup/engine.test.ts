@@ -4,7 +4,7 @@ import { hasMusl } from './engine.mjs';
 
 const line = '7f2a1c6d2000-7f2a1c6e6000 r--p 00000000 08:01 1837 ';
 
-it('tells musl, on which TensorFlow does not load, from glibc by what this process has loaded', () => {
+it('musl, which TensorFlow does not support, is detected from the libraries that the process has loaded', () => {
   assert.equal(hasMusl(`${line}/usr/bin/node\n${line}/lib/ld-musl-x86_64.so.1\n`), true);
   assert.equal(hasMusl(`${line}/usr/bin/node\n${line}/usr/lib/x86_64-linux-gnu/ld-linux-x86-64.so.2\n`), false);
 });

@@ -5,19 +5,19 @@ import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts
 import { gpuProblem, listGpus } from './gpus.mjs';
 import { shellPrograms } from './testing/shell-programs.ts';
 
-test('a driver that does not know compute capabilities still lists its GPUs', async (context) => {
+test('GPUs are listed even if the driver does not report compute capabilities', async (context) => {
   const old = { name: 'Tesla K80', driver: '470.1', capability: null };
   assert.deepEqual(listGpus({ PATH: await scriptGpus(await temporaryFolder(context), [old]) }), [
     { uuid: 'GPU-0', ...old, memoryBytes: null },
   ]);
 });
 
-test('there are no GPUs where no driver answers', async (context) => {
+test('no GPUs are listed if nvidia-smi fails', async (context) => {
   const { PATH } = await shellPrograms(context, { 'nvidia-smi': 'echo no driver; exit 9' });
   assert.deepEqual(listGpus({ PATH }), []);
 });
 
-test('Pascal to Blackwell are supported, each from its minimum driver on', () => {
+test('Pascal to Blackwell GPUs are supported, each with a minimum driver version', () => {
   for (const [driver, capability, problem] of [
     ['525.0', '6.0', /^null$/],
     ['525.0', '8.9', /^null$/],

@@ -7,10 +7,10 @@ import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts
 import { repositoryRoot } from './locations.mjs';
 
 for (const [what, before, expected] of [
-  ['where nohup has asked for it', "trap '' HUP;", 'heeds 1'],
-  ['and not where SIGHUP ends a program, as usual', '', 'heeds '],
+  ['makes Node ignore SIGHUP under nohup', "trap '' HUP;", 'heeds 1'],
+  ['keeps the default SIGHUP behavior without nohup', '', 'heeds '],
 ] as const) {
-  it(`./thaw tells Node to ignore SIGHUP ${what}`, async (context) => {
+  it(`./thaw ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     const node = '#!/bin/sh\n[ "$1" = --version ] && echo v20.19.0 || echo "heeds $THAW_NOHUP"\n';
     await writeFile(path.join(folder, 'node'), node, { mode: 0o755 });

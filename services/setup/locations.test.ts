@@ -15,7 +15,7 @@ for (const [version, isTaken] of [
   ['3.0.1', true],
   ['1.12.5', false],
 ] as const) {
-  it(`${isTaken ? 'takes' : 'does not take'} a nats-server ${version} on PATH`, async (context) => {
+  it(`setup ${isTaken ? 'takes' : 'does not take'} nats-server ${version} from PATH`, async (context) => {
     const folder = await temporaryFolder(context);
     const file = path.join(folder, 'nats-server');
     await writeFile(file, `#!/bin/sh\necho 'nats-server: v${version}'\n`);
@@ -26,15 +26,15 @@ for (const [version, isTaken] of [
 
 const tooNew = { ...h100, capability: '12.0' };
 for (const [what, { built, cards = [], wanted }, chosen] of [
-  ['nothing', {}, 'tensorflow-cpu'],
-  ['a card', { cards: [h100] }, 'tensorflow'],
-  ['a card that it has no kernels for', { cards: [tooNew] }, 'tensorflow-cpu'],
-  ['a card, and the engine for processors', { cards: [h100], built: '0' }, 'tensorflow-cpu'],
-  ['the engine for GPUs', { built: '1' }, 'tensorflow'],
-  ['the engine for GPUs, and is told to take the other', { built: '1', wanted: '0' }, 'tensorflow-cpu'],
-  ['the engine for processors, and is told to take the other', { built: '0', wanted: '1' }, 'tensorflow'],
+  ['no GPU and no installed engine', {}, 'tensorflow-cpu'],
+  ['a GPU', { cards: [h100] }, 'tensorflow'],
+  ['an unsupported GPU', { cards: [tooNew] }, 'tensorflow-cpu'],
+  ['a GPU and the CPU engine installed', { cards: [h100], built: '0' }, 'tensorflow-cpu'],
+  ['the GPU engine installed', { built: '1' }, 'tensorflow'],
+  ['the GPU engine installed and THAW_TENSORFLOW_GPU=0', { built: '1', wanted: '0' }, 'tensorflow-cpu'],
+  ['the CPU engine installed and THAW_TENSORFLOW_GPU=1', { built: '0', wanted: '1' }, 'tensorflow'],
 ] as readonly [string, { built?: string; cards?: (typeof h100)[]; wanted?: string }, string][]) {
-  it(`takes ${chosen} where there is ${what}`, {
+  it(`setup chooses ${chosen} on a machine with ${what}`, {
     skip: process.platform !== 'linux' || process.arch !== 'x64',
   }, async (context) => {
     const folder = await temporaryFolder(context);

@@ -22,7 +22,7 @@ function nextComplaint(context: TestContext): Promise<string> {
   return new Promise((resolve) => context.mock.method(process.stderr, 'write', resolve));
 }
 
-test('the lock names its owner during the work, and is gone after it, however that ends', async (context) => {
+test('the setup lock records its owner, and is released even if the work fails', async (context) => {
   const folder = path.join(await temporaryFolder(context), 'not', 'there');
   const failing = withLock(folder, async () => {
     throw new Error(await readlink(path.join(folder, 'set-up.lock')));
@@ -32,11 +32,11 @@ test('the lock names its owner during the work, and is gone after it, however th
 });
 
 const stale: Readonly<Record<string, (lock: string) => Promise<unknown>>> = {
-  'of a process that is gone': (lock) => symlink(gone, lock),
-  'of an earlier process with the number of this one': (lock) =>
+  'of a dead process': (lock) => symlink(gone, lock),
+  'of an earlier process with the same PID': (lock) =>
     symlink(`process ${process.pid} started 1 on ${os.hostname()}`, lock),
   'that is a plain file': (lock) => writeFile(lock, ''),
-  'whose take-over was cut off': (lock) => Promise.all([symlink(gone, lock), symlink(gone, `${lock}.takeover`)]),
+  'left by an interrupted takeover': (lock) => Promise.all([symlink(gone, lock), symlink(gone, `${lock}.takeover`)]),
 };
 
 for (const [what, leave] of Object.entries(stale)) {
@@ -52,7 +52,7 @@ for (const [what, leave] of Object.entries(stale)) {
   });
 }
 
-test('a second setup reports whom it waits for, and begins when the first has ended', async (context) => {
+test('a second setup reports the lock owner, and starts when the first setup has finished', async (context) => {
   const { folder } = await aFolder(context);
   const order: string[] = [];
   let second = Promise.resolve();
@@ -66,7 +66,7 @@ test('a second setup reports whom it waits for, and begins when the first has en
   assert.deepEqual(order, ['first', 'second']);
 });
 
-test('an owner on another host is never taken for gone, and is waited for an hour', async (context) => {
+test('a lock held on another host is never treated as stale, and the wait times out after an hour', async (context) => {
   const { folder, lock } = await aFolder(context);
   const owner = `process ${nobody} started 1 on not-${os.hostname()}`;
   await symlink(owner, lock);
@@ -81,13 +81,13 @@ test('an owner on another host is never taken for gone, and is waited for an hou
   assert.equal(await readlink(lock), owner);
 });
 
-test('a lock that somebody else has taken meanwhile stays', async (context) => {
+test('a lock that another process has taken over is not removed on release', async (context) => {
   const { folder, lock } = await aFolder(context);
   await withLock(folder, () => rm(lock).then(() => symlink(gone, lock)));
   assert.equal(await readlink(lock), gone);
 });
 
-test('a folder that cannot be made is named, with the reason', async (context) => {
+test('a lock folder that cannot be created is reported with the reason', async (context) => {
   const { folder } = await aFolder(context);
   await writeFile(path.join(folder, 'file'), '');
   const thrown = await withLock(path.join(folder, 'file', 'cache'), assert.fail).catch((error: unknown) => error);

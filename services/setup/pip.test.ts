@@ -15,7 +15,7 @@ import { downloadWithPip } from './pip.mjs';
  */
 const settings = { PIP_REQUIRE_VIRTUALENV: '1', PIP_NO_INDEX: '1' };
 
-it('fetches a package for another Python than this one, outside of any virtual environment', {
+it('pip downloads a wheel for another Python version, without needing a virtual environment', {
   skip: hasPip() ? false : 'python3 with pip is missing',
 }, async (context) => {
   const folder = await temporaryFolder(context);

@@ -18,7 +18,7 @@ test('a program runs in the given folder and environment, and its stdout alone i
   assert.equal(await shell('echo "$PWD $WORD"; echo aside >&2', { cwd, env: { WORD: 'here' } }), `${cwd} here\n`);
 });
 
-test('of a program that fails, twenty lines are shown: the first ten and the last ten', async () => {
+test('the error for a failed program shows the first ten and last ten lines of stderr', async () => {
   const numbers = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, i) => from + i);
   for (const [count, shown] of [
     [20, numbers(1, 20)],
@@ -30,18 +30,18 @@ test('of a program that fails, twenty lines are shown: the first ten and the las
   }
 });
 
-test('a program that is not there is named, in the words of the caller where there are some', async () => {
+test("a missing program is reported by its path, or with the caller's message if given", async () => {
   await assert.rejects(run('/nowhere/pip', []), { message: /^\/nowhere\/pip could not be started: .*ENOENT/ });
   await assert.rejects(run('/nowhere/pip', [], { missing: 'install it' }), new SetupError('install it'));
 });
 
-test('a program that takes too long is ended with what it has started', async () => {
+test('a program that exceeds its timeout is terminated with its child processes', async () => {
   await assert.rejects(shell('sleep 30; exit 0', { secondsMax: 0.02 }), {
     message: /^\/bin\/sh -c failed \(SIGTERM\)/,
   });
 });
 
-test('signals are heeded from the start of the first program to the end of the last one', async () => {
+test('exit and signal handlers are installed only while child programs are running', async () => {
   const counts = () => ['exit', 'SIGHUP'].map((name) => process.listenerCount(name));
   const [exit = 0, hangUp = 0] = counts();
   const both = Promise.all([shell(':'), shell(':')]);
@@ -50,7 +50,7 @@ test('signals are heeded from the start of the first program to the end of the l
   assert.deepEqual(counts(), [exit, hangUp]);
 });
 
-test('a part of setup reports what it is, and then how long it took', async (context) => {
+test('a setup step prints its name, and then its duration', async (context) => {
   const said = complaintsOf(context);
   let now = 500;
   context.mock.method(performance, 'now', () => now);
@@ -61,7 +61,7 @@ test('a part of setup reports what it is, and then how long it took', async (con
   assert.deepEqual(said, ['thaw setup: ffmpeg …\n', 'thaw setup: ffmpeg: done in 2.3 s\n']);
 });
 
-test('a part that is quick as a rule reports what it is only after three seconds', async (context) => {
+test('a usually fast setup step prints its name only after three seconds', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
   const said = complaintsOf(context);
   await announceIfSlow('quick', async () => context.mock.timers.tick(2999));
@@ -77,7 +77,7 @@ test('the version of a tool is the first line that it prints', async () => {
   assert.equal(await toolVersion({ command: '/nowhere/npm', args: [] }, {}), null);
 });
 
-test('Node is taken from 20.19 on', () => {
+test('Node 20.19 or later is required', () => {
   for (const version of ['20.19.0', '20.100.1', '21.0.0']) assert.doesNotThrow(() => checkNode(version));
   for (const version of ['20.18.9', '20.2.0', '19.20.0']) {
     assert.throws(() => checkNode(version), { message: new RegExp(`^found Node ${version}; Thaw needs 20.19 or`) });

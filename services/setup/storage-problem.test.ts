@@ -11,38 +11,42 @@ const env = { THAW_CACHE: '/home/me/.cache/thaw', THAW_OUT: '/data/out' };
 const failed = (code: string, syscall: string, file?: string): Error =>
   Object.assign(new Error(code), { code, syscall, ...(file && { path: file }) });
 
-describe('an unwritable folder is named, with the setting that moves it', () => {
+describe('a storage error is reported with its cause and remedy for', () => {
   for (const [what, thrown, expected] of [
     [
-      'the cache',
+      'a read-only cache folder',
       failed('EROFS', 'open', '/home/me/.cache/thaw/a'),
       /at \/home\/me\/\.cache\/thaw\/a: .*read-only.* THAW_CACHE/,
     ],
     [
-      'one above the cache',
+      'an unwritable parent of the cache folder',
       failed('EACCES', 'mkdir', '/home/me/.cache'),
       /at \/home\/me\/\.cache: permission.* THAW_CACHE or XDG/,
     ],
-    ['the output folder', failed('ENOSPC', 'write', '/data/out/report.html'), /no space is left.* --out$/],
-    ['a name in it that begins with two dots', failed('EACCES', 'open', '/data/out/..data/a'), / --out$/],
-    ['the temporary folder', failed('EACCES', 'mkdtemp', '/tmp/thaw-video-AbCdEf'), /permission denied.* TMPDIR/],
+    ['a full output folder', failed('ENOSPC', 'write', '/data/out/report.html'), /no space is left.* --out$/],
+    ['an output path whose name begins with two dots', failed('EACCES', 'open', '/data/out/..data/a'), / --out$/],
     [
-      'another one',
+      'an unwritable temporary folder',
+      failed('EACCES', 'mkdtemp', '/tmp/thaw-video-AbCdEf'),
+      /permission denied.* TMPDIR/,
+    ],
+    [
+      'an unwritable folder that no setting controls',
       failed('EACCES', 'open', '/srv/a'),
       /^opening a file failed at \/srv\/a: permission denied; the user [^,]*$/,
     ],
     ['a file in a temporary folder of Thaw', failed('EROFS', 'open', `${tmpdir()}/thaw-video-AbCdEf/a`), /TMPDIR/],
-    ['too many files', failed('EMFILE', 'open', '/data/out/a'), /ulimit -n\)$/],
+    ['too many open files', failed('EMFILE', 'open', '/data/out/a'), /ulimit -n\)$/],
   ] as const) {
     it(what, () => assert.match(storageProblem(thrown, {}, env) ?? '', expected));
   }
 
-  it('a temporary folder that is not there', async () => {
+  it('a missing temporary folder', async () => {
     const thrown = await mkdtemp('/nowhere/thaw-').catch((cause: unknown) => cause);
     assert.match(storageProblem(thrown, {}, env) ?? '', /at \/nowhere\/thaw-.*does not exist; .* TMPDIR/);
   });
 
-  it('a full disk, where the system names no file', async (context) => {
+  it('a full disk, when the system error has no file path', async (context) => {
     const full = await open('/dev/full', 'w').catch(() => null);
     if (!full) return context.skip('there is no /dev/full');
     const thrown = await full.write('x').catch((cause: unknown) => cause);
@@ -51,8 +55,8 @@ describe('an unwritable folder is named, with the setting that moves it', () => 
   });
 });
 
-describe('not a storage problem:', () => {
-  it('a file that is not there, a program that may not be run, and an address that may not be used', async (context) => {
+describe('storage problem detection', () => {
+  it('ignores a missing file, a non-executable program and a refused socket connection', async (context) => {
     const folder = await temporaryFolder(context);
     await writeFile(path.join(folder, 'program'), '');
     const missing = await readFile(path.join(folder, 'none')).catch((cause: unknown) => cause);

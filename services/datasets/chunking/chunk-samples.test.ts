@@ -87,7 +87,7 @@ test('unreadable texts are reported, and skipped up to the limit', async (contex
   assert.match(named.plan.warnings?.join() ?? '', /^2 texts are skipped: /);
 });
 
-test('three skipped texts are named, and a split that fills no sequence is rejected', async (context) => {
+test('the warning lists up to three skipped texts, and a split too short for one sequence is rejected', async (context) => {
   const folder = await aFolder(context);
   await writeFiles(
     folder,
@@ -146,7 +146,7 @@ function chunkRemote(
   return chunkSamples({ data, samples: { settings: {} } } as unknown as UnchunkedData, options);
 }
 
-test('remote texts are tokenized locally, again if their stamps change, up to the bad sample limit', async (context) => {
+test('remote texts are tokenized locally, again after a change, and an unreadable text is skipped', async (context) => {
   const cache = await temporaryFolder(context);
   for (const stamp of ['1', '2']) {
     const { data } = await chunkRemote(cache, stamp);
@@ -207,7 +207,7 @@ test('the chunker receives the readable training texts and the data rules', asyn
   assert.deepEqual(seen, ['a1 ', 'b1 ', 'c1 ', 'none', { tokens: 16 }, 3]);
 });
 
-test('progress counts the texts of all splits, and more questions than prompts are held out', async (context) => {
+test('progress counts the texts of all splits, and questions are collected from the held-out texts', async (context) => {
   let now = 0;
   context.mock.method(systemClock, 'monotonic', () => {
     now += 1000;

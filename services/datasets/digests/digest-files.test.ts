@@ -70,13 +70,13 @@ test('byte ranges of one file are hashed separately, and cached by offset', asyn
   assert.deepEqual(await digested(), [factsOf('six'), factsOf('net'), { bytes: 3, sha256: forged }]);
 });
 
-test('a file that has just changed is read again: the next change might have the same time', async (context) => {
+test('the digest of a just-modified file is not cached, since another change could keep its timestamp', async (context) => {
   const { digested, cacheDirectory } = await begun(context);
   assert.deepEqual(await digested(Date.now()), contents.map(factsOf));
   assert.deepEqual(await readdir(cacheDirectory).catch(() => []), []);
 });
 
-test('an outdated or unwritable cache only costs time', async (context) => {
+test('digests stay correct if the cache is outdated or unwritable', async (context) => {
   const { digested, kept, cacheDirectory } = await begun(context);
   await digested();
   await forge(await kept(), 'one');
@@ -127,7 +127,7 @@ test('a fresh copy is not cached, even with an old modification time', async (co
   assert.deepEqual(await readdir(cacheDirectory).catch(() => []), []);
 });
 
-test('settled files are cached even if another file has just changed', async (context) => {
+test('digests of older files are cached even if another file has just changed', async (context) => {
   const { files, digested, kept } = await begun(context);
   const tomorrow = new Date(Date.now() + 86_400_000);
   await utimes(files[1] as string, tomorrow, tomorrow);

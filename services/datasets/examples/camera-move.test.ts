@@ -32,7 +32,7 @@ const changes: readonly (readonly [move: MoveName, place: number, size: number])
   ['zoom-out', 0, 1],
 ];
 for (const [move, index, size] of changes) {
-  test(`${move} moves the window accordingly`, async () => {
+  test(`${move} changes the position and size of the crop window as expected`, async () => {
     const found = await windows(move);
     const [first, last] = [found[0], found.at(-1)] as [(typeof found)[0], (typeof found)[0]];
     const changeOf = (from: number, to: number): number => (Math.abs(to - from) < 6 ? 0 : Math.sign(to - from));
@@ -49,7 +49,7 @@ function windowIn(move: MoveName, frame: number) {
   return { x: (left + farX) / 2, y: (top + farY) / 2, angle: Math.atan2(topRight - top, right - left) };
 }
 
-test('a tilt moves the window up or down, and a roll rotates it in place', () => {
+test('a tilt moves the crop window up or down, and a roll rotates it in place', () => {
   for (const [move, ...expected] of [
     ['tilt-up', 0, -1, 0],
     ['tilt-down', 0, 1, 0],
@@ -66,7 +66,7 @@ test('a tilt moves the window up or down, and a roll rotates it in place', () =>
   }
 });
 
-test('the filters are those of camera-moves v1 and v2; other filters need a new version of the example', () => {
+test('the ffmpeg filters match the pinned digest of the camera-moves example, v1 and v2', () => {
   const footage = { ...ramp, width: 720, height: 400 };
   const filters = moveNames.map((move, number) => cameraMove(footage, move, { frames, number }));
   assert.equal(digestOf(filters.join()), 'sha256:cef8b890f832f0c1e0866adbed771be21c99befe615fb95234d822b0766c2a46');

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { cameraMove } from './camera-move.ts';
 import { clipOptions, clipVersionFor } from './camera-moves.ts';
 
-test('a run that started with clips of moving footage resumes with them', () => {
+test('data rules 1 to 3 select v1 of the example, and later rules select v2 with freeze-frame scenes', () => {
   for (const rules of [1, 2, 3] as const)
     assert.deepEqual(clipVersionFor(rules), { stillScenes: new Set(), version: 'v1' });
   assert.deepEqual(clipVersionFor(4), clipVersionFor());
@@ -28,7 +28,7 @@ test('a clip has 16 frames, and can start at any frame that leaves that many', (
   assert.deepEqual([optionOf('-frames:v', {}), optionOf('-i', {})], ['16', 'cat.mkv']);
 });
 
-test('the window moves before scaling, and over a single frame of a freeze-frame scene', () => {
+test('the camera move is applied before scaling, and a freeze-frame scene loops a single frame', () => {
   const moved = `${cameraMove(scene, 'pan-left', { frames: 16, number: 2 })},scale=112:112:`;
   assert.ok(optionOf('-vf', {}, 2).startsWith(moved));
   assert.ok(optionOf('-vf', { isStill: true }, 2).startsWith(`loop=loop=15:size=1,${moved}`));

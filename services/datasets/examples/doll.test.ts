@@ -51,7 +51,7 @@ test('a doll is painted at its keypoints and along its limbs', () => {
   }
 });
 
-test('the dolls are those of dolls-v1; other dolls need a new version of the example', () => {
+test('the generated dolls match the pinned digests of dolls-v1', () => {
   const coordinates = dolls.flatMap(({ points }) => points.flat()).map((value) => value.toFixed(3));
   assert.deepEqual(
     [digestOf(Buffer.concat(dolls.map(({ pixels }) => pixels))), digestOf(coordinates.join())],

@@ -27,7 +27,7 @@ const parts = {
 };
 const scenes = Array.from({ length: 60 }, (_, i) => drawScene(parts, keyedStream(1, 'example', 'test', i)));
 
-test('a pixel that belongs to an object has its color, and the others have the photograph’s', () => {
+test('object pixels have the color of their object, and other pixels keep the background color', () => {
   for (const { image, labels, owners } of scenes) {
     let blurred = 0;
     for (const [at, owner] of owners.entries()) {
@@ -48,7 +48,7 @@ test('at least half of each object is visible, despite overlaps and image border
   assert.ok(touching.length > 5 && touching.length < 50, `${touching.length} touch the upper edge`);
 });
 
-test('the same stream draws the same scene', () => {
+test('the same random stream generates the same scene', () => {
   assert.deepEqual(drawScene(parts, keyedStream(1, 'example', 'test', 3)), scenes[3]);
   assert.notDeepEqual(scenes[4], scenes[3]);
 });

@@ -11,6 +11,6 @@ test('braces expand ranges and alternatives under the preceding folder', () => {
     assert.deepEqual(expandPath(location), { folder, files });
 });
 
-test('other braces are a part of the name', () => {
+test('braces with a single value, or with a reversed or oversized range, are not expanded', () => {
   for (const name of ['a', '{a}', '{3..2}', '{0..1000000}']) assert.equal(expandPath(`/data/${name}.tar`), null, name);
 });

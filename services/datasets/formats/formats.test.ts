@@ -20,11 +20,11 @@ async function listed(context: TestContext, task: Task, files: Readonly<Record<s
 const others: readonly (readonly [what: string, name: string, found: RegExp])[] = [
   ['a folder', 'set', /^spec\.data\.source: .*\/set: found 2 \.jpg, 1 \.xml; expected objects .*: COCO, /],
   ['a file', 'set/notes.xml', /^spec\.data\.source: .*\/set: found notes\.xml; expected objects .*: /],
-  ['a file that stands for its folder', 'data.yaml', /^spec\.data\.source: .*: found data\.yaml; expected objects /],
+  ['a data.yaml', 'data.yaml', /^spec\.data\.source: .*: found data\.yaml; expected objects /],
 ];
 
 for (const [what, name, message] of others) {
-  test(`${what} in no known format is rejected with its contents`, async (context) => {
+  test(`${what} in no known format is rejected with a description of its contents`, async (context) => {
     const files = { 'set/1.jpg': '', 'set/2.jpg': '', 'set/notes.xml': '<notes/>', 'data.yaml': '' };
     await assert.rejects(listed(context, 'objectDetection', files, name), { code: 'DataInvalid', message });
   });
@@ -62,7 +62,7 @@ for (const [task, name, files, needed] of [
   ['imageClassification', 'l.csv', { 'l.csv': 'path,label\na.jpg,cat', 'a.jpg': '', 'b.jpg': '' }, ['a.jpg', 'l.csv']],
   ['chat', '.', { 'a.jsonl': '' }, ['a.jsonl']],
 ] as const) {
-  test(`${task}: another machine needs the list and its samples, and no other file`, async (context) => {
+  test(`${task}: the files to upload are exactly the table and its samples`, async (context) => {
     const folder = await folderWith(context, { ...files, 'notes.doc': '' });
     const of = { ...modalityOf(task), secondsOf: async () => null };
     const found = await findData(await DataPath.at(path.join(folder, name), 'data'), {
@@ -73,12 +73,12 @@ for (const [task, name, files, needed] of [
   });
 }
 
-test('a folder without texts is rejected with what it has', async (context) => {
+test('a folder without texts is rejected with a summary of its files', async (context) => {
   await assert.rejects(listed(context, 'languageModeling', {}), /: found no file; expected \.txt/);
   await assert.rejects(listed(context, 'languageModeling', { 'a.doc': '' }), /: found no text \(1 \.doc\); expected/);
 });
 
-test('the error names keypoint formats, or the only format of a label type', async (context) => {
+test('the error for an empty folder lists the formats that support the label type', async (context) => {
   const dataPath = await DataPath.at(await temporaryFolder(context), 'data');
   const of = modalityOf('objectDetection');
   await assert.rejects(
@@ -88,7 +88,7 @@ test('the error names keypoint formats, or the only format of a label type', asy
   await assert.rejects(findData(dataPath, { of, labels: 'tags' }), /found nothing; expected a CSV\/JSONL[^:]*$/);
 });
 
-test('each kind of labels has the columns, tars and writers that fit it', () => {
+test('each label type declares its support for tables and tars, and its writers', () => {
   const kinds = Object.keys(formats) as (keyof typeof formats)[];
   assert.deepEqual(
     kinds.filter((kind) => supportsTables(kind)),
@@ -108,7 +108,7 @@ test('each kind of labels has the columns, tars and writers that fit it', () => 
   );
 });
 
-test('texts without labels in folders that are splits are rejected, so that nobody trains on the test set', async (context) => {
+test('language modeling rejects a source with split folders, to avoid training on the test set', async (context) => {
   await assert.rejects(listed(context, 'languageModeling', { 'train/a.txt': '', 'test/b.txt': '', 'c.txt': '' }), {
     code: 'DataInvalid',
     message: /folders test, train are splits/,

@@ -273,7 +273,7 @@ async function written(folder: string, { labels }: Format, files: TarFiles, medi
 }
 
 for (const [title, format] of Object.entries(formats)) {
-  test(`${title}: an unknown field or file is reported, and nothing else`, async (context) => {
+  test(`${title}: an unknown field or file is reported, with no other warning`, async (context) => {
     const property = fc.asyncProperty(
       fc.stringMatching(/^zq[a-z]{1,8}$/),
       fc.integer({ min: 1, max: 3 }),
@@ -298,7 +298,7 @@ for (const [title, format] of Object.entries(formats)) {
     await fc.assert(property, { seed: 78, numRuns: 3, endOnFailure: true });
   });
 
-  test(`${title}: every sample is read or counted`, async (context) => {
+  test(`${title}: every sample is either read or counted as skipped`, async (context) => {
     const state = fc.constantFrom('valid', 'missing', format.isStrict ? 'valid' : 'invalid');
     const property = fc.asyncProperty(fc.array(state, { minLength: 2, maxLength: 6 }), async (states) => {
       const samples = ['valid', ...states].map((one, i) => ({ id: `${i}${one}`, value: one === 'invalid' ? 'x' : 2 }));

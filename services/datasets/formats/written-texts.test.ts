@@ -72,7 +72,7 @@ async function readBack(
 }
 
 for (const writer of writersOf('classes').filter(({ copyTo }) => !copyTo)) {
-  test(`classes of texts as ${writer.name}`, async (context) => {
+  test(`text classes round-trip through the ${writer.name} format`, async (context) => {
     const drawn = fc.array(fc.tuple(text, fc.constantFrom(...classes)), { minLength: 1, maxLength: 4 });
     await fc.assert(
       fc.asyncProperty(drawn, async (all) => {
@@ -94,7 +94,7 @@ for (const writer of writersOf('classes').filter(({ copyTo }) => !copyTo)) {
 }
 
 for (const writer of writersOf('entities')) {
-  test(`entities as ${writer.name}`, async (context) => {
+  test(`entities round-trip through the ${writer.name} format`, async (context) => {
     const drawn = fc.array(fc.tuple(text, fc.nat(20), fc.constantFrom('PER', 'LOC')), { minLength: 1, maxLength: 4 });
     await fc.assert(
       fc.asyncProperty(drawn, async (all) => {

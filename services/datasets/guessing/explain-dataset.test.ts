@@ -51,7 +51,7 @@ const labeled = {
   ),
 };
 
-test('a job that leaves most images unused is proposed with the lines that ignore them', async (context) => {
+test('if most images are unused, the proposed job lists them in data.ignore', async (context) => {
   const { data } = await proposedJob(
     guessFiles(context, { ...labeled, ...mediaFiles(ids.map((i) => `more/b${i}.jpg`)) }),
   );
@@ -71,12 +71,12 @@ for (const [what, others] of [
     },
   ],
 ] as const) {
-  test(`a test ${what} without labels may have most of the images`, async (context) => {
+  test(`an unlabeled test ${what} that holds most of the images does not prevent task inference`, async (context) => {
     assert.match((await guessFiles(context, { ...labeled, ...others })).found, /^12 images/);
   });
 }
 
-test('folders of images and of their masks are not classes, but real classes may have equal names', async (context) => {
+test('folders of images and masks are not classes, but real classes may share file names', async (context) => {
   const folders = (...names: string[]) => mediaFiles(names.flatMap((name) => ids.map((i) => `${name}/${i}.jpg`)));
   assert.equal((await proposedJob(guessFiles(context, folders('originals', 'manual')))).task, 'semanticSegmentation');
   assert.equal((await guessFiles(context, folders('with_mask', 'without_mask'))).task, 'imageClassification');
@@ -101,7 +101,7 @@ for (const [what, folders, table, columns] of [
   });
 }
 
-test('ids without their files are not texts', async (context) => {
+test('a table of video ids without the videos is rejected instead of being read as texts', async (context) => {
   const files = {
     'train.csv': csv(
       'youtube_id,label',
@@ -111,7 +111,7 @@ test('ids without their files are not texts', async (context) => {
   await assert.rejects(guessFiles(context, files), { code: 'DataInvalid', message: /"youtube_id"/ });
 });
 
-test('the guess names a split column that the reader would not find', async (context) => {
+test('the inferred job names the split column of a headerless table', async (context) => {
   const rows = ids.map((i) => `x${i},${action(i)},${i < 30 ? 'train' : 'test'}`);
   const files = { ...mediaFiles(ids.map((i) => `videos/x${i}.mp4`)), 'all.csv': rows.join('\n') };
   assert.deepEqual((await guessFiles(context, files)).columns, {
@@ -121,7 +121,7 @@ test('the guess names a split column that the reader would not find', async (con
   });
 });
 
-test('a single folder of files is explained by the table that does not name them', async (context) => {
+test('the error for a single folder of files mentions the table that does not list them', async (context) => {
   const files = { ...mediaFiles(ids.map((i) => `videos/x${i}.mp4`)), 'all.json': '[{"a": 1, "b": 2}]' };
   await assert.rejects(guessFiles(context, files), { code: 'DataInvalid', message: /"videos".*all\.json/ });
 });

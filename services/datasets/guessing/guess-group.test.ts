@@ -24,7 +24,7 @@ test('files that are missing and rows without a label are reported', async () =>
   assert.match(warnings.join(), /^2 of 4 .*missing \(gone\.png; searched .*\).*\(2\.png has no "label" in line 5\); /);
 });
 
-test('time ranges may be segments if more than half of the videos have several', async () => {
+test('action detection is suggested if more than half of the videos have several time ranges', async () => {
   const haveSegments = async (videos: string): Promise<boolean> => {
     const rows = [...videos].map((name, i) => `${name}.mp4,${i},${i + 1},${i % 2}`);
     return (await guessed('path,start,end,label', ...rows)).alternatives?.actionDetection !== undefined;

@@ -32,34 +32,34 @@ const shard = tarFile({ '1.mp4': '', '1.cls': 'run', '2.mp4': '', '2.cls': 'jump
 
 const jobs: readonly (readonly [what: string, files: Files, expected: string])[] = [
   [
-    'labels of an annotation tool',
+    'YOLO labels with a data.yaml',
     { ...yolo, 'data.yaml': 'names: [cat]' },
     'objectDetection: 2 images with YOLO annotations',
   ],
   [
-    'YOLO with more texts than images',
+    'YOLO with more .txt files than images',
     { ...yolo, 'classes.txt': 'cat' },
     'objectDetection: 2 images with YOLO annotations',
   ],
-  ['classes', classes, 'imageClassification: 4 images in 2 classes'],
+  ['class folders', classes, 'imageClassification: 4 images in 2 classes'],
   ['tar shards', { '0.tar': shard, 'nshards.txt': '1' }, 'videoClassification: 2 clips in 2 classes'],
   [
-    'classes, with numbers next to them that look like labels',
+    'class folders next to a YOLO-like text file',
     { ...classes, 'boxes.txt': '1 2.0 3.0 4.0 5.0\n', 'notes.json': '{"cut' },
     'imageClassification: 4 images in 2 classes',
   ],
   [
-    'classes that are numbers, with numbers next to them that look like labels',
+    'numeric class folders next to a YOLO-like text file',
     { '0/1.jpg': '', '0/2.jpg': '', '1/3.jpg': '', '1/4.jpg': '', 'boxes.txt': '1 2.0 3.0 4.0 5.0\n' },
     'imageClassification: 4 images in 2 classes',
   ],
   [
-    'classes that are numbers, with images that are named like masks',
+    'numeric class folders with mask-like image names',
     { '0/1_l.jpg': '', '0/2_r.jpg': '', '1/3_l.jpg': '', '1/4_r.jpg': '' },
     'imageClassification: 4 images in 2 classes',
   ],
   [
-    'classes with a folder for their images',
+    'class folders with an images subfolder',
     { 'cat/images/1.jpg': '', 'dog/images/2.jpg': '', 'boxes.txt': '1 2.0 3.0 4.0 5.0\n' },
     'imageClassification: 2 images in 2 classes',
   ],
@@ -97,12 +97,12 @@ const jobs: readonly (readonly [what: string, files: Files, expected: string])[]
 ];
 
 for (const [what, files, expected] of jobs) {
-  test(`${what} are identified by their files`, async (context) => {
+  test(`the task is inferred for ${what}`, async (context) => {
     assert.equal(await guessed(context, files), expected);
   });
 }
 
-test('a file of words with their tags is identified by its first lines', async (context) => {
+test('token classification is inferred from the first lines of a file of tagged words', async (context) => {
   const files = {
     'a.conll': '-DOCSTART- O\n\nIt O\nis O\nAda B-PER\n\nYes O\n',
     'a.csv': 'Sentence #,Word,Tag\n1,It,O\n,is,O\n,Ada,B-PER\n2,Yes,O\n',
@@ -128,9 +128,9 @@ test('a table may name images without their extensions', async (context) => {
 });
 
 const refusals: readonly (readonly [what: string, files: Files, name: string, message: RegExp])[] = [
-  ['YOLO without names of classes', yolo, '.', /YOLO .*labels\/1\.txt, .*data\.yaml.*classes\.txt$/],
+  ['YOLO without class names', yolo, '.', /YOLO .*labels\/1\.txt, .*data\.yaml.*classes\.txt$/],
   [
-    'YOLO without names, in one folder per split',
+    'YOLO without class names, in one folder per split',
     Object.fromEntries(
       ['obj_train_data', 'obj_valid_data'].flatMap((set) => [
         [`${set}/1.jpg`, ''],
@@ -140,16 +140,16 @@ const refusals: readonly (readonly [what: string, files: Files, name: string, me
     '.',
     /YOLO label files, such as obj_train_data\/1\.txt/,
   ],
-  ['masks that are no PNG', { 'images/1.jpg': '', 'masks/1.jpg': '' }, '.', /mask masks\/1\.jpg, .*JPEG.*PNG$/],
+  ['JPEG masks', { 'images/1.jpg': '', 'masks/1.jpg': '' }, '.', /mask masks\/1\.jpg, .*JPEG.*PNG$/],
   [
-    'masks that are no PNG, in the folders of Pascal VOC',
+    'JPEG masks in the Pascal VOC layout',
     { 'JPEGImages/1.jpg': '', 'SegmentationClass/1.jpg': '' },
     '.',
     /found the mask SegmentationClass\/1\.jpg/,
   ],
   ['images of one class that is named like masks', { 'face mask/1.jpg': '', '2.jpg': '' }, '.', /one class/],
   [
-    'YOLO without names, in one folder of any name',
+    'YOLO without class names, in a single folder',
     { 'pets/1.jpg': '', 'pets/1.txt': yolo['labels/1.txt'] },
     '.',
     /YOLO label files/,
@@ -162,7 +162,7 @@ const refusals: readonly (readonly [what: string, files: Files, name: string, me
     /list\.jsonl: found columns text, vector; .*--task/,
   ],
   [
-    'a mistake in a list of questions',
+    'a question without a context',
     { 'list.jsonl': [{ ...asked, context: '' }].map((one) => JSON.stringify(one)).join('\n') },
     'list.jsonl',
     /list\.jsonl:1: found a question without a context; expected "question", "context"/,
@@ -170,12 +170,12 @@ const refusals: readonly (readonly [what: string, files: Files, name: string, me
 ];
 
 for (const [what, files, name, message] of refusals) {
-  test(`${what}: the format's reader reports what is missing`, async (context) => {
+  test(`task inference fails with a specific error for ${what}`, async (context) => {
     await assert.rejects(guessed(context, files, name), { code: 'DataInvalid', message });
   });
 }
 
-test('timeline exports are action segments, and a table of time ranges may be', async (context) => {
+test('timeline exports are inferred as action detection, which is an alternative for time range tables', async (context) => {
   const folder = await temporaryFolder(context);
   const names = ['a.mp4', 'b.mp4'];
   await writeVideos(folder, { 'a.mp4': 20, 'b.mp4': 20 });
@@ -204,7 +204,7 @@ test('timeline exports are action segments, and a table of time ranges may be', 
   assert.deepEqual([task, ...Object.keys(alternatives)], ['videoClassification', 'actionDetection']);
 });
 
-test('texts and tables of several labels are identified by their files', async (context) => {
+test('text tasks and multi-label tasks are inferred from the files', async (context) => {
   const tagged = 'path,label\n1.png,run|jump\n2.png,run\n3.png,jump\n';
   for (const [files, name, expected] of [
     [{ 'a.txt': 'Once', 'b.txt': '' }, '.', 'languageModeling: 2 texts'],
@@ -232,7 +232,7 @@ test('texts and tables of several labels are identified by their files', async (
     assert.equal(await guessed(context, files, name), expected);
 });
 
-test('a path without samples is rejected with its contents, and so is a broken JSON dataset', async (context) => {
+test('a path without samples is rejected with a summary of its files, and so is a broken JSON dataset', async (context) => {
   for (const [files, name, message] of [
     [{}, '.', /: found nothing; expected images/],
     [{ 'a.bin': '', 'b.doc': '' }, '.', /: found 1 \.\w+, 1 \.\w+; expected images/],
@@ -279,7 +279,7 @@ test('each task gets a suitable model', async (context) => {
   }
 });
 
-test('conversations get fewer shards below 600 packed sequences, a long one counting as one', async (context) => {
+test('a chat job gets fewer shards below 600 packed sequences, counting a long conversation as one', async (context) => {
   const folder = await temporaryFolder(context);
   // A sequence has 512 characters, of which the template takes 120.
   const shardsOf = async (count: number, characters: number) => {
@@ -292,7 +292,7 @@ test('conversations get fewer shards below 600 packed sequences, a long one coun
   assert.deepEqual([await shardsOf(600, 392), await shardsOf(600, 391), await shardsOf(599, 400)], [undefined, 4, 4]);
 });
 
-test('an invalid row is skipped, and videos that are gone are reported', async (context) => {
+test('task inference skips an invalid row, and reports missing videos', async (context) => {
   const folder = await folderWith(context, {
     'list.csv': 'text,label,split\nHi you,a,train\nHi all,a,soon\nBuy it,b,test\nBuy more,b,val',
     'events.csv': 'Media file name,Behavior,Behavior type,Start (s),Stop (s)\ngone.mp4,run,STATE,1,2',
@@ -301,7 +301,7 @@ test('an invalid row is skipped, and videos that are gone are reported', async (
   await assert.rejects(guessJob(path.join(folder, 'events.csv')), /1 of 1 .*missing \(gone\.mp4/);
 });
 
-test('keypoints and instance masks are reported in addition to boxes', async (context) => {
+test('keypoint detection and instance segmentation are suggested as alternatives to object detection', async (context) => {
   const folder = await temporaryFolder(context);
   const object = { bbox: [0, 0, 2, 2], keypoints: [1, 1, 2], segmentation: [[0, 0, 2, 0, 1, 2]] };
   const coco = {
@@ -319,7 +319,7 @@ test('keypoints and instance masks are reported in addition to boxes', async (co
 const lines = (header: string, row: (i: number) => string) =>
   [header, ...Array.from({ length: 20 }, (_, i) => row(i))].join('\n').trim();
 
-test('files of splits, and tables of boxes, scores or instructions, get their own tasks', async (context) => {
+test('the task is inferred for split files, and for tables of boxes, scores or instructions', async (context) => {
   const [tagged, labeled] = [
     lines('', (i) => `Ada B-PER\n${i} O\n`),
     lines('', (i) => `It is day ${i};${'ab'[i % 2]}`),
@@ -346,7 +346,7 @@ test('files of splits, and tables of boxes, scores or instructions, get their ow
     assert.equal((await guessed(context, files)).slice(0, expected.length), expected);
 });
 
-test('a column named label wins, a given task is used, and a second task or a doubt is mentioned', async (context) => {
+test('task inference prefers a label column, honors a given task, and reports alternatives and ambiguity', async (context) => {
   const folder = await temporaryFolder(context);
   await writeVideos(folder, { 'a.mp4': 20 });
   await writeFiles(folder, {
@@ -364,7 +364,7 @@ test('a column named label wins, a given task is used, and a second task or a do
   assert.match((await guess('unnamed.csv')).doubt ?? '', /"kind"/);
 });
 
-test('tables of boxes that are joined with a backup are reported', async (context) => {
+test('merging a box table with its backup copy causes a warning', async (context) => {
   const folder = await temporaryFolder(context);
   const table = (edge: number) => `filename,class,xmin,ymin,xmax,ymax\n1.png,cat,0,0,${edge},3`;
   await writeFiles(folder, { '1.png': image, 'boxes.csv': table(3), 'boxes_backup.csv': table(2) });

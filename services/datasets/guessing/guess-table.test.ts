@@ -11,7 +11,7 @@ async function guessed(context: TestContext, ...lines: readonly string[]) {
   return { task, ...(columns && { columns }), ...(labelCandidates && { labelCandidates }) };
 }
 
-test('the longest column has the texts, and the one with the fewest values the classes', async (context) => {
+test('the column with the longest values is the text, and the one with the fewest values is the label', async (context) => {
   const rows = [
     ['1', 'it never arrived', 'en', 'post'],
     ['2', 'much too large', 'en', 'size'],
@@ -26,7 +26,7 @@ test('the longest column has the texts, and the one with the fewest values the c
   });
 });
 
-test('files of images and of videos decide the task, and a column called label the classes', async (context) => {
+test('image or video extensions determine the task, and a column named label provides the classes', async (context) => {
   const list = (extension: string, label: string) =>
     guessed(
       context,
@@ -42,7 +42,7 @@ test('files of images and of videos decide the task, and a column called label t
   });
 });
 
-test('several labels for a sample are found if that is certain', async (context) => {
+test('a multi-label task is inferred only from unambiguous evidence', async (context) => {
   const rows = (...labels: readonly string[]) => [...labels, ...labels].map((label, i) => `${i}.png,${label}`);
   const tagged = { task: 'imageTagging' };
   const several = await guessed(context, 'path,label', ...rows('run|jump', 'run', 'jump', ''));
@@ -59,7 +59,7 @@ test('several labels for a sample are found if that is certain', async (context)
   assert.deepEqual(text, { task: 'textTagging' });
 });
 
-test('a column with another value in most rows, or with one only, has no classes', async (context) => {
+test('a mostly unique or constant column is not a label column', async (context) => {
   const message = /columns text, name; .*labels/;
   await assert.rejects(guessed(context, 'text,name', 'a text,1', 'more text,2', 'a last one,1'), message);
   await assert.rejects(guessed(context, 'text,name', 'a text,1', 'more text,1', 'a last one,1'), message);
@@ -85,7 +85,7 @@ test('unlabeled texts do not count toward the micro-batch size', async (context)
   assert.equal(found, '40 texts in 2 classes');
 });
 
-test('two columns of 0 and 1, or two with several values in a cell, are not certain to be labels', async (context) => {
+test('two 0/1 columns, or two columns of delimited values, do not imply a multi-label task', async (context) => {
   const rows = (...cells: readonly string[]) => [...cells, ...cells].map((cell, i) => `${i}.png,${cell}`);
   const flags = await guessed(context, 'path,ill,seen', ...rows('1,1', '0,1', '1,0'));
   const cells = await guessed(context, 'path,does,wears', ...rows('a|b,x|y', 'a,x', 'b,y'));
@@ -93,17 +93,17 @@ test('two columns of 0 and 1, or two with several values in a cell, are not cert
 });
 
 const tables: readonly (readonly [what: string, header: string, cells: readonly string[], task: string, columns?: object])[] = [
-  ['an empty column holds no files', 'text,notes,label', ['Hi #,,a', 'Buy #,,b'], 'textClassification'],
+  ['an empty column is not a file column', 'text,notes,label', ['Hi #,,a', 'Buy #,,b'], 'textClassification'],
   ['a text that ends like an image name is a text', 'text,label', ['Hi #,a', 'See #.png,b'], 'textClassification'],
   ['two texts next to an image are not a pair', 'path,text,text_pair,label', ['#.png,Hi #,Yes #,a', '#.png,Buy #,No #,b'], 'imageClassification'],
-  ['files under another name are named', 'picture,label', ['#.png,a', '#.png,b'], 'imageClassification', { path: 'picture', label: 'label' }],
-  ['a pair has one class, and is named', 'text,text_pair,label', ['Hi #,Yes #,a|b', 'Buy #,No #,a'], 'textClassification', { text: 'text', textPair: 'text_pair', label: 'label' }],
-  ['as many labels as combinations are labels', 'path,label', ['#.png,a|b', '#.png,a'], 'imageTagging'],
+  ['a file column with an unusual name is set in the inferred job', 'picture,label', ['#.png,a', '#.png,b'], 'imageClassification', { path: 'picture', label: 'label' }],
+  ['text pairs are single-label, and their columns are set in the inferred job', 'text,text_pair,label', ['Hi #,Yes #,a|b', 'Buy #,No #,a'], 'textClassification', { text: 'text', textPair: 'text_pair', label: 'label' }],
+  ['delimited values are multi-label if there are as many labels as combinations', 'path,label', ['#.png,a|b', '#.png,a'], 'imageTagging'],
   ['videos may have several labels', 'path,label', ['#.mp4,a|b', '#.mp4,a'], 'videoTagging'],
-  ['labels in a column of classes decide', 'path,label,seen', ['#.png,a,x|y', '#.png,b,x'], 'imageClassification'],
-  ['a usual name in the plural decides', 'path,tags,seen', ['#.png,a|b,x|y', '#.png,a,x'], 'imageTagging'],
-  ['a column without a name has no labels', 'path,,seen', ['#.png,a|b,x|y', '#.png,a,x'], 'imageTagging', { path: 'path', label: 'seen' }],
-  ['texts are not their own labels', 'text,kind', ['"Hi, you",a', 'Hi,b'], 'textClassification', { text: 'text', label: 'kind' }],
+  ['a single-valued label column wins over a column of delimited values', 'path,label,seen', ['#.png,a,x|y', '#.png,b,x'], 'imageClassification'],
+  ['a column named tags wins over another column of delimited values', 'path,tags,seen', ['#.png,a|b,x|y', '#.png,a,x'], 'imageTagging'],
+  ['an unnamed column is not the label column', 'path,,seen', ['#.png,a|b,x|y', '#.png,a,x'], 'imageTagging', { path: 'path', label: 'seen' }],
+  ['texts with commas are not read as lists of labels', 'text,kind', ['"Hi, you",a', 'Hi,b'], 'textClassification', { text: 'text', label: 'kind' }],
 ]; // biome-ignore format: a table
 
 for (const [what, header, cells, task, columns] of tables) {
@@ -118,7 +118,7 @@ for (const [what, header, cells, task, columns] of tables) {
   });
 }
 
-test('two columns of flags are not multi-label data, and leave the label open', async (context) => {
+test('two indicator columns do not imply a multi-label task, and are listed as label candidates', async (context) => {
   const rows = ['0.png,1,0,x|y', '1.png,0,1,x', '2.png,1,1,x|y', '3.png,0,1,x'];
   assert.deepEqual(await guessed(context, 'path,a,b,seen', ...rows), {
     task: 'imageClassification',

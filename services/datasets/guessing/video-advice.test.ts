@@ -71,7 +71,7 @@ for (const [i, [kind, nameOf]] of Object.entries(names).entries()) {
   });
 }
 
-it('frame numbers are named as the cause in clip and action tables', async (context) => {
+it('frame numbers given as times are diagnosed in clip and action tables', async (context) => {
   const several = table('video,label,t_start,t_end', (i) =>
     range(3).map((s) => `take${i},c${s},${s * 150 + 1},${s * 150 + 99}`),
   );
@@ -92,7 +92,7 @@ const actions = (name: string) => [`${name},wave,1,4`, `${name},clap,6,9`];
 const header = 'video,label,start,end';
 const layouts = {
   'annotations next to the videos': { 'annotations/list.csv': table(header, (i) => actions(`take${i}.mp4`)) },
-  'ids and a label column of their own names': {
+  'custom id and label column names': {
     'list.csv': table('video_id,verb,start_timestamp,stop_timestamp', (i) => actions(`take${i}`)),
   },
   'one table per split': {
@@ -122,7 +122,7 @@ it('ActivityNet annotations without the key "database" are detected and read', a
   }
 });
 
-it('numeric labels of videos are reported as unsupported, and the suggested ranges work', async (context) => {
+it('video regression is reported as unsupported, and the suggested binning into classes works', async (context) => {
   const list = table('FileName,EF', (i) => [`take${i},${20 + i}.5`]);
   const folder = await dataset(context, { ...takes(), 'list.csv': list });
   const unsupported = /Thaw does not support regression on videos/;
@@ -154,7 +154,7 @@ it('numbered folders become classes only with --task, and a table labels their v
   }
 });
 
-it('class indices and numbered class names are classes', async (context) => {
+it('folders named 0 and 1, or class_1 and class_2, are read as classes', async (context) => {
   for (const folders of [
     ['0', '1'],
     ['class_1', 'class_2'],

@@ -44,7 +44,7 @@ test('fewer samples are selected if they are large, and oversized ones are skipp
   assert.deepEqual(idsOf(mixed, { ...limits, train: 200 }).slice(0, 2), ['a0', 'a2']);
 });
 
-test('of a large dataset 4000 training samples are compared, and 1000 of each other split', () => {
+test('a large dataset is subsampled to 4,000 training samples and 1,000 from each other split', () => {
   const ids = idsOf(manifestOf(columns('a', ones(4001)), columns('v', ones(1001)), columns('t', ones(1001))));
   assert.deepEqual(
     [...'avt'].map((set) => ids.filter((id) => id.startsWith(set)).length),
@@ -89,7 +89,7 @@ test('an unwritable cache folder does not fail the job', async (context) => {
   assert.equal(await readSplitCheck(folder, manifest), null);
 });
 
-test('time ranges of one file are compared by what each of them shows', async (context) => {
+test('time ranges of one file are compared by their own content', async (context) => {
   const dataRoot = await folderWith(context, { 'a.mp4': '' });
   const from = (set: 'train' | 'test', start: number) => ({
     set,

@@ -49,7 +49,7 @@ function manifestOf(files: Readonly<Record<SplitName, readonly string[]>>, bytes
 /** Something that the other image lacks. */
 const spot = Buffer.from('<svg width="40" height="40"><circle cx="20" cy="20" r="14" fill="#fd0"/></svg>');
 
-it('finds copies at another size, quality and brightness, and no other image', async () => {
+it('the search finds copies with another size, quality or brightness, and no other image', async () => {
   const train = ['a', 'b', 'c', 'd', 'e', 'f'];
   const files = {
     train: await Promise.all(train.map((name) => written(`${name}.png`, syntheticImage(name).png()))),
@@ -89,7 +89,7 @@ it('finds copies at another size, quality and brightness, and no other image', a
   assert.deepEqual(likenesses, [...likenesses].sort().reverse());
 });
 
-it('compares a bounded number of evenly spaced images, fewer if they are large', async () => {
+it('the search compares a bounded number of evenly spaced images, fewer if they are large', async () => {
   const names = await Promise.all(
     Array.from({ length: 9 }, (_, i) => written(`many-${i}.png`, syntheticImage(`many ${i}`).png())),
   );
@@ -107,7 +107,7 @@ it('compares a bounded number of evenly spaced images, fewer if they are large',
   assert.deepEqual(fewer.compared, { train: 1, validation: 1, test: 0 });
 });
 
-it('covers the same fraction of every split when it stops early', async () => {
+it('the search covers the same fraction of every split when it stops early', async () => {
   const names = await Promise.all(
     Array.from({ length: 8 }, (_, i) => written(`${i}.png`, syntheticImage(`${i}`).png())),
   );
@@ -121,7 +121,7 @@ it('covers the same fraction of every split when it stops early', async () => {
   assert.deepEqual(check.compared, { train: 4, validation: 2, test: 1 });
 });
 
-it('runs in a child process, which finishes a small dataset and stops on request', async () => {
+it('the search runs in a child process, which finishes a small dataset and stops on request', async () => {
   const names = await Promise.all(['p', 'q'].map((name) => written(`${name}.png`, syntheticImage(name).png())));
   const manifest = manifestOf({ train: names, validation: names, test: [] });
   const failures: string[] = [];
@@ -143,7 +143,7 @@ it('runs in a child process, which finishes a small dataset and stops on request
   assert.deepEqual(failures, []);
 });
 
-it('does not repeat a completed search on the same data', async () => {
+it('a completed search is not repeated on the same data', async () => {
   const names = await Promise.all(['r', 's'].map((name) => written(`${name}.png`, syntheticImage(name).png())));
   const manifest = { ...manifestOf({ train: names, validation: names, test: [] }), digest: 'sha256:ab' };
   const cacheDirectory = path.join(folder, 'cache');
@@ -170,7 +170,7 @@ const numbers: CheckOptions['fingerprints'] = {
   },
 };
 
-it('reads byte ranges of a file on a disk and on a server, and names the most alike of the earlier samples', async (context) => {
+it('the search reads local and remote byte ranges, and reports the most similar earlier sample', async (context) => {
   const content = [13, 11, 19, 50, 10].join('');
   await writeFile(path.join(folder, 'pieces'), content);
   const address = `${await smallBucket(context, { pieces: content, whole: '52' })}/data`;
@@ -188,7 +188,7 @@ it('reads byte ranges of a file on a disk and on a server, and names the most al
   }
 });
 
-it('counts all copies and lists 24, equal ones by their ids and with the first of their originals', async () => {
+it('the search counts all duplicates and lists 24, breaking ties by id and by first original', async () => {
   await writeFile(path.join(folder, 'seven'), '7');
   const ids = [...'abcdefghijklmnopqrstuvwxy'];
   const inSet = (set: SplitName) => (id: string) => ({ set, id, path: 'seven' });

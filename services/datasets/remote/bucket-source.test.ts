@@ -70,7 +70,7 @@ test('split folders in a bucket define the splits, and files outside their class
   golden('split folders', warnings);
 });
 
-test('splits of a bucket need one for training, and samples in each class', async (context) => {
+test('split folders in a bucket must include a training split, and samples in each class', async (context) => {
   await assert.rejects(listed(context, { 'train/cat/1.png': '', 'train/dog/2.tga': '', 'test/cat/3.png': '' }), {
     message: /s3:\/\/data\/train: found no image in "dog" \(1 \.tga\); expected one folder per class/,
   });
@@ -91,7 +91,7 @@ test('a split folder next to the classes of a bucket is a split, except under ea
 
 const tar = tarFile({ 'a.jpg': 'picture', 'a.cls': '1' });
 
-test('tars in a bucket are in split folders, or the source names one', async (context) => {
+test('tars in a bucket are read from split folders, or from the single tar given as the source', async (context) => {
   const objects = {
     'train/0.tar': tar,
     'val/0.tar': tar,
@@ -107,7 +107,7 @@ test('tars in a bucket are in split folders, or the source names one', async (co
   assert.deepEqual((await listed(context, objects, { labels: 'numbers' })).samples.labels, ['1']);
 });
 
-test('tars that a pattern names are taken in the order of their names, and all have to be there', async (context) => {
+test('tars in a brace pattern are read in name order, and must all exist', async (context) => {
   const objects = { 'a.tar': tar, 'b.tar': tar, 'c.tar': tar, 'classes.txt': 'cat\ndog' };
   const { lines } = await listed(context, objects, { source: 's3://data/{c,a}.tar' });
   assert.deepEqual(lines, ['a.tar/a.jpg dog', 'c.tar/a.jpg dog']);
@@ -132,7 +132,7 @@ test('a file with any name is a table if the job sets the format, or on a web se
   }
 });
 
-test('the files of a folder may each be a group of their own', async (context) => {
+test('class folders in a bucket accept grouping by path', async (context) => {
   const { lines } = await listed(context, { 'cat/1.png': '' }, { split: { ...split, group: 'path' } });
   assert.deepEqual(lines, ['cat/1.png cat']);
 });
@@ -149,7 +149,7 @@ test('a tar that changes while it is listed is rejected', async (context) => {
   });
 });
 
-test('a table in a bucket has the groups that the job names, and the lines of the samples that are there', async (context) => {
+test("a table in a bucket uses the job's group column, and keeps line numbers when a file is missing", async (context) => {
   const objects = {
     'a.csv': 'path,label,farm\ngone.png,cat,x\n1.png,cat,y\nin/2.png,dog,z',
     '1.png': 'a',
@@ -177,14 +177,14 @@ const refusals: readonly (readonly [what: string, Record<string, string>, Partia
       /found no image in "cow", "dog" \(1 \.tga\); expected one folder/,
     ],
     [
-      'more classes without samples than are named',
+      'six empty classes, of which five are listed',
       Object.fromEntries([...'abcdef'].map((name) => [`${name}/.keep`, ''])),
       {},
       'DataInvalid',
       /found no image in "a", "b", "c", "d", "e"; expected/,
     ],
     [
-      'a class of a set with a hidden file alone',
+      'a class folder that contains only a hidden file',
       { 'train/cat/1.png': '', 'train/cow/.keep': '', 'train/.git/2.png': '', 'test/cat/3.png': '' },
       {},
       'DataInvalid',
@@ -192,22 +192,22 @@ const refusals: readonly (readonly [what: string, Record<string, string>, Partia
     ],
     ['a bucket without folders', { '1.png': '' }, {}, 'DataInvalid', /found 1 entry and no folder; expected/],
     [
-      'sets without classes',
+      'split folders without classes',
       { 'train/1.png': '', 'test/1.png': '' },
       {},
       'DataInvalid',
       /s3:\/\/data\/test: found 1 entry and no folder; expected one folder per class/,
     ],
-    ['a packed tar', { '0.tar.gz': '' }, {}, 'DataInvalid', /s3:\/\/data\/0\.tar\.gz; .*uncompressed/],
+    ['a compressed tar', { '0.tar.gz': '' }, {}, 'DataInvalid', /s3:\/\/data\/0\.tar\.gz; .*uncompressed/],
     [
-      'shards that are not there',
+      'the webdataset format without tars',
       { 'cat/1.png': '' },
       { format: 'webdataset' },
       'DataInvalid',
       /found webdataset for s3:\/\/data, which is a folder; expected imageFolder/,
     ],
     [
-      'a group of a folder',
+      'a group column on a folder source',
       { 'cat/1.png': '' },
       { split: { ...split, group: 'farm' } },
       'DataInvalid',
@@ -240,10 +240,10 @@ const list = ['path,label', ...names.map((name) => `${name},${name.slice(0, 3)}`
 
 for (const [what, source, objectsWith] of [
   ['folders', 's3://data', filesWith],
-  ['a list', 's3://data/a.csv', (content: string) => ({ ...filesWith(content), 'a.csv': list })],
+  ['a table', 's3://data/a.csv', (content: string) => ({ ...filesWith(content), 'a.csv': list })],
   ['tars', 's3://data', (content: string) => ({ '0.tar': tarFile(filesWith(content)) })],
 ] as const) {
-  test(`a bucket with ${what} has another digest once a sample has other bytes of the same length`, async (context) => {
+  test(`the digest of a bucket with ${what} changes if a sample changes but keeps its size`, async (context) => {
     const directories = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
     const indexed = async (content: string) =>
       indexDataset(
@@ -256,7 +256,7 @@ for (const [what, source, objectsWith] of [
   });
 }
 
-test('a tar of a bucket that was replaced by one of the same length is read again, for the labels that the job names', async (context) => {
+test('a tar in a bucket is read again after it is replaced by a tar of the same size', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   for (const label of ['cat', 'dog']) {
     const endpoint = await smallBucket(context, { '0.tar': tarFile({ 'a.jpg': '', 'a.cls': '1', 'a.kind': label }) });

@@ -19,7 +19,7 @@ function aRemote(content: Buffer) {
   return { read, counts };
 }
 
-it('a large member of a tar is copied in pieces, to a file that is deleted afterwards', async () => {
+it('a large tar member is copied in chunks, to a file that is deleted afterwards', async () => {
   const tar = Buffer.alloc(40e6, 'abcdefg');
   const remote = aRemote(tar);
   const copy = await withLocalCopy(remote, { path: '0.tar', offset: 513, bytes: 39e6 }, async (file) => {

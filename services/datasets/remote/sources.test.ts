@@ -78,7 +78,7 @@ function toldOf({ manifest: { classes, sets } }: IndexedDataset): unknown {
 }
 
 describe('a bucket', () => {
-  it('holds the samples of the same folder on a disk', async (test) => {
+  it('yields the same samples as a local copy of the folder', async (test) => {
     if (!server) return test.skip(why);
     const found = await indexed('s3://data/sets/one/', server.reader);
     assert.deepEqual(toldOf(found), toldOf(await indexed('file:set')));
@@ -92,14 +92,14 @@ describe('a bucket', () => {
   });
 
   for (const name of Object.keys(asObjects)) {
-    it(`knows a table by its name: ${name}`, async (test) => {
+    it(`recognizes a table by its file extension: ${name}`, async (test) => {
       if (!server) return test.skip(why);
       const { format, manifest } = await indexed(`s3://data/sets/one/${name}`, server.reader);
       assert.deepEqual([format, manifest.classes], ['csv', ['cat', 'odd, one']]);
     });
   }
 
-  it('holds a table, and the files that it names', async (test) => {
+  it('serves a table and its listed files, and rejects a changed file', async (test) => {
     if (!server) return test.skip(why);
     const found = await indexed('s3://data/sets/one/set.csv', server.reader);
     assert.deepEqual([found.format, found.manifest.classes], ['csv', ['cat', 'odd, one']]);
@@ -113,7 +113,7 @@ describe('a bucket', () => {
     });
   });
 
-  it('may lack listed files up to the limit, as a disk may', async (test) => {
+  it('may lack listed files up to the bad sample limit, like a local folder', async (test) => {
     if (!server) return test.skip(why);
     const address = 's3://data/sets/one/gaps.csv';
     const { manifest, missing } = await indexed(address, server.reader, 0.25);
@@ -125,7 +125,7 @@ describe('a bucket', () => {
     await assert.rejects(indexed(address, server.reader, 0.2), { message });
   });
 
-  it('gives URLs that need no key, and only for one file', async (test) => {
+  it('provides presigned URLs that expire after an hour and omit the secret key', async (test) => {
     if (!server) return test.skip(why);
     const { remote } = await indexed('s3://data/sets/one', server.reader);
     const address = new URL((await remote?.addressOf(`${odd}/more/3.PNG`)) ?? '');
@@ -159,7 +159,7 @@ describe('a table on a web server', () => {
     return `http://127.0.0.1:${(web.address() as AddressInfo).port}`;
   }
 
-  it('names files that are next to it', async () => {
+  it('resolves sample paths relative to its URL', async () => {
     const images = Object.fromEntries(Object.entries(files).map(([name, text]) => [`/sets/${name}`, text]));
     const address = await serving({ ...images, '/sets/list.csv': list });
     const found = await indexed(`${address}/sets/list.csv?key=secret`);
@@ -207,7 +207,7 @@ describe('a table on a web server', () => {
   }
 });
 
-it('a table in a bucket keeps the names of its labels, and its form, when a file is missing', async (context) => {
+it('a table in a bucket keeps its label names and label format when a file is missing', async (context) => {
   const files = Array.from({ length: 10 }, (_, i) => `${i}.png`);
   const listOf = (names: readonly string[]) =>
     names.map((path) => JSON.stringify({ path, label: ['run', 'jump'] })).join('\n');

@@ -46,7 +46,7 @@ async function requireSamples({ manifest, remote }: IndexedDataset): Promise<voi
   }
 }
 
-test('a bucket holds the samples of the same tars on a disk', async (context) => {
+test('tars in a bucket yield the same samples as the same tars on disk', async (context) => {
   const folder = await temporaryFolder(context);
   const files = { ...tars, 'classes.txt': 'cat\ndog\n', 'train-0.parquet': '', 'fixes.csv': '', 'more/0.bin': '' };
   await writeFiles(path.join(folder, 'set'), files);

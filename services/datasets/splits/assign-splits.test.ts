@@ -104,7 +104,7 @@ for (const [other, counts, warning] of [
   ['validation', [80, 20, 20], /no test set: .*half.*validation/],
   ['test', [72, 8, 40], /no validation set: .*10%.*training/],
 ] as const) {
-  test(`data with splits for train and ${other} gets its third one`, () => {
+  test(`the missing third split is created for data that has only train and ${other}`, () => {
     const list = samples(120, (i) => ({ set: i < 40 ? other : 'train' }));
     const { sets, notes, dividedBy } = assignSplits(list, { split, of: anySample });
     assert.deepEqual([countsOf(sets), dividedBy], [counts, 'column']);
@@ -114,7 +114,7 @@ for (const [other, counts, warning] of [
   });
 }
 
-test('likely groups stay whole when the missing split is taken, and no training set is made', () => {
+test('creating a missing split keeps likely groups whole, and a missing training set is never created', () => {
   const list = samples(120, (i) => ({ set: i < 40 ? 'validation' : 'train', likelyGroup: film(i) }));
   list.groupColumn = 'group';
   const divided = assignSplits(list, { split, of: anySample });
@@ -131,7 +131,7 @@ test('data with a training set alone is split by hash', () => {
   assert.deepEqual([countsOf(sets), warnings], [[12, 4, 4], []]);
 });
 
-test('in a stable split, a sample stays in the created split whatever is added', () => {
+test('with a stable split, adding samples does not move a sample out of the created split', () => {
   const setsOf = (count: number) => {
     const list = samples(count, (i) => ({ set: i === 0 ? 'train' : 'validation' }));
     return assignSplits(list, { split: { ...split, isStable: true }, of: anySample }).sets;
@@ -139,7 +139,7 @@ test('in a stable split, a sample stays in the created split whatever is added',
   for (const count of [10, 20, 40]) assert.deepEqual(setsOf(80).slice(0, count), setsOf(count));
 });
 
-test('the validation set that is made of long videos shows their rare classes', () => {
+test('a validation set created for action detection includes the rare classes', () => {
   const list = samples(61, (i) => {
     const boxes = [{ label: i < 6 ? 1 + (i % 3) : 0, edges: [0, 0, 1, 1], isIgnored: false }] as const;
     return {
@@ -153,7 +153,7 @@ test('the validation set that is made of long videos shows their rare classes', 
   for (const first of [0, 1, 2]) assert.deepEqual([sets[first], sets[first + 3]].sort(), ['train', 'validation']);
 });
 
-test('questions about one text move into the first split that has one of them', () => {
+test('questions with the same context move to the earliest split that contains one of them', () => {
   const divided = (...questions: readonly (readonly [text: string, set: SplitName])[]) => {
     const list = samples(questions.length, (i) => ({
       group: questions[i]?.[0] as string,
@@ -177,7 +177,7 @@ test('questions about one text move into the first split that has one of them', 
 
 const inFold = (number: number, of: number) => ({ ...split, fold: { number, of } });
 
-test('samples that have their splits are rejected for cross-validation, with what to change', () => {
+test('cross-validation rejects predefined splits, with a remedy', () => {
   const list = samples(8, (i) => ({ set: i < 6 ? 'train' : 'test' }));
   const divide = () => assignSplits(list, { split: inFold(1, 2), of: anySample });
   assert.throws(divide, {
@@ -239,7 +239,7 @@ test('half of the validation videos become the test set, even if each has a uniq
     assert.deepEqual(countsOf(assignSplits(list, { split, of: anySample, labels }).sets), [4, 1, 1]);
 });
 
-test('a missing split takes its share of each class', () => {
+test('a created split is stratified by class', () => {
   const list = samples(41, (i) => ({ label: `class ${i % 10}`, set: i < 40 ? 'validation' : 'train' }));
   const { sets } = assignSplits(list, { split, of: anySample });
   const tested = [...sets.keys()].filter((i) => sets[i] === 'test').map((i) => i % 10);

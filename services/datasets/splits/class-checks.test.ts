@@ -11,7 +11,7 @@ const listed = (...samples: readonly (readonly [id: string, label: string, group
     samples.map(([id, label, group]) => ({ id, file: `/data/${id}`, label, ...(group !== undefined && { group }) })),
   );
 
-test('one class is rejected, and a folder of classes inside of it is proposed', () => {
+test('a single class is rejected, suggesting its folder as the source if it contains class folders', () => {
   requireClasses(['a', 'b'], listed(), '/data');
   const one = { message: /^spec\.data\.source: \/data .*one class \("all"\); .*or more$/ };
   assert.throws(() => requireClasses(['all'], listed(['all/1.png', 'all'], ['all/2.png', 'all']), '/data'), one);
@@ -46,7 +46,7 @@ test('the first empty split is reported with its target size', () => {
   );
 });
 
-test('each class needs a training sample, and five of those without one are reported', () => {
+test('each class needs a training sample, and the error lists up to five classes without one', () => {
   const samples = listed(...['g', 'f', 'e', 'd', 'c', 'b', 'a'].map((label) => [label, label] as const));
   const sets: SplitName[] = ['train', 'test', 'test', 'validation', 'test', 'test', 'test'];
   assert.throws(() => requireTrainSamples(samples, sets), /no training sample of a, b, c, d, e and 1 more; expected/);

@@ -43,7 +43,7 @@ test('labels missing from a split are reported, and a table without labels is re
   });
 });
 
-test('five of the labels that a split lacks are reported', () => {
+test('the warning lists up to five labels that a split lacks', () => {
   const all = [...'abcdefg'];
   const { warnings } = collectTags(listed([all, all, []]), ['train', 'validation', 'test'], 'list.csv');
   assertMessages(warnings, [/^no test sample has a, b, c, d, e and 2 more: /]);

@@ -18,7 +18,7 @@ function clipsOf(seed: number) {
   ).flat();
 }
 
-test('every class with three groups has one in each split, whatever else is in the groups', () => {
+test('every class with at least three groups appears in each split, even if groups mix classes', () => {
   let improved = 0;
   for (let seed = 0; seed < 20; seed++) {
     const clips = clipsOf(seed);
@@ -58,16 +58,16 @@ function groupsOf(written: string) {
 }
 
 for (const [what, before, after] of [
-  ['gives a group that it has no need of for one with a new class', 'train:ab train:a test:c', 'train test train'],
+  ['swaps a redundant group for a group with a missing class', 'train:ab train:a test:c', 'train test train'],
   ['keeps all groups that it needs', 'train:a train:b validation:c', 'train train train'],
   [
-    'takes one group of a class, and gives one',
+    'takes only one group of a missing class, and gives one group in return',
     'train:a train:a train:a test:b validation:b',
     'test train train train validation',
   ],
-  ['never gives the last group of a class', 'train:a train:a test:b validation:c', 'test train train train'],
-  ['gives none but its own groups', 'test:a train:a train:a validation:b', 'test validation train train'],
-  ['takes nothing where it has every class', 'train:ab train:a test:b', 'train train test'],
+  ['never gives up the last group of a class', 'train:a train:a test:b validation:c', 'test train train train'],
+  ['gives only its own groups in return', 'test:a train:a train:a validation:b', 'test validation train train'],
+  ['takes no group if it already has every class', 'train:ab train:a test:b', 'train train test'],
 ] as const) {
   test(`the training set ${what}`, () => {
     const { sets, ...groups } = groupsOf(before);
@@ -76,13 +76,13 @@ for (const [what, before, after] of [
   });
 }
 
-test('an oversized split returns redundant groups, and a split with a target of 0 stays empty', () => {
+test('an oversized split gives up redundant groups, and a split with a target of 0 stays empty', () => {
   const { sets, ...groups } = groupsOf('train:a train:b train:b validation:a validation:a train:c');
   coverClasses(sets, groups, { train: 4, validation: 2, test: 0 });
   assert.equal(sets.join(' '), 'train validation train train validation train');
 });
 
-test('a split goes without a class whose groups training needs for other classes', () => {
+test("a split may lack a class if training needs that class's groups to cover other classes", () => {
   const { sets, ...groups } = groupsOf('train:ab train:ac validation:d');
   coverClasses(sets, groups, { train: 2, validation: 1, test: 0 });
   assert.equal(sets.join(' '), 'train train validation');
@@ -90,26 +90,26 @@ test('a split goes without a class whose groups training needs for other classes
 
 for (const [what, before, [train, validation, tested], after] of [
   [
-    'a class with fewer groups than splits stays where it is',
+    'a class with fewer groups than splits is not moved',
     'train:a train:a train:b train:b train:b',
     [3, 1, 1],
     'train train validation test train',
   ],
   ['a split takes the group that fits its size', 'train:a:5 train:a:2 train:a', [6, 2, 0], 'train validation train'],
   [
-    'the rarest class chooses first',
+    'groups are assigned for the rarest class first',
     'train:xy train:xd train:ay train:a train:a',
     [3, 2, 0],
     'validation train train validation train',
   ],
   [
-    'validation may give up a class that the test gains with another',
+    'validation may lose a class if the test set gains that class and another',
     'train:acd validation:ac validation:ad',
     [1, 1, 1],
     'train test validation',
   ],
   [
-    'a split keeps a group that it would miss more than it is too large',
+    'an oversized split keeps a group if removing it would miss the target size by more',
     'train:a:4 train:b train:b validation:a:4 validation:a:4',
     [6, 8, 0],
     'train validation train validation validation',

@@ -11,17 +11,17 @@ const file = (id: string, set: HashedSample['set'], sha256 = id): HashedSample =
   sha256,
 });
 
-describe('files in more than one split', () => {
+describe('the leakage warning', () => {
   const cases: readonly (readonly [what: string, samples: readonly HashedSample[], said: RegExp | null])[] = [
-    ['none', [file('a', 'train'), file('b', 'test')], null],
-    ['a copy within a set', [file('a', 'train'), file('b', 'train', 'a')], null],
+    ['is absent if there are no duplicates', [file('a', 'train'), file('b', 'test')], null],
+    ['is absent for duplicates within one split', [file('a', 'train'), file('b', 'train', 'a')], null],
     [
-      'one in the test set',
+      'names a test file that duplicates a training file',
       [file('t', 'test', 'a'), file('a', 'train')],
       /^1 file is .*across splits.*: test t = train a$/,
     ],
     [
-      'more than are named, validation first',
+      'lists three duplicates, validation first, and counts the rest',
       ['v1', 'v2', 't1', 't2', 't3']
         .map((id) => file(id, id.startsWith('v') ? 'validation' : 'test', 'x'))
         .concat([file('a', 'train', 'x')]),
@@ -47,7 +47,7 @@ it('an image with two labels is reported once, in any split', () => {
   assert.deepEqual(duplicateWarnings([file('a/1', 'train', 'x'), file('a/2', 'train', 'x')]), []);
 });
 
-it('three samples with two labels are reported, and time ranges of one file may differ in theirs', () => {
+it('the warning lists up to three conflicting duplicates, and time ranges of a file may differ in label', () => {
   const twice = [...'wxyz'].flatMap((id) => [file(id, 'train'), { ...file(`${id}2`, 'train', id), label: 'b' }]);
   assert.match(
     duplicateWarnings(twice, 'text').join(),
@@ -56,7 +56,7 @@ it('three samples with two labels are reported, and time ranges of one file may 
   assert.deepEqual(duplicateWarnings(twice.map((sample, start) => ({ ...sample, timeRange: { start } }))), []);
 });
 
-it('finds the indices of all duplicates, comparing the full digest', () => {
+it('all duplicates are found by comparing the full digest', () => {
   const repeated = (...ends: readonly string[]) => [
     ...duplicateIndices(new DigestColumn(Buffer.from(ends.map((end) => end.padStart(32, '0')).join(''), 'hex'), 32)),
   ];

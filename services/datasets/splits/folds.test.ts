@@ -28,7 +28,7 @@ const someSamples = fc
   })
   .filter(({ samples, folds }) => hasFolds(samples, { fold: { number: 1, of: folds } }));
 
-test('all folds together test each sample once, with groups whole and classes even', () => {
+test('each sample is tested in exactly one fold, with groups kept whole and classes balanced', () => {
   fc.assert(
     fc.property(someSamples, ({ folds, samples, groupSize }) => {
       const all = setsOfAll(samples, folds);
@@ -52,7 +52,7 @@ test('all folds together test each sample once, with groups whole and classes ev
   );
 });
 
-test('the order of the table changes nothing', () => {
+test('fold assignment does not depend on row order', () => {
   const samples = Array.from({ length: 90 }, (_, i) => {
     return { id: `${i}`, label: `class ${i % 4}`, ...(i > 40 && { group: `${i % 17}` }) };
   });
@@ -65,7 +65,7 @@ test('the order of the table changes nothing', () => {
     );
 });
 
-test('too few groups for the folds, and a class that one fold alone has, are rejected in each fold', () => {
+test('fewer groups than folds, or a class in only one fold, is rejected for any fold number', () => {
   const grouped = Array.from({ length: 30 }, (_, i) => ({ id: `${i}`, label: 'a', group: `${i % 3}` }));
   const rare = [...grouped.map(({ id }) => ({ id, label: 'a' })), { id: 'x', label: 'rare' }];
   for (const number of [1, 5]) {

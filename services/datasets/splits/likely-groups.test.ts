@@ -41,7 +41,7 @@ test('clips in a tar are grouped by their own names', () => {
   );
 });
 
-test('groups that share a file are one, however long the chain', () => {
+test('groups that share a file are merged transitively', () => {
   const timeRange = { start: 0, end: 1 };
   const samples = inColumn(
     { file: '/1', likelyGroup: 'd', timeRange },
@@ -80,7 +80,7 @@ test('regrouping replaces existing groups', () => {
   assert.deepEqual([other.length, other.at(2)], [2, undefined]);
 });
 
-test('samples without a value in the column belong to no likely group, and time ranges keep their own', () => {
+test('samples with an empty group cell get no likely group, and time ranges keep their existing group', () => {
   assert.equal(groupsOf(inColumn({ file: '/1' }, { file: '/2' })), null);
   const timeRange = { start: 0, end: 1 };
   const samples = inColumn(

@@ -50,7 +50,7 @@ test('the split is unchanged if it separates no duplicates, or if every usable s
   assert.deepEqual(splitOf(samples, {}, new Map(samples.map(({ id, label }) => [id, label]))), plain);
 });
 
-test('equal texts share a split, except with data rules 4 or the first defaults', async (context) => {
+test('identical texts share a split, except under data rules 4 or defaults=1', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = samples.map(({ label }, i) => `text number ${i % 60},${label}`);
   await writeFile(path.join(folder, 'a.csv'), ['text,label', ...rows].join('\n'));

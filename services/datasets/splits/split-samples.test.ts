@@ -40,7 +40,7 @@ test('no group is in two splits, and order of listing does not matter', () => {
   );
 });
 
-test('tiny classes: one sample trains, and no class is without a training sample', () => {
+test('every class gets a training sample, even a class with a single sample', () => {
   for (const perClass of [1, 2, 3, 4, 5, 9]) {
     const samples = ['a', 'b', 'c'].flatMap((label) =>
       Array.from({ length: perClass }, (_, i) => ({ id: `${label}/${i}`, file: '', label })),
@@ -65,7 +65,7 @@ test('each class is split within one sample of its share', () => {
   );
 });
 
-test('classes too small to stratify fill the splits together', () => {
+test('classes too small to stratify are pooled to fill the splits', () => {
   for (const [classes, perClass, expected] of [
     [100, 7, [560, 70, 70]],
     [100, 5, [400, 50, 50]],
@@ -107,14 +107,14 @@ test('few groups leave no split empty', () => {
   );
 });
 
-test('a hundred thousand samples of one class take a few seconds at most', () => {
+test('splitting 100,000 samples of one class takes at most a few seconds', () => {
   const samples = Array.from({ length: 100_000 }, (_, i) => ({ id: `${i}`, file: '', label: 'a' }));
   const before = process.cpuUsage();
   setsOf(samples, fractions);
   assert.ok(process.cpuUsage(before).user < 8e6, 'microseconds of a processor, which may have others to serve');
 });
 
-test('in a stable split a sample keeps its split whatever comes or goes, and groups stay whole', () => {
+test('a stable split keeps assignments when samples are added or removed, and keeps groups whole', () => {
   const stable = { ...fractions, isStable: true } as const;
   const all = Array.from({ length: 3000 }, (_, i) => ({
     ...{ id: `${i}`, file: '', label: `${i % 7}` },
@@ -145,7 +145,7 @@ test('a stable split thresholds the hash of a sample or its group', () => {
   );
 });
 
-test('a split with half of its share stays as it is, and one with less is filled', () => {
+test('a split is topped up only if it has less than half of its target size', () => {
   const tested = (singles: number): number => {
     const samples = Array.from({ length: 8 + singles }, (_, i) => ({ id: `${i}`, label: i < 8 ? 'usual' : `${i}` }));
     return splitSamples(samples, { train: 6, validation: 1, test: 1 }).filter((set) => set === 'test').length;
@@ -168,7 +168,7 @@ test('without a test set, validation has its share of each class, and one sample
   assert.equal(countsIn('validation', [90, 2], shares)[1], 1);
 });
 
-test('a test set that is too small for all classes does not grow for them', () => {
+test('a test set too small for all classes is not enlarged to include them', () => {
   assert.deepEqual(countsIn('test', [31, 3, 3, 3], { train: 0.65, validation: 0.3, test: 0.05 }), [2, 0, 0, 0]);
 });
 

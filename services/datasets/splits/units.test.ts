@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { unitsOf } from './units.ts';
 
-test('a group has the class of most of its samples, and of equal ones the first by name', () => {
+test("a group's class is its majority class, with ties broken by name", () => {
   const samples = ['b x', 'a x', 'c', 'b x', 'b y', 'a y'].map((line, i) => {
     const [label = '', group] = line.split(' ');
     return { id: `${i}`, label, ...(group && { group }) };

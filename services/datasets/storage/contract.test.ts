@@ -104,7 +104,7 @@ it("a table in a bucket names neither this machine's files nor objects outside i
   assert.ok((await readFile(outside[0] as string)).length > 0);
 });
 
-it('a source that is not in its bucket is named by its address', async (context) => {
+it('a source missing from its bucket is reported with its URL', async (context) => {
   const s3 = { endpoint: await smallBucket(context, { 'set/a.mp4': '' }) };
   for (const source of ['s3://data/other', 's3://data/set/list.csv']) {
     const message = `spec.data.source: ${source} does not exist`;

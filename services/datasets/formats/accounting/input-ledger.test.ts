@@ -52,7 +52,7 @@ for (const [task, required, record] of tasks) {
       await fc.assert(property, runs);
     });
 
-    test(`${task} in ${type}: every record is read or counted`, async (context) => {
+    test(`${task} in ${type}: every record is either read or counted as skipped`, async (context) => {
       const property = fc.asyncProperty(someRows, async (rows) => {
         const broken = files((i) => rows.includes(i) && { [required]: undefined });
         const { counts, missing } = await indexFiles(context, task, broken, { maxBadSamples: 0.5 });
@@ -118,7 +118,7 @@ test('data.ignore removes a folder or a column that would be read, and a typo in
   assert.deepEqual((await indexFiles(context, 'textClassification', table, { ignore: ['split'] })).counts, [32, 4, 4]);
 });
 
-test('ids, timestamps and provenance are metadata, unless the name or the value says otherwise', () => {
+test('ids, timestamps and provenance fields are metadata, unless their name or value suggests content', () => {
   for (const name of ['id', 'userId', 'created_at', 'Unnamed: 0', 'source'])
     assert.ok(isMetadataField(name, '7'), name);
   for (const name of ['label_id', 'input_ids', 'start_timestamp', 'weight', 'valid'])
@@ -133,7 +133,7 @@ test('a new field name in every record needs bounded memory, and is still counte
   assert.ok(JSON.stringify([ledger.reading, unusedWarnings(ledger)]).length < 4000);
 });
 
-test('a field is reported if one of its first values is content', () => {
+test('a metadata field is reported as unused if one of its first values looks like content', () => {
   const ledger = new InputLedger();
   for (const source of ['web', '今天下了一整天的雨我们没有出门', 'web'])
     ledger.useFields({ source }, { used: [] }, 'a:1');

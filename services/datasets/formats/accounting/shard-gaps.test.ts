@@ -17,7 +17,7 @@ for (const [files, missing, ignore] of [
   ['2019.csv 2021.csv', []],
   ['0003.json 0412.json', []],
 ] as const) {
-  test(`${files} lacks ${missing.length} shards`, () => {
+  test(`${missing.length} missing shards are reported for ${files}`, () => {
     assert.deepEqual(missingIn(shardGapWarnings(files.split(' '), new InputLedger({ ignore }))), missing);
   });
 }
@@ -37,7 +37,7 @@ for (const [task, extension, shardOf] of [
       tarFile(Object.fromEntries(range(30).map((i) => [`${i % 2}/${shard}-${i}.jpg`, `${shard} ${i}`]))),
   ],
 ] as const) {
-  test(`a gap is reported for ${task} from .${extension} files`, async (context) => {
+  test(`a missing shard is reported for ${task} from .${extension} files`, async (context) => {
     const files = Object.fromEntries([0, 2].map((shard) => [`part-00${shard}.${extension}`, shardOf(shard)]));
     assert.deepEqual(missingIn((await indexFiles(context, task, files)).warnings), [`part-001.${extension}`]);
   });

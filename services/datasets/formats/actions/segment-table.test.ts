@@ -43,7 +43,7 @@ test('a table yields one sample per video, with its segments', async (context) =
   assert.deepEqual([column.misplaced, column.segmentCount], [[], 5]);
 });
 
-test('tables may have other columns, separators and forms', async (context) => {
+test('segment tables may be TSV, CSV, JSONL or JSON, with other column names and separators', async (context) => {
   const { take } = await folderWith(context, { 'a.mp4': 20 });
   const expected = ['a.mp4 run 1.5-2', 'a.mp4 hop 3-4'];
   const lists = {
@@ -62,7 +62,7 @@ test('tables may have other columns, separators and forms', async (context) => {
   );
 });
 
-test('segments that do not fit are skipped and named with their lines', async (context) => {
+test('invalid segments are skipped and reported with their line numbers', async (context) => {
   const { take } = await folderWith(context, { 'a.mp4': 20 });
   const rows = [
     'a.mp4,5,4,run',

@@ -40,7 +40,7 @@ test('Label Studio frames default to 24 fps, with a warning', async () => {
   assert.match(column.misplaced[0]?.id ?? '', /^export\.json:1 \(24 fps\)$/);
 });
 
-test('rectangles and texts of Label Studio are not segments', async () => {
+test('Label Studio video rectangles are not read as segments', async () => {
   const rectangle = { type: 'videorectangle', value: { sequence: [], framesCount: 9, duration: 1, labels: ['hand'] } };
   const copied = { type: 'timelinelabels', value: { ...rectangle.value, timelinelabels: ['hand'] } };
   const task = {
@@ -93,7 +93,7 @@ test('THUMOS trains on its validation set, and ambiguous segments are ignored fo
   );
 });
 
-test('a video that a column names in two splits is rejected with its line', async () => {
+test('a video that the split column assigns to two splits is rejected with its line number', async () => {
   const rows = ['path,start,end,label,split', 'a.mp4,1,2,run,train', 'b.mp4,1,2,run,val', 'a.mp4,3,4,run,test'];
   await assert.rejects(taken('sets.csv', rows.join('\n')), /sets\.csv:4: a\.mp4 .*split "test".*"train"/);
 });
@@ -164,7 +164,7 @@ test("groups come from the job's column, or are inferred from a column named gro
   );
 });
 
-test('a database in which some videos have no split has no splits', async () => {
+test('an ActivityNet database defines no splits if some of its videos have no known split', async () => {
   const { samples } = await taken('some.json', { database: { a: entry('training', 'run'), b: entry('extra', 'run') } });
   assert.deepEqual(
     samples.map(({ set }) => set),
@@ -232,7 +232,7 @@ test('a duration can come from several columns or a database, is rounded up, and
   }
 });
 
-test('a video in two groups is rejected, and so is one that a database has twice, in two splits', async () => {
+test('a video in two groups, or listed in two splits of an ActivityNet database, is rejected', async () => {
   await writeFiles(folder, { 'teams.csv': 'path,start,end,label,team\na.mp4,1,2,run,red\na.mp4,3,4,run,blue' });
   await assert.rejects(
     loadSegments(path.join(folder, 'teams.csv'), { group: 'team' }),
@@ -303,7 +303,7 @@ test('an export without segments is rejected, counting annotated and unannotated
   await assert.rejects(taken('quiet.json', tasks), /quiet\.json: found 3 Label Studio tasks /);
 });
 
-test('timelines and databases are detected from the first object', () => {
+test('Label Studio timelines and ActivityNet databases are detected from the first JSON object', () => {
   const values = [range(1, 2).value, { ranges: [] }, { timelinelabels: ['run'] }];
   assert.deepEqual(
     values.map((value) => labelStudio.begins?.(taskOf({}, sound, { value }))),
@@ -315,13 +315,13 @@ test('timelines and databases are detected from the first object', () => {
   );
 });
 
-test('two classes at the same time are two segments, and a start alone is a mistake', async () => {
+test('two simultaneous classes are two segments, and a row with only a start time is invalid', async () => {
   const { lines, column } = await taken('both.csv', 'path,start,end,label\na.mp4,1,2,run\na.mp4,1,2,call\na.mp4,3,,');
   assert.deepEqual(lines, ['a.mp4 run 1-2', 'a.mp4 call 1-2']);
   assert.deepEqual(column.misplaced, [{ id: 'both.csv:4', reason: 'has no "label"' }]);
 });
 
-test('a database reports only the unlabeled splits that it has, and has no line numbers', async () => {
+test('an ActivityNet database reports only its existing unlabeled splits, and has no line numbers', async () => {
   const { warnings, column } = await taken('two.json', {
     database: { a: entry('training', 'run'), b: entry('validation') },
   });
@@ -329,7 +329,7 @@ test('a database reports only the unlabeled splits that it has, and has no line 
   assert.deepEqual(column.lists, []);
 });
 
-test('JSON-MIN segments are the objects in its arrays', async () => {
+test('Label Studio JSON-MIN segments are read only from objects inside arrays', async () => {
   const task = { video: 'a.mp4', meta: { start: 1, end: 2, labels: ['note'] }, tricks: [null, sound.value] };
   assert.deepEqual((await taken('min.json', [task])).lines, ['a.mp4 call 3-4']);
 });

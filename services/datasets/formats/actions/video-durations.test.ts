@@ -7,7 +7,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { videoDuration } from './video-durations.ts';
 
-test('a video is opened once, and again when it was changed', async (context) => {
+test('the duration of a video is cached until the file changes', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'a.mp4');
   await writeFiles(folder, { 'a.mp4': 'four' });
@@ -33,7 +33,7 @@ test('a video is opened once, and again when it was changed', async (context) =>
   assert.equal(await lengthAt({ wall: () => ctimeMs + 2000 }), 40);
 });
 
-test('a video that is gone has no length', async (context) => {
+test('a missing video has no duration', async (context) => {
   const folder = await temporaryFolder(context);
   const of = { noun: 'video', extensions: new Set<string>(), secondsOf: async () => null };
   assert.equal(await videoDuration(path.join(folder, 'gone.mp4'), { of, lengths: new DurationCache(folder) }), null);

@@ -35,12 +35,12 @@ const root = await folderWith(
 const ofYolo = ['pets/one/images/a.jpg', 'pets/one/labels/a.txt'];
 
 for (const [what, position, needed] of [
-  ['a folder with the classes above it', 'pets/one', ['pets/classes.txt', ...ofYolo]],
+  ['a YOLO folder and the class list in its parent', 'pets/one', ['pets/classes.txt', ...ofYolo]],
   ['a data.yaml with its folder', 'cfg/pets.yaml', ['cfg/pets.yaml', ...ofYolo]],
   ['images with their masks', 'drawn', ['drawn/images/a.jpg', 'drawn/masks/a.png']],
   ['an annotation file with its images', 'coco/list.json', ['coco/a.jpg', 'coco/list.json']],
 ] as const) {
-  test(`another machine needs ${what}, and no other file`, async () => {
+  test(`the files to upload are exactly ${what}`, async () => {
     const found = await findData(await DataPath.at(path.join(root, position), 'data'), {
       of: imageModality,
       labels: 'boxes',

@@ -49,7 +49,7 @@ test("COCO: RLE counts may be the str() of Python's bytes or list", async () => 
     assert.deepEqual(await regionsOf(counts), await regionsOf(runs));
 });
 
-test('COCO: annotations that cannot be interpreted are refused by name', async () => {
+test('COCO: annotations that cannot be interpreted are rejected with the specific problem', async () => {
   for (const [annotation, wanted, message] of [
     [rle([524, 5, 10]), 'outlines', /add up to 539 pixels/],
     [rle('524 5'), 'masks', /invalid RLE counts/],

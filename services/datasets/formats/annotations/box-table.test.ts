@@ -42,7 +42,7 @@ test('each split may have its own table', async (context) => {
   );
 });
 
-test('an ambiguous layout causes a warning until the column name states it', async (context) => {
+test('an ambiguous box format causes a warning unless the column name specifies it', async (context) => {
   assert.match((await load(context, 'a.csv', 'path,bbox\na.jpg,1 2 20 30')).warnings.join(), /also fits/);
   const stated = await load(context, 'a.csv', 'path,bbox_xyxy\na.jpg,1 2 20 30');
   assert.deepEqual([boxLines(stated), stated.warnings], [['photos/a.jpg object 1 2 20 30'], []]);

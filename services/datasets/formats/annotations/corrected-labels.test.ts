@@ -32,7 +32,7 @@ const longIds = coco({ image_id: '#9' })
 
 const cases: readonly (readonly [what: string, file: string, text: string, now: string[], before?: string[]])[] = [
   [
-    'a box that was rotated in CVAT, in its COCO',
+    'a rotated box in a CVAT COCO export',
     'result.json',
     coco({ segmentation: [], attributes: { occluded: false, rotation: 90 } }),
     ['cat 4 1 6 7'],
@@ -45,7 +45,7 @@ const cases: readonly (readonly [what: string, file: string, text: string, now: 
     ['cat 2 3 8 5'],
     ['cat 2 3 8 5'],
   ],
-  ['a box that was rotated in CVAT, in its Pascal VOC', 'a.xml', voc('270.0'), ['cat 4 1 6 7'], ['cat 2 3 8 5']],
+  ['a rotated box in a CVAT Pascal VOC export', 'a.xml', voc('270.0'), ['cat 4 1 6 7'], ['cat 2 3 8 5']],
   ['a box that was not rotated', 'a.xml', voc('0.0'), ['cat 2 3 8 5'], ['cat 2 3 8 5']],
   [
     'a box that was rotated in X-AnyLabeling',
@@ -54,7 +54,7 @@ const cases: readonly (readonly [what: string, file: string, text: string, now: 
     ['dog 4 1 6 7', 'cat 4 1 6 7'],
     ['dog 4 1 6 7'],
   ],
-  ['an id of 64 bits', 'result.json', longIds, ['cat 2 3 8 5']],
+  ['a 64-bit image id', 'result.json', longIds, ['cat 2 3 8 5']],
 ];
 
 for (const [what, file, text, now, before] of cases) {
@@ -67,7 +67,7 @@ for (const [what, file, text, now, before] of cases) {
   });
 }
 
-test('ids that differ in their last digits are of two images', async (context) => {
+test('64-bit ids that differ only in their last digits identify different images', async (context) => {
   const root = await temporaryFolder(context);
   const text = JSON.stringify({
     images: ['b', 'a'].map((name, i) => ({ id: `#${i}`, file_name: `${name}.jpg`, ...size })),

@@ -22,13 +22,13 @@ const box = shape('box', 'xtl="1.00" ytl="2.00" xbr="5.00" ybr="6.00"');
 
 const shapes: readonly (readonly [what: string, shapes: string, lines: readonly string[]])[] = [
   ['a box', box, ['cat 1 2 5 6']],
-  ['a turned box', shape('box', 'xtl="2.00" ytl="3.00" xbr="8.00" ybr="5.00" rotation="90.00"'), ['cat 4 1 6 7']],
+  ['a rotated box', shape('box', 'xtl="2.00" ytl="3.00" xbr="8.00" ybr="5.00" rotation="90.00"'), ['cat 4 1 6 7']],
   ['a polygon', shape('polygon', 'points="1.00,1.00;4.00,1.00;4.00,3.50"'), ['cat 1 1 4 3.5']],
   ['an ellipse', shape('ellipse', 'cx="5.00" cy="4.00" rx="3.00" ry="1.00"'), ['cat 2 3 8 5']],
-  ['a turned ellipse', shape('ellipse', 'cx="5.00" cy="4.00" rx="3.00" ry="1.00" rotation="90.00"'), ['cat 4 1 6 7']],
+  ['a rotated ellipse', shape('ellipse', 'cx="5.00" cy="4.00" rx="3.00" ry="1.00" rotation="90.00"'), ['cat 4 1 6 7']],
   ['a mask', shape('mask', 'rle="1, 2, 1, 2" left="2" top="3" width="3" height="2"'), ['cat 3 3 5 5']],
   [
-    'an object in two parts',
+    'a group of two polygons',
     [1, 6].map((x) => shape('polygon', `points="${x},1;${x + 2},1;${x + 2},3" group_id="4"`)).join('\n'),
     ['cat 1 1 8 3'],
   ],
@@ -41,25 +41,29 @@ const shapes: readonly (readonly [what: string, shapes: string, lines: readonly 
     ['cat 1 1 3 3', 'dog 6 1 8 3'],
   ],
   [
-    'each of a box and a polygon in one group',
+    'each box and each polygon in a mixed group',
     [box, shape('polygon', 'points="6,1;8,1;8,3"'), shape('box', 'xtl="0" ytl="0" xbr="1" ybr="1"')]
       .join('\n')
       .replaceAll('z_order', 'group_id="4" z_order'),
     ['cat 1 2 5 6', 'cat 6 1 8 3', 'cat 0 0 1 1'],
   ],
-  ['an empty element with single quotes', "<box label='cat' xtl='1' ytl='2' xbr='5' ybr='6'/>", ['cat 1 2 5 6']],
+  ['a self-closing element with single quotes', "<box label='cat' xtl='1' ytl='2' xbr='5' ybr='6'/>", ['cat 1 2 5 6']],
   [
-    'each of two groups, and of two polygons in none,',
+    'each group and each ungrouped polygon',
     ['group_id="4"', 'group_id="5"', '', '']
       .map((group, x) => shape('polygon', `points="${x},1;${x + 2},1;${x},3" ${group}`))
       .join('\n'),
     ['cat 0 1 2 3', 'cat 1 1 3 3', 'cat 2 1 4 3', 'cat 3 1 5 3'],
   ],
-  ['signs in a name', shape('box', 'xtl="1" ytl="2" xbr="5" ybr="6"', 'a &lt;b&gt; &amp; c'), ['a <b> & c 1 2 5 6']],
+  [
+    'a box with XML entities in its label',
+    shape('box', 'xtl="1" ytl="2" xbr="5" ybr="6"', 'a &lt;b&gt; &amp; c'),
+    ['a <b> & c 1 2 5 6'],
+  ],
 ];
 
 for (const [what, written, lines] of shapes) {
-  test(`${what} is an object`, async (context) => {
+  test(`CVAT: ${what} is read as one object`, async (context) => {
     const root = await folderWith(context, {
       'annotations.xml': exported(['name="a.jpg"', written]),
       'images/a.jpg': image,
@@ -131,7 +135,7 @@ test('a project has a folder for each subset, and frames of a video have no exte
   assert.deepEqual(missing, ['Test/gone.jpg']);
 });
 
-test('photographs that are named like masks are photographs', async (context) => {
+test('images with mask-like file names are still read as samples', async (context) => {
   for (const [one, other] of [
     ['a_l.jpg', 'a_r.jpg'],
     ['a.jpg', 'a_l.jpg'],
@@ -234,7 +238,7 @@ test('an ellipse is rotated clockwise', async (context) => {
   ]);
 });
 
-test('shapes are rescaled from a complete listed size, and skipped shapes are counted', async (context) => {
+test('shapes are rescaled only if both width and height are listed, and skipped shapes are counted', async (context) => {
   const root = await temporaryFolder(context);
   const list = exported(['name="a.jpg"', box + shape('cuboid', '').repeat(2)]);
   for (const [size, edges, warned] of [

@@ -15,7 +15,7 @@ test('LabelMe shapes become polygons, except lines', async () => {
   );
 });
 
-test('a circle of LabelMe needs two points, and a mask its image', async () => {
+test('a LabelMe circle with one point, or a mask shape without an image, yields no object', async () => {
   for (const type of ['circle', 'mask'])
     assert.equal(await shapeObject({ label: 'a', points: [[1, 1]], shape_type: type }), null);
 });

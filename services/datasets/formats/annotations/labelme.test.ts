@@ -80,7 +80,7 @@ test('polygons, rectangles, circles and masks are objects; lines and points are 
   assert.deepEqual(boxLines(await loadImages(root)), lines);
 });
 
-test('polygons of one group are one object, and some names are not classes', async (context) => {
+test('polygons of one group form one object, and __ignore__ and _background_ are not classes', async (context) => {
   const root = await temporaryFolder(context);
   const shapes = [
     square('cat', 0, 1, { group_id: 1 }),
@@ -135,7 +135,7 @@ test('a mask that is not an image is rejected with the number of its shape', asy
   });
 });
 
-test('each group and label is an object of its own, and all shapes without an area count', async (context) => {
+test('each combination of group and label is one object, and skipped line shapes are counted', async (context) => {
   const root = await temporaryFolder(context);
   const line = square('cat', 0, 1, { shape_type: 'line' });
   const shapes = [
@@ -150,7 +150,7 @@ test('each group and label is an object of its own, and all shapes without an ar
   assertMessages(found.warnings, [/^not used: 2 line annotations /]);
 });
 
-test('shapes are rescaled from a complete listed size', async (context) => {
+test('shapes are rescaled only if both imageWidth and imageHeight are given', async (context) => {
   const root = await temporaryFolder(context);
   for (const [imageWidth, imageHeight, edges, warned] of [
     [16, 8, '1 0.5 2 1.5', 1],
@@ -164,7 +164,7 @@ test('shapes are rescaled from a complete listed size', async (context) => {
   }
 });
 
-test('a JSON without shapes has no labels, and of two that name one image the first counts', async (context) => {
+test('a JSON file without shapes is not a label file, and the first of two files for an image is used', async (context) => {
   const root = await folderWith(context, { 'settings.json': '{}', 'a.jpg': image });
   await assert.rejects(loadImages(root), /bounding boxes in one of/);
   await writeFiles(root, { '1.json': drawn([square('cat', 0, 2)]), '2.json': drawn([square('dog', 0, 2)]) });
@@ -173,7 +173,7 @@ test('a JSON without shapes has no labels, and of two that name one image the fi
   assert.match(found.warnings.join(), /^not used: the file 2\.json; .*another label file.*settings\.json/);
 });
 
-test('the box of a mask is around its pixels, and not around its image', async (context) => {
+test('the bounding box of a mask shape encloses its foreground pixels, not its whole bitmap', async (context) => {
   const root = await temporaryFolder(context);
   const png = await sharp(Buffer.of(0, 255, 0, 0, 0, 0), { raw: { width: 3, height: 2, channels: 1 } })
     .png()
@@ -183,7 +183,7 @@ test('the box of a mask is around its pixels, and not around its image', async (
   assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg cat 3 1 4 2']);
 });
 
-test('shapes without a field for their group stay apart, and the runs of a mask end with its rows', async (context) => {
+test('shapes without group_id stay separate objects, and a fully set mask keeps its bounds', async (context) => {
   const root = await temporaryFolder(context);
   const png = await sharp(Buffer.alloc(4, 255), { raw: { width: 2, height: 2, channels: 1 } })
     .png()

@@ -50,13 +50,13 @@ test('an object without a box is bounded by its labeled keypoints; keypoints and
   assert.deepEqual([points?.flat(), area], [[12, 4, 1, 0, 0, 0, 30, 1, 1], 9]);
 });
 
-test('an object is scaled along one side alone, and gets nothing that it did not have', () => {
+test('an object is scaled independently along each axis, and gains no extra fields', () => {
   const object = { name: 'a', edges: [1, 2, 3, 4] } as const;
   assert.deepEqual(scaled(object, size, { width: 200, height: 50 }), { name: 'a', edges: [2, 2, 6, 4] });
   assert.deepEqual(scaled(object, size, { width: 100, height: 150 }), { name: 'a', edges: [1, 6, 3, 12] });
 });
 
-test('a rotated box is replaced by its bounds, in either direction', () => {
+test('a rotated box is replaced by its axis-aligned bounds, for either direction of rotation', () => {
   // The angle has the sine 0.6 and the cosine 0.8, which makes 20 x 10 pixels 22 wide and 20 high.
   const angle = (Math.asin(0.6) * 180) / Math.PI;
   for (const degrees of [angle, -angle, 180 + angle]) {

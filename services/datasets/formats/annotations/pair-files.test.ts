@@ -17,12 +17,12 @@ const cases: readonly (readonly [image: string, labels: string, isPair: boolean]
 ];
 
 for (const [image, labels, isPair] of cases) {
-  test(`${labels} is ${isPair ? '' : 'not '}of ${image}`, () => {
+  test(`${labels} is ${isPair ? '' : 'not '}paired with ${image}`, () => {
     assert.deepEqual(pairFiles([image], [labels]).labelled, isPair ? [{ image, labels }] : []);
   });
 }
 
-test('a duplicate name is resolved by its folder, or not at all', () => {
+test('a label file that matches several images is paired by folder, or stays unpaired', () => {
   const images = ['images/a/1.jpg', 'images/b/1.jpg', 'images/c/1.jpg'];
   const { labelled, lost } = pairFiles(images, ['labels/b/1.txt', 'labels/d/1.txt', 'labels/b/2.txt']);
   assert.deepEqual(labelled, [{ image: 'images/b/1.jpg', labels: 'labels/b/1.txt' }]);
@@ -45,7 +45,7 @@ test('splits are inferred from words in folder names', () => {
   assert.deepEqual(found, ['train', 'validation', 'test', undefined, undefined]);
 });
 
-test('content words in folder names are ignored in any case, and are not classes', () => {
+test('generic folder names such as images or labels are ignored in pairing, and are not classes', () => {
   const folders = [
     ...'Images image imgs img photos pictures labels label masks mask annotations annotation annots annot'.split(' '),
     ...'anns GT json jsons xml xmls txt obj data SegmentationClassPNG groundtruth ground_truth img_dir ann_dir'.split(
@@ -58,7 +58,7 @@ test('content words in folder names are ignored in any case, and are not classes
   }
 });
 
-test('labels go to the image of their name, and those that fit it less well do not replace them', () => {
+test('an image is paired with the label file whose name matches best', () => {
   const images = ['a.jpg', 'b.png', 'img_c.jpg', 'd.jpg'];
   const labels = ['elsewhere/a.txt', 'a_label.txt', 'c_gt.txt', 'b.png.txt', 'a.txt'];
   assert.deepEqual(pairFiles(images, labels).labelled, [

@@ -18,26 +18,26 @@ function listOf(width: number, height: number, bbox: readonly number[], more: ob
 }
 
 const cases: readonly (readonly [what: string, list: string, found: string | RegExp, warned?: RegExp])[] = [
-  ['upright, and listed so', listOf(40, 80, [10, 50, 20, 20]), 'a.jpg cat 10 50 30 70'],
-  ['upright, with swapped sides in the list', listOf(80, 40, [10, 50, 20, 20]), 'a.jpg cat 10 50 30 70'],
-  ['as it lies', listOf(80, 40, [50, 10, 20, 20]), /result\.json: a\.jpg is 40 x 80 .* 80 x 40, .*EXIF/],
+  ['upright, with the upright size listed', listOf(40, 80, [10, 50, 20, 20]), 'a.jpg cat 10 50 30 70'],
+  ['upright, with width and height swapped', listOf(80, 40, [10, 50, 20, 20]), 'a.jpg cat 10 50 30 70'],
+  ['in the stored orientation', listOf(80, 40, [50, 10, 20, 20]), /result\.json: a\.jpg is 40 x 80 .* 80 x 40, .*EXIF/],
   [
-    'larger, before it was scaled',
+    'before the image was downscaled',
     listOf(80, 160, [20, 100, 40, 40]),
     'a.jpg cat 10 50 30 70',
     /1 image .*are rescaled.*\(in a\.jpg\)/,
   ],
   [
-    'with a size that means nothing',
+    'with a placeholder size',
     listOf(500, 500, [10, 50, 20, 20]),
     'a.jpg cat 10 50 30 70',
     /1 image .*are not rescaled/,
   ],
-  ['in another image', listOf(500, 500, [100, 50, 20, 20]), /is 40 x 80 .* 500 x 500.*same image/],
+  ['for a different image', listOf(500, 500, [100, 50, 20, 20]), /is 40 x 80 .* 500 x 500.*same image/],
 ];
 
 for (const [what, list, expected, warned] of cases) {
-  test(`a photograph that was labeled ${what}`, async (context) => {
+  test(`an EXIF-rotated image is checked against labels made ${what}`, async (context) => {
     const root = await folderWith(context, { 'result.json': list, 'a.jpg': turned });
     if (typeof expected !== 'string') {
       await assert.rejects(loadImages(root), { code: 'DataInvalid', message: expected });

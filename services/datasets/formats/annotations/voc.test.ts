@@ -12,22 +12,34 @@ const annotation = (...objects: readonly string[]): string =>
   ${objects.map((object) => `<object>${object}</object>`).join('\n')}\n</annotation>`;
 
 const objects: readonly (readonly [what: string, object: string, found: readonly string[]])[] = [
-  ['an object as VOC has it', `<name>cat</name><difficult>0</difficult>${box(1, 2, 5, 6)}`, ['cat 1 2 5 6']],
-  ['floats, and no difficult, as of CVAT', `<name>cat</name>${box('1.25', 2, 5, 6)}`, ['cat 1.25 2 5 6']],
-  ['a difficult one', `${box(1, 2, 5, 6)}<name>cat</name><difficult>1</difficult>`, ['~cat 1 2 5 6']],
+  ['a standard object', `<name>cat</name><difficult>0</difficult>${box(1, 2, 5, 6)}`, ['cat 1 2 5 6']],
+  [
+    'float coordinates and no difficult flag, as from CVAT,',
+    `<name>cat</name>${box('1.25', 2, 5, 6)}`,
+    ['cat 1.25 2 5 6'],
+  ],
+  ['an object marked difficult', `${box(1, 2, 5, 6)}<name>cat</name><difficult>1</difficult>`, ['~cat 1 2 5 6']],
   ['swapped corners', `<name>cat</name>${box(5, 6, 1, 2)}`, ['cat 1 2 5 6']],
-  ['parts', `<part><name>head</name>${box(1, 2, 2, 3)}</part><name>cat</name>${box(1, 2, 5, 6)}`, ['cat 1 2 5 6']],
-  ['signs in a name', `<name>a &lt;b&gt; &amp; &#34;Zoë&#x22;</name>${box(1, 2, 5, 6)}`, ['a <b> & "Zoë" 1 2 5 6']],
+  [
+    'object parts',
+    `<part><name>head</name>${box(1, 2, 2, 3)}</part><name>cat</name>${box(1, 2, 5, 6)}`,
+    ['cat 1 2 5 6'],
+  ],
+  [
+    'XML entities in a class name',
+    `<name>a &lt;b&gt; &amp; &#34;Zoë&#x22;</name>${box(1, 2, 5, 6)}`,
+    ['a <b> & "Zoë" 1 2 5 6'],
+  ],
   [
     'a LabelMe segmentation next to a two-point polygon',
     `<name>cat</name><polygon>${'<x>0</x><y>0</y>'.repeat(2)}</polygon><segm><x>1</x><y>2</y><x>5</x><y>2</y><x>5</x><y>6</y></segm>`,
     ['cat 1 2 5 6'],
   ],
-  ['what was deleted', `<name>cat</name><deleted>1</deleted>${box(1, 2, 5, 6)}`, []],
+  ['a deleted object', `<name>cat</name><deleted>1</deleted>${box(1, 2, 5, 6)}`, []],
 ];
 
 for (const [what, object, lines] of objects) {
-  test(`${what} is read`, async (context) => {
+  test(`VOC XML with ${what} is read correctly`, async (context) => {
     const root = await temporaryFolder(context);
     const text = annotation(object, `<name>dog</name>${box(0, 0, 1, 1)}`);
     await writeFiles(root, { 'Annotations/a.xml': text, 'JPEGImages/a.jpg': image });
@@ -38,7 +50,7 @@ for (const [what, object, lines] of objects) {
   });
 }
 
-test('polygons come as points or as numbered corners, and make masks', async (context) => {
+test('polygons may be pt elements or numbered coordinates, and are rasterized to masks', async (context) => {
   const points =
     '<polygon><pt><x>0</x><y>0</y></pt><pt><x>4</x><y>0</y></pt><pt><x>4</x><y>2</y></pt><pt><x>0</x><y>2</y></pt></polygon>';
   const corners = '<polygon><x1>0</x1><y1>0</y1><x2>4</x2><y2>0</y2><x3>4</x3><y3>2</y3><x4>0</x4><y4>2</y4></polygon>';
@@ -82,7 +94,7 @@ test('masks and visualizations are not samples, and are not paired with label fi
   assert.deepEqual(found.warnings, []);
 });
 
-test('pixels are numbered from 1 in VOC itself and by Roboflow', async (context) => {
+test('coordinates are 1-based in the original VOC dataset and in Roboflow exports', async (context) => {
   const polygon = '<polygon><x1>2</x1><y1>3</y1><x2>6</x2><y2>3</y2><x3>6</x3><y3>5</y3></polygon>';
   for (const [database, lines] of [
     ['The VOC2007 Database', ['a.jpg cat 1 2 5 6', 'a.jpg dog 1 2 5 4']],
@@ -97,7 +109,7 @@ test('pixels are numbered from 1 in VOC itself and by Roboflow', async (context)
   }
 });
 
-test('ImageSets are the split, and images without a file are skipped', async (context) => {
+test('ImageSets files define the splits, and images without an XML file are skipped', async (context) => {
   const root = await temporaryFolder(context);
   for (const [name, set] of Object.entries({ a: 'train', b: 'val', c: 'test' })) {
     const text = annotation(`<name>cat</name>${box(1, 2, 5, 6)}`);
@@ -135,7 +147,7 @@ test('invalid input is rejected', async (context) => {
   }
 });
 
-test('boxes are rescaled from a complete size in VOC or LabelMe XML', async (context) => {
+test('boxes are rescaled only if the VOC or LabelMe XML gives both width and height', async (context) => {
   const root = await temporaryFolder(context);
   const cat = `<object><name>cat</name>${box(2, 4, 6, 8)}</object>`;
   for (const [size, edges, warned] of [
@@ -150,7 +162,7 @@ test('boxes are rescaled from a complete size in VOC or LabelMe XML', async (con
   }
 });
 
-test('boxes without polygons make no masks', async (context) => {
+test('boxes without polygons yield no masks', async (context) => {
   const root = await folderWith(context, { 'a.xml': annotation(`<name>cat</name>${box(1, 2, 5, 6)}`), 'a.jpg': image });
   await assert.rejects(loadImages(root, 'masks'), {
     code: 'DataInvalid',

@@ -83,7 +83,7 @@ const boxes = fc.array(
 const stems = fc.uniqueArray(word, { minLength: 2, maxLength: 2, selector: (name) => name.toLowerCase() });
 
 for (const writer of writersOf('boxes')) {
-  test(`${writer.name} is read back as it was written`, async (context) => {
+  test(`boxes round-trip through the ${writer.name} format`, async (context) => {
     const drawn = fc.record({ names: stems, classes: stems, found: fc.tuple(boxes, boxes) });
     const isSame = async ({ names, classes, found }: { names: string[]; classes: string[]; found: unknown }) => {
       const samples = (found as { label: number; score: number; at: number[]; to: number[] }[][]).map(
@@ -125,7 +125,7 @@ function writtenBy(name: string): Record<string, string> {
   return Object.fromEntries(Array.from(files, ({ path, content }) => [path, String(content)]));
 }
 
-test('COCO counts its ids from 1, and has the area and the score of each box', () => {
+test('COCO output has 1-based ids, and the area and score of each box', () => {
   assert.deepEqual(JSON.parse(writtenBy('coco')['annotations/instances_default.json'] ?? ''), {
     images: [{ id: 1, file_name: 'in/a.jpg', width: 40, height: 30 }],
     categories: ['cat', 'dog'].map((name, i) => ({ id: i + 1, name, supercategory: '' })),
@@ -152,7 +152,7 @@ test('YOLO has normalized coordinates with six decimals, and an image list', () 
   });
 });
 
-test('LabelMe, Pascal VOC and CVAT name the image and its size, and show that a model made the box', () => {
+test('LabelMe, Pascal VOC and CVAT output has the image name and size, and marks boxes as predicted', () => {
   const { imagePath, imageWidth, imageHeight, shapes } = JSON.parse(writtenBy('labelme')['in/a.json'] ?? '');
   assert.deepEqual([imagePath, imageWidth, imageHeight, shapes[0].description], ['a.jpg', 40, 30, 'score 0.88']);
   const { 'Annotations/in/a.xml': voc = '', ...others } = writtenBy('voc');

@@ -21,7 +21,7 @@ const layouts: readonly (readonly [
     { 'data.yaml': yaml, 'README.dataset.txt': 'Provided by a user' },
   ],
   [
-    'Ultralytics, and CVAT for it',
+    'Ultralytics',
     'images/train/a.jpg',
     'labels/train/a.txt',
     { 'data.yaml': 'names:\n  0: cat\n  1: dog\n', 'train.txt': 'images/train/a.jpg\n' },
@@ -43,7 +43,7 @@ const layouts: readonly (readonly [
 ];
 
 for (const [tool, file, text, more] of layouts) {
-  test(`folders as ${tool} writes them`, async (context) => {
+  test(`the YOLO folder layout of ${tool} is read`, async (context) => {
     const root = await temporaryFolder(context);
     const other = file.replace(/[^/]+$/, 'empty.jpg');
     await writeFiles(root, { [file]: image, [text]: box, [other]: image, ...more });
@@ -58,13 +58,13 @@ for (const [tool, file, text, more] of layouts) {
   });
 }
 
-test('a split folder finds class names in its parent, and data.yaml represents its folder', async (context) => {
+test('a split folder uses the class names in its parent, and data.yaml may be given as the source', async (context) => {
   const root = await folderWith(context, { 'data.yaml': yaml, 'train/images/a.jpg': image, 'train/labels/a.txt': box });
   assert.deepEqual(boxLines(await loadImages(`${root}/train`)), [`images/a.jpg ${boxed}`]);
   assert.deepEqual(boxLines(await loadImages(`${root}/data.yaml`)), [`train/images/a.jpg ${boxed}`]);
 });
 
-test('boxes and polygons may be mixed, and make masks', async (context) => {
+test('boxes and polygons may be mixed, and are rasterized to masks', async (context) => {
   const root = await temporaryFolder(context);
   const text = `${box}0 0 0 0.2 0 0.2 0.25 0 0.25\n\n`;
   await writeFiles(root, { 'classes.txt': 'cat\ndog', 'images/a.jpg': image, 'labels/a.txt': text });
@@ -75,7 +75,7 @@ test('boxes and polygons may be mixed, and make masks', async (context) => {
   assert.match(found.warnings.join(), /1 object .*no polygon.*unlabeled/);
 });
 
-test('photographs that are named like masks have their polygons', async (context) => {
+test('images with mask-like file names are still paired with their polygon labels', async (context) => {
   const root = await temporaryFolder(context);
   const files = { 'classes.txt': 'cat\n', 'images/1_l.jpg': image, 'images/1_r.jpg': image };
   await writeFiles(root, { ...files, 'labels/1_l.txt': '0 0 0 0.2 0 0.2 0.25 0 0.25\n' });
@@ -135,7 +135,7 @@ test('extra whitespace, CRLF, boxes twice the image size and gaps in class indic
   );
 });
 
-test('captions and empty files without a class list are not labels, but label files without images are', async (context) => {
+test('YOLO is detected from label files without images, but not from captions or only empty files', async (context) => {
   for (const [files, message] of [
     [{ 'a.txt': 'A dog.', 'classes.txt': 'dog' }, /bounding boxes in one of/],
     [{ 'a.txt': '' }, /bounding boxes in one of/],

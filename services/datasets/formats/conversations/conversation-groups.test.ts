@@ -27,7 +27,7 @@ const messages = (i: number, ...before: readonly string[]): object => ({
 });
 const whole = Array.from({ length: 40 }, (_, i) => i - (i % 4));
 
-it('groups conversations about one document, anywhere before the first answer', () => {
+it('conversations are grouped by a shared document anywhere before the first answer', () => {
   for (const [where, fieldsOf] of Object.entries({
     'before the question': (text, i) => messages(i, `${text}\n\nWhat of ${i}?`),
     afterit: (text, i) => messages(i, `What of ${i}?\n${text}`),
@@ -50,7 +50,7 @@ it('groups conversations about one document, anywhere before the first answer', 
     assert.deepEqual(groupsOf(fieldsOf), whole, where);
 });
 
-it('does not group by a short instruction, boilerplate or an answer', () => {
+it('conversations are not grouped by a short instruction, boilerplate or an answer', () => {
   const alone = Array.from({ length: 40 }, () => undefined);
   assert.deepEqual(
     groupsOf((_, i) => ({ instruction: short, input: `Word ${i}`, output: 'a' })),
@@ -66,7 +66,7 @@ it('does not group by a short instruction, boilerplate or an answer', () => {
   );
 });
 
-it('shared paragraphs merge at most a fifth of the dataset', () => {
+it('a group formed by shared paragraphs covers at most a fifth of the dataset', () => {
   const groups = groupsOf((text, i) => messages(i, `${prompt}${i >> 3}\n${text}`, `What of ${i}?`));
   assert.deepEqual(
     groups,
@@ -77,12 +77,12 @@ it('shared paragraphs merge at most a fifth of the dataset', () => {
   assert.deepEqual(torn, whole);
 });
 
-it('keeps the groups that a file names, however large they are', () => {
+it('explicit groups from the file are kept, however large they are', () => {
   const named = Array.from({ length: 9 }, (_, i) => ({ group: i < 6 ? 'a' : undefined, paragraphs: i > 6 ? [1] : [] }));
   assert.deepEqual(conversationGroups(named), [0, 0, 0, 0, 0, 0, undefined, 7, 7]);
 });
 
-it('takes a line of a hundred characters for a long paragraph, however it ends', () => {
+it('a line of 100 characters counts as a long paragraph, with any line ending', () => {
   const keysOf = (content: string) =>
     longParagraphs(parseConversation({ prompt: content, completion: 'a' }) as readonly Turn[]);
   const line = 'x'.repeat(100);
@@ -90,7 +90,7 @@ it('takes a line of a hundred characters for a long paragraph, however it ends',
   assert.deepEqual(keysOf(`${line}\r\rWhat?`), keysOf(line));
 });
 
-it('merges on rarer paragraphs first, and stops before a chain exceeds a fifth', () => {
+it('groups merge on rarer paragraphs first, and stop before exceeding a fifth of the dataset', () => {
   const chain = [[1], [1], [1, 2], [2]];
   const groups = conversationGroups(Array.from({ length: 15 }, (_, i) => ({ paragraphs: chain[i] ?? [] })));
   assert.deepEqual(groups.slice(0, 5), [undefined, undefined, 2, 2, undefined]);

@@ -93,7 +93,7 @@ test('a split that is unknown, missing or inconsistent within a group is rejecte
   }
 });
 
-test('a conversation without an answer is skipped as far as the job allows it', async (context) => {
+test('conversations without an answer are skipped up to the bad sample limit', async (context) => {
   const files = { 'chat.jsonl': `${lines(19, () => ({}))}\n{"messages": [{"role": "user", "content": "Who?"}]}` };
   const { warnings } = await divided(context, files, { missingMax: 0.05 });
   assert.match(warnings, /^1 of 20 conversations has no answer.*: chat\.jsonl:20$/);
@@ -137,7 +137,7 @@ test('a line that is not a conversation, and an absent split field, are rejected
   });
 });
 
-test('reads CSV cells with lists, and the columns that the job names', async (context) => {
+test('conversations are read from CSV cells with lists, and from the columns that the job names', async (context) => {
   const cell = `"[{'role': 'user', 'content': 'Who?'}, {'role': 'assistant', 'content': 'Ada.'}]"`;
   for (const [table, columns] of [
     [`id,messages\n1,${cell}`, undefined],
@@ -156,7 +156,7 @@ test('the split of grouped conversations does not depend on their folder', async
   assert.deepEqual(await tested(context, list), await tested(context, list));
 });
 
-test('every record is read with its own id, or counted', async (context) => {
+test('every record is either read with a unique id or counted as skipped', async (context) => {
   const folder = await temporaryFolder(context);
   const asked = { role: 'user', content: 'Who?' };
   const value = fc.jsonValue({ maxDepth: 2 });

@@ -12,7 +12,7 @@ const [user, assistant] = ['user', 'assistant'] as const;
 const asked = { role: user, content: 'Who?' };
 const said = { role: assistant, content: 'Ada.' };
 
-it('parses every supported conversation format', () => {
+it('every supported conversation format is parsed', () => {
   for (const fields of [
     { messages: [asked, said] },
     { messages: [asked, { role: assistant, content: [{ type: 'text', text: 'Ada.' }] }] },
@@ -53,7 +53,7 @@ function read(record: object, ignore: string[] = []) {
   return { turns, reported: ledger.entries.filter(({ status }) => status === 'reported').map(({ name }) => name) };
 }
 
-it('reads well-known datasets without a warning', () => {
+it('records of well-known chat datasets are read without a warning', () => {
   for (const record of [
     { instruction: 'Who?', input: '', output: 'Ada.', text: '### Instruction:\nWho?\n\n### Response:\nAda.' },
     { instruction: 'Who?', context: '', response: 'Ada.', category: 'open_qa' },
@@ -78,7 +78,7 @@ it('reads well-known datasets without a warning', () => {
   }
 });
 
-it('does not take the records of other tasks for conversations', () => {
+it('records of other tasks are not detected as conversations', () => {
   for (const record of [
     { messages: 'Win a prize', label: 'spam' },
     { input: 'A fine film.', output: 'positive' },
@@ -88,7 +88,7 @@ it('does not take the records of other tasks for conversations', () => {
     assert.equal(isConversation(record), false, JSON.stringify(record));
 });
 
-it('stores plain conversations byte for byte as earlier data rules do', () => {
+it('plain conversations are stored byte for byte as under earlier data rules', () => {
   for (const record of [
     { messages: [said, { ...asked, weight: 0 }, { ...said, weight: 0 }, { ...asked, loss: false }, said] },
     { instruction: 'Who is Ada?', input: 'Ada', output: '', system: ' ', history: [['a', 'b']] },
@@ -101,7 +101,7 @@ it('stores plain conversations byte for byte as earlier data rules do', () => {
     assert.equal(JSON.stringify(parseConversation(record)), JSON.stringify(earlierConversation(record)));
 });
 
-it('adds the context to the prompt, and writes other values than strings as JSON', () => {
+it('the context is added to the prompt, and non-string values are serialized as JSON', () => {
   for (const [record, ...texts] of [
     [{ instruction: 'Who?', context: 'Ada came.', response: 'Ada.' }, 'Who?\n\nAda came.', 'Ada.'],
     [{ question: 'Who?', context: ['A.', 'B.'], answer: { a: 1 } }, 'Who?\n\nA.\n\nB.', '{"a":1}'],
@@ -114,7 +114,7 @@ it('adds the context to the prompt, and writes other values than strings as JSON
     );
 });
 
-it('honors loss flags, and reads a developer message as a system message', () => {
+it('loss flags are honored, and a developer message is read as a system message', () => {
   for (const flag of [{ weight: '0' }, { loss: false }, { train: 'False' }, { training: 0 }, { masked: true }])
     assert.deepEqual(read({ messages: [asked, { ...said, ...flag }] }).turns[1], { ...said, isLearned: false });
   assert.deepEqual(
@@ -129,7 +129,7 @@ it('honors loss flags, and reads a developer message as a system message', () =>
   assert.equal(parseConversation({ messages: [{ role: 'developer', content: 'Hm' }, asked, said] })[0]?.role, 'system');
 });
 
-it('trains on no undesirable or rejected answer, and reports them', () => {
+it('undesirable and rejected answers are excluded from training and reported', () => {
   assert.deepEqual(read({ messages: [asked, said], label: 'False' }), { turns: [], reported: ['undesirable'] });
   assert.deepEqual(read({ messages: [asked, said], label: 0 }).reported, ['label']);
   for (const record of [
@@ -141,7 +141,7 @@ it('trains on no undesirable or rejected answer, and reports them', () => {
     assert.deepEqual(read({ ...record, rejected: 'No.' }), { turns: [asked, said], reported: ['rejected'] });
 });
 
-it('reads tools and their calls alike in every notation', () => {
+it('tools and tool calls are read identically in every notation', () => {
   const [id, name, values] = ['call00000', 'find', { year: 1815 }];
   const definition = { name, parameters: { type: 'object' } };
   const tools = [{ type: 'function', function: definition }];
@@ -180,7 +180,7 @@ it('reads tools and their calls alike in every notation', () => {
   assert.deepEqual(conversationReader()({ messages: [asked, filled] }, source)?.[1], turns[1]);
 });
 
-it('reads reasoning, unless data.ignore names it', () => {
+it('reasoning is read unless data.ignore lists its field', () => {
   for (const record of [
     { messages: [asked, { ...said, reasoning_content: 'Hm.', reasoning: 'Hm.' }] },
     { messages: [asked, { ...said, content: [{ type: 'thinking', thinking: 'Hm.' }, { text: 'Ada.' }] }] },
@@ -193,13 +193,13 @@ it('reads reasoning, unless data.ignore names it', () => {
   });
 });
 
-it('finds no answer in a greeting, a masked turn or null', () => {
+it('an opening greeting, a masked turn or a null output does not count as an answer', () => {
   const lists = [[asked], [said, asked], [said], [asked, { ...said, weight: 0 }]];
   for (const record of [...lists.map((messages) => ({ messages })), { instruction: 'Who?', output: null }])
     assert.equal(parseConversation(record).some(isLearned), false);
 });
 
-it('reports why a conversation is invalid', () => {
+it('an invalid conversation is reported with the reason', () => {
   for (const [fields, message] of [
     [{ text: 'a', label: 'b' }, /with text, label, which.*data\.columns/],
     [{}, /with nothing, which/],
@@ -219,7 +219,7 @@ it('reports why a conversation is invalid', () => {
     assert.throws(() => parseConversation(fields), { code: 'DataInvalid', message });
 });
 
-it('rejects incomplete formats, and a history that is not pairs of strings', () => {
+it('incomplete formats are rejected, and so is a history that is not pairs of strings', () => {
   for (const name of ['prompt', 'completion', 'instruction', 'output', 'question', 'answer']) {
     assert.equal(isConversation({ [name]: 'a' }), false, name);
     assert.throws(() => parseConversation({ [name]: 'a' }), new RegExp(`with ${name}, which`));
@@ -228,7 +228,7 @@ it('rejects incomplete formats, and a history that is not pairs of strings', () 
     assert.throws(() => parseConversation({ messages: [asked, said], history: [['a', 'b'], pair] }), /history/);
 });
 
-it('reports an unknown field at any level', () => {
+it('an unknown field is reported at any nesting level', () => {
   const levels = ['', 'messages.', 'messages.content.', 'messages.tool_calls.', 'messages.tool_calls.function.'];
   const values = fc.jsonValue().filter((value) => !isEmptyValue(value));
   fc.assert(

@@ -37,7 +37,7 @@ test('a nested entity causes a warning, even with the same class', () => {
   assert.match(said, /^2 entities overlap .*: 2 X, such as a:0 "York City", a:0 "New York"$/);
 });
 
-test('three of the entities that end within a word are quoted, with forty characters at most', () => {
+test('the warning about entities that end inside a word quotes up to three, cut to 40 characters', () => {
   const { said } = placed([
     ['x'.repeat(50), [0, 40]],
     ['y'.repeat(50), [0, 41]],

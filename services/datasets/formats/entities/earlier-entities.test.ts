@@ -24,7 +24,7 @@ test('sentences end at empty lines and at documents, and are identified by their
   assert.throws(() => [...readEarlierConll('Ada B-PER\n\nRome\n')], refusedIn(3));
 });
 
-test('I, E or L continues an entity of the same class, unless an O comes between', () => {
+test('an I-, E- or L- tag continues an entity of the same class, unless an O tag comes between', () => {
   for (const [tags, names] of [
     ['B-X E-X B-X', 'X a bb, X c'],
     ['I-X L-X O', 'X a bb'],

@@ -167,7 +167,7 @@ test('CoNLL lines may use any common tagging scheme', async (context) => {
   assert.deepEqual(names, [['LOC 北京'], ['ORG IBM', 'ORG IBM']]);
 });
 
-test('tables have a row for each word, or lists as pandas writes them', async (context) => {
+test('NER tables may have one row per word, or one row per sentence with pandas-style lists', async (context) => {
   const forms = [
     'Sentence #,Word,POS,Tag\nSentence: 1,Ada,NNP,B-PER\n,Lovelace,NNP,I-PER\n,saw,VB,O\n,Rome,NNP,B-LOC\nSentence: 2,"""",X,O\n',
     `tokens,tags\n"['Ada', ""Lovelace"", 'saw', 'Rome']","['B-PER', 'I-PER', 'O', 'B-LOC']"\n['a'],['O']\n`,
@@ -207,7 +207,7 @@ test('invalid NER input is rejected with its location and the expected form', as
     await assert.rejects(named(context, list, { file: file ?? 'a.jsonl' }), { code: 'DataInvalid', message });
 });
 
-test('earlier data rules keep their entities', async (context) => {
+test('earlier data rules keep their original entity parsing', async (context) => {
   const dataRules = 3;
   const [emoji, plain] = counted((before) => [...before].length);
   const nested = { text: ada, entities: [[0, 12, 'PER'], [0, 3, 'LOC']] }; // biome-ignore format: a table
@@ -233,7 +233,7 @@ test('texts that were rejected or ignored in Prodigy are skipped', async (contex
   assertMessages(warnings, [/^not used: 2 unlabeled rows /]);
 });
 
-test('an entity ends with its last tag, and tags without a class have one', async (context) => {
+test('an E- tag ends an entity, and tags without a class get the class NAME', async (context) => {
   const tagged = ['E-X I-X I-X', 'B I B', 'X - X'].map((tags) => [{ tokens: ['a', 'b', 'c'], tags: tags.split(' ') }]);
   const found = await Promise.all(tagged.map(async (list) => (await named(context, list)).names[0]));
   assert.deepEqual(found, [
@@ -243,12 +243,12 @@ test('an entity ends with its last tag, and tags without a class have one', asyn
   ]);
 });
 
-test('numbered words begin anew in each sentence, and their tags may follow other columns', async (context) => {
+test('CoNLL lines may start with a per-sentence word number, and have other columns before the tag', async (context) => {
   const list = '1 Ada NNP B-PER\n2 saw VB O\n\n1 Rome NNP B-LOC\n';
   assert.deepEqual((await named(context, list, { file: 'a.txt' })).names, [['PER Ada'], ['LOC Rome']]);
 });
 
-test('lists of Python may have quotation marks in their words, and a comma at their end', async (context) => {
+test('Python list literals may contain quotes within words, and a trailing comma', async (context) => {
   const list = `tokens,tags\n"['O\\'Hara', 'said', '5""',]","('B-PER', 'O', 'B-SIZE',)"\n`;
   assert.deepEqual((await named(context, list, { file: 'a.csv' })).names, [["PER O'Hara", 'SIZE 5"']]);
 });

@@ -8,7 +8,7 @@ function read(header: string, ...lines: readonly string[]) {
   return [...readEntityTable({ header: header.split(';'), rows }, 'a.csv')];
 }
 
-test('the header distinguishes rows, CoNLL-style lines and other tables', () => {
+test('the header distinguishes NER tables, CoNLL-style lines and other tables', () => {
   for (const [header, expected] of [
     ['Sentence #,Word,Tag', 'rows'],
     ['sent_id|token|ner', 'rows'],
@@ -21,7 +21,7 @@ test('the header distinguishes rows, CoNLL-style lines and other tables', () => 
     assert.equal(entityTableLayout(`${header}\na\n\nb`), expected, header);
 });
 
-test('a sentence may be named in each of its rows, its tags may come first, and a class may have a space', () => {
+test('a sentence id may repeat in each row, the tag column may come first, and a class may have a space', () => {
   assert.deepEqual(read('Tag;Word;sentence_id', 'O;in;1', 'old O;Rome;1', 'O;Yes;2'), [
     { line: 2, words: ['in', 'Rome'], tags: ['O', 'old O'] },
     { line: 4, words: ['Yes'], tags: ['O'] },
@@ -35,7 +35,7 @@ test('a text that looks like a list stays a string, and a rejected row is skippe
   );
 });
 
-test('tags may have whitespace around them, and a text that is a number is a word', () => {
+test('whitespace around tags is ignored, and a numeric text is read as a word', () => {
   assert.deepEqual(read('text;tags', '7;O', 'in Rome; O B-LOC '), [
     { line: 2, words: ['7'], tags: ['O'] },
     { line: 3, words: ['in', 'Rome'], tags: ['O', 'B-LOC'] },

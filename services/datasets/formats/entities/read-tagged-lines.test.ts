@@ -9,17 +9,21 @@ const read = (text: string): string[] =>
   );
 
 for (const [what, text, ...sentences] of [
-  ['blanks at the ends of lines', 'Ada B-PER \nsaw O \n \nRome B-LOC ', '1: Ada/B-PER,saw/O', '4: Rome/B-LOC'],
-  ['the sign of comments as a word', '# one\n# O \n# two O', '2: #/O,#/O'],
-  ['a tab before the tag alone', 'Ada NNP\tB-PER\nsaw VB\tO', '1: Ada/B-PER,saw/O'],
-  ['words that count as numbers of words would', '1 O\n2 O', '1: 1/O,2/O'],
+  ['trailing spaces', 'Ada B-PER \nsaw O \n \nRome B-LOC ', '1: Ada/B-PER,saw/O', '4: Rome/B-LOC'],
+  ['"#" as a word', '# one\n# O \n# two O', '2: #/O,#/O'],
+  ['a tab only before the tag', 'Ada NNP\tB-PER\nsaw VB\tO', '1: Ada/B-PER,saw/O'],
+  ['words that look like word numbers', '1 O\n2 O', '1: 1/O,2/O'],
   ['a single word that is a number', '1 CD O', '1: 1/O'],
-  ['numbers, and a part of speech that looks like a tag', '1 Ada O B-PER\n2 saw VB O', '1: Ada/B-PER,saw/O'],
-  ['tabs in some lines alone', 'Ada NNP\tB-PER\nsaw\tO\nRome B-LOC', '1: Ada/B-PER,saw/O,Rome/B-LOC'],
-  ['tabs below a start without any', '-DOCSTART-\nNew York\tB-LOC\nsleeps\tO', '2: New York/B-LOC,sleeps/O'],
-  ['a word like a comment within a sentence', 'No O\n# NUMBER', '1: No/O,#/NUMBER'],
+  ['word numbers, and a POS tag that looks like an entity tag', '1 Ada O B-PER\n2 saw VB O', '1: Ada/B-PER,saw/O'],
+  ['tabs in only some lines', 'Ada NNP\tB-PER\nsaw\tO\nRome B-LOC', '1: Ada/B-PER,saw/O,Rome/B-LOC'],
+  [
+    'tabs after a -DOCSTART- line that has none',
+    '-DOCSTART-\nNew York\tB-LOC\nsleeps\tO',
+    '2: New York/B-LOC,sleeps/O',
+  ],
+  ['a comment-like word within a sentence', 'No O\n# NUMBER', '1: No/O,#/NUMBER'],
 ] as const) {
-  test(`words are read with ${what}`, () => assert.deepEqual([isTagged(text), read(text)], [true, sentences]));
+  test(`CoNLL lines are read with ${what}`, () => assert.deepEqual([isTagged(text), read(text)], [true, sentences]));
 }
 
 test('the first hundred lines determine the delimiter, and later lines may use spaces for a tab', () => {
@@ -27,7 +31,7 @@ test('the first hundred lines determine the delimiter, and later lines may use s
   assert.equal(sentences[1], '101: New York/B-LOC,sleeps/O');
 });
 
-test('a line without a word, or with several as its tag, is rejected, quoting its first forty characters', () => {
+test('a line with no word, or with a multi-word tag, is rejected, quoting its first 40 characters', () => {
   for (const line of ['\tO', `Rome\told ${'town '.repeat(10)}`]) {
     const message = new RegExp(`^a.txt:2: found "${line.slice(0, 40)}"; `);
     assert.throws(() => read(`saw\tO\n${line}`), { code: 'DataInvalid', message });

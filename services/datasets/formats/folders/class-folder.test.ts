@@ -88,7 +88,7 @@ test('a broken or cyclic link is rejected', async (context) => {
   });
 });
 
-test('a folder that is not a dataset is rejected with its contents', async (context) => {
+test('a folder that is not a dataset is rejected with a description of its contents', async (context) => {
   const root = await folderWith(context, { 'flat/1.png': '', 'flat/2.png': '', 'half/a/1.png': '' });
   await mkdir(path.join(root, 'empty'));
   await mkdir(path.join(root, 'half', 'b'));
@@ -123,7 +123,7 @@ class MadeUpFolder extends DataPath {
   }
 }
 
-test('a class may have very many files next to its samples', async () => {
+test('a class folder with 150,000 unrelated files is read', async () => {
   const notes = Array.from({ length: 150_000 }, (_, i) => `a/${i}.doc`);
   const ledger = new InputLedger();
   const found = await findData(new MadeUpFolder(['a/1.png', ...notes]), { ledger, of: imageModality });
@@ -131,7 +131,7 @@ test('a class may have very many files next to its samples', async () => {
   assert.deepEqual(ledger.reading.unused, [{ kind: 'file', name: '**.doc', count: 150_000, status: 'reported' }]);
 });
 
-test('splits are not taken for classes', async (context) => {
+test('split folders are not mistaken for classes', async (context) => {
   const root = await temporaryFolder(context);
   const sets = (folders: readonly string[], classes: readonly string[]): Record<string, string> =>
     Object.fromEntries(folders.flatMap((set) => classes.map((name) => [`${set}/${name}/1.png`, ''])));
@@ -161,7 +161,7 @@ test('splits are not taken for classes', async (context) => {
   }
 });
 
-test('a split folder next to the classes is a split if it contains them, or else a class with a warning', async (context) => {
+test('a split-named folder among classes is a split if it has class folders, else a class with a warning', async (context) => {
   const root = await folderWith(context, {
     'cat/1.png': '',
     'dog/1.png': '',
@@ -204,7 +204,7 @@ test('split folders are rejected if a single split is expected', async (context)
   });
 });
 
-test('a name in an old encoding is rejected', async (context) => {
+test('a folder name that is not UTF-8 is rejected', async (context) => {
   const root = await folderWith(context, { 'a/1.png': '' });
   await mkdir(Buffer.concat([Buffer.from(`${root}/K`), Buffer.from([0x84]), Buffer.from('fer')]));
   await assert.rejects(listed(root), {
@@ -213,7 +213,7 @@ test('a name in an old encoding is rejected', async (context) => {
   });
 });
 
-test('a folder that may not be read is rejected', async (context) => {
+test('a folder without read permission is rejected', async (context) => {
   const root = await folderWith(context, { 'a/1.png': '', 'b/1.png': '' });
   await chmod(root, 0o755);
   await chmod(path.join(root, 'b'), 0);
@@ -231,7 +231,7 @@ test('a folder that may not be read is rejected', async (context) => {
   }
 });
 
-test('five empty classes are named with their contents, and files outside classes are reported', async (context) => {
+test('the error lists up to five empty classes with their contents, and stray files are reported', async (context) => {
   const root = await folderWith(context, { 'a/1.png': '', 'notes.doc': '', 'z.png': '' });
   const { warnings } = await listSamplesAt(root, field, { of: imageModality });
   assert.match(warnings.join(), /\["notes\.doc", "z\.png"\]$/);
@@ -250,7 +250,7 @@ test('the summary names the split folders, and a warning names the unused files'
   assertMessages(await warned(), [/\["old\/1\.png", "test\/a\/2\.tga"\]$/]);
 });
 
-test('only the source of a job has splits next to its classes', async (context) => {
+test('split folders next to class folders are recognized only in the main data source', async (context) => {
   const root = await folderWith(context, { 'cat/1.png': '', 'test/cat/2.png': '' });
   const samples = await listed(root, 'spec.retention.source');
   assert.deepEqual(

@@ -9,7 +9,7 @@ for (const [joined, ...others] of [
   ['cooking; weather', 'weather', 'cooking'],
   ["['weather', 'urgent']", 'weather'],
 ] as const) {
-  test(`several labels in one name are a warning: ${joined}`, () => {
+  test(`a class name that contains several labels causes a warning: ${joined}`, () => {
     const [found, ...more] = classNameWarnings(column, [joined, ...others]);
     assert.ok(found?.startsWith(`"${joined}" (list.csv:2): `) && found.includes('several labels'));
     assert.deepEqual(more, []);
@@ -32,7 +32,7 @@ test('a warning lists three names and counts the rest', () => {
   assert.match(named(...'abcde'), /^"a", "b", "c" and 2 more: /);
 });
 
-test('a final period or full-width letters make similar names, and non-Latin-1 text is not mojibake', () => {
+test('names differing by a final period or full-width letters are similar, and non-Latin-1 is not mojibake', () => {
   assert.match(classNameWarnings(column, ['cat', 'cat.', 'ｃａｔ']).join(), /^"cat" and "cat\.", "cat" and "ｃａｔ": /);
   assert.deepEqual(classNameWarnings(column, ['1', '1.', 'ŁÃ©']), []);
 });

@@ -58,7 +58,7 @@ test('class folders of photos are not read as two clips', async (context) => {
   });
 });
 
-test('another machine needs the frames themselves', async (context) => {
+test('the files to upload are the individual frames', async (context) => {
   const root = await folderWith(context, dataset(inFolders));
   const files = await (await findData(await DataPath.at(root, 'source'), { of: clipModality })).files();
   assert.deepEqual(new Set(files), new Set(Object.keys(dataset(inFolders)).map((name) => path.join(root, name))));
@@ -96,7 +96,7 @@ for (const [task, name] of [
   ['imageClassification', (kind, video, frame) => `${kind}/batch${video}/IMG_${5 * video + frame + 3}.jpg`],
   ['imageClassification', (kind, video, frame) => `${kind}/character0${video}/070${video}_0${frame + 1}.png`],
 ] as const satisfies readonly (readonly [string, Naming])[]) {
-  test(`${name('wave', 1, 1)} suggests ${task}`, async (context) => {
+  test(`the layout ${name('wave', 1, 1)} is inferred as ${task}`, async (context) => {
     assert.equal((await guessed(context, name)).task, task);
   });
 }

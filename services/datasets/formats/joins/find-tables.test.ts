@@ -20,13 +20,13 @@ for (const [what, header, rowOf, classes] of [
   ['has no column named like a label', 'file,side', (i: number) => [`p${i}.jpg`, side(i)], ['cat', 'dog']],
   ['has other labels for all files', 'file,label', (i: number) => [`p${i}.jpg`, side(i)], ['left', 'right']],
 ] as const) {
-  test(`next to folders, a table that ${what} gives ${classes.join(' and ')}`, async (context) => {
+  test(`next to class folders, a table that ${what} yields the classes ${classes.join(' and ')}`, async (context) => {
     const files = { ...inFolders, 'notes.csv': csv(header, ids.map(rowOf)) };
     assert.deepEqual((await indexFiles(context, 'imageClassification', files)).manifest.classes, classes);
   });
 }
 
-test('a table that may hold the labels is named by the guess, and used if the job names a column', async (context) => {
+test('task inference mentions a possible label table, which is used if the job names a column', async (context) => {
   const files = {
     ...inFolders,
     'notes.csv': csv(
@@ -39,7 +39,7 @@ test('a table that may hold the labels is named by the guess, and used if the jo
   assert.deepEqual(manifest.classes, ['left', 'right']);
 });
 
-test('the ids win over row numbers that also match numbered files', async (context) => {
+test('an id column takes precedence over row numbers that also match numbered files', async (context) => {
   const files = {
     ...flat,
     'all.csv': csv(
@@ -59,19 +59,19 @@ const coded = (first: number) => ({
 });
 
 for (const [what, first, name, text, classes] of [
-  ['lines from 0', 0, 'classes.txt', 'cat\ndog\n', ['cat', 'dog']],
-  ['lines from 1', 1, 'classes.txt', 'cat\ndog\n', ['cat', 'dog']],
-  ['lines whose first number is unknown', 1, 'classes.txt', 'cat\ndog\nfox\n', ['1', '2']],
+  ['one name per line, for 0-based labels,', 0, 'classes.txt', 'cat\ndog\n', ['cat', 'dog']],
+  ['one name per line, for 1-based labels,', 1, 'classes.txt', 'cat\ndog\n', ['cat', 'dog']],
+  ['an ambiguous first index', 1, 'classes.txt', 'cat\ndog\nfox\n', ['1', '2']],
   ['a JSON object', 3, 'label_map.json', '{"3": "cat", "4": "dog"}', ['cat', 'dog']],
   ['too few names', 0, 'classes.txt', '0 cat\n5 dog\n', ['0', '1']],
 ] as const) {
-  test(`a class list with ${what} gives ${classes.join(' and ')}`, async (context) => {
+  test(`a class list with ${what} yields the classes ${classes.join(' and ')}`, async (context) => {
     const files = { ...coded(first), [name]: text };
     assert.deepEqual((await indexFiles(context, 'imageClassification', files)).manifest.classes, classes);
   });
 }
 
-test('the class list is uploaded, and applies to a single table only for a model with its names', async (context) => {
+test('the class list is uploaded, and applies to a table source only if the model has its class names', async (context) => {
   const folder = await folderWith(context, { ...coded(0), 'classes.txt': 'cat\ndog\n' });
   const found = await findData(await DataPath.at(folder, 'DATA'), { of: imageModality });
   assert.ok([...(await found.files())].includes(path.join(folder, 'classes.txt')));

@@ -34,7 +34,7 @@ test('Kinetics is joined by id and times, and its clips are used whole', async (
   assert.deepEqual([task, columns], ['videoClassification', { path: 'youtube_id', label: 'label' }]);
 });
 
-test('Kinetics in class folders is read from the folders, unless only the tables label a split', async (context) => {
+test('Kinetics labels come from class folders, or from the tables if a split has no class folders', async (context) => {
   const inClass = (split: string, label: string) => `${split}/${label.replace(' ', '_')}`;
   const sorted = await indexFiles(context, 'videoClassification', kinetics(inClass));
   assert.deepEqual(
@@ -94,7 +94,7 @@ for (const [where, folder] of [
   ['in a subfolder', 'UCF-101/'],
   ['next to the lists', ''],
 ]) {
-  test(`UCF101 with its class folders ${where} uses the first split that is not ignored`, async (context) => {
+  test(`UCF101 with its class folders ${where} uses the first official split that is not ignored`, async (context) => {
     const files = { ...mediaFiles(ucfClips.map((clip) => folder + clip)), ...ucfLists(1, 10), ...ucfLists(2, 14) };
     const named = { ...files, 'ucfTrainTestlist/classInd.txt': '1 Archery\r\n2 Bowling\r\n' };
     assert.equal((await guessFiles(context, named)).task, 'videoClassification');
@@ -105,7 +105,7 @@ for (const [where, folder] of [
   });
 }
 
-test('HMDB51 assigns videos by their flags, and leaves out those with 0', async (context) => {
+test('HMDB51 videos are assigned to splits by their flags, and videos with flag 0 are excluded', async (context) => {
   const classes = ['brush_hair', 'clap'];
   const list = (name: string, tested: number) =>
     range(24)
@@ -209,7 +209,7 @@ for (const [what, name, lineOf] of [
   });
 }
 
-test('a test list of ids alone, next to tables without a header, is reported and not used', async (context) => {
+test('an unlabeled test list next to headerless tables is reported and not used', async (context) => {
   const rows = (from: number, count: number) => range(count).map((i) => `${from + i};${i % 2 ? 'Wave' : 'Clap'}`);
   const guessed = await guessFiles(context, {
     ...mediaFiles(range(180).map((i) => `frames/${100 + Math.floor(i / 4)}/0000${(i % 4) + 1}.jpg`)),

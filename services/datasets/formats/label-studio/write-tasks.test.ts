@@ -9,7 +9,7 @@ function written(writer: LabelWriter, sample: SuggestedSample) {
   return { tasks: JSON.parse(String(tasks?.content)), config: String(config?.content).replace(/\n\s*/g, '') };
 }
 
-test('a box is in percent of its image, which is served from a copy', () => {
+test('a Label Studio box is written in percent of the image size, and links to a copy of the image', () => {
   const boxes = [{ name: 'cat', score: 0.5, edges: [20, 10, 100, 40] as const }];
   const sample = { name: 'a b/1#.png', doubt: 0.25, label: { kind: 'boxes', width: 200, height: 50, boxes } } as const;
   const { tasks, config } = written(boxTasks, sample);
@@ -25,7 +25,7 @@ test('a box is in percent of its image, which is served from a copy', () => {
   assert.equal(config, `<View><Image name="image" value="$image"/>${control}</View>`);
 });
 
-test('an entity has its offsets, text and score', () => {
+test('a Label Studio entity is written with its offsets, text and score', () => {
   const entities = [{ class: 'PER', text: 'Ada', score: 0.5, start: 3, end: 6 }];
   const { tasks, config } = written(entityTasks, {
     name: 'a',
@@ -40,7 +40,7 @@ test('an entity has its offsets, text and score', () => {
   assert.match(config, /^<View><Text name="text" value="\$text"\/><Labels name="label" toName="text"><Label /);
 });
 
-test('the class of a text is a choice among all classes', () => {
+test('a text class is written as a Label Studio choice, and the config lists all classes', () => {
   const { tasks, config } = written(textClassTasks, {
     name: 'a',
     doubt: 0,

@@ -32,7 +32,7 @@ async function listed(context: TestContext, files: Readonly<Record<string, strin
 const asked = (...answers: readonly unknown[]): string =>
   `${JSON.stringify({ question: 'Who?', context: 'Ada and Bob', answers })}\n`;
 
-test('a spreadsheet has a question in each row, and those about one text are a group', async (context) => {
+test('a table has one question per row, and questions with the same context form a group', async (context) => {
   const rows = ['Who?,Ada saw Ada,Ada,8', 'Why?,Ada saw Ada,,', 'Where?,In Rome,Rome,'];
   const { lines, samples } = await listed(context, {
     'a.csv': ['Question,Context,Answer,answer_start', ...rows].join('\n'),

@@ -48,7 +48,7 @@ test('offsets count code points as in Python, and follow normalized line endings
   assert.equal(asked?.context, windows, 'inference offsets refer to the original context');
 });
 
-test('an answer is found in any offset unit, and earlier data rules keep their units', () => {
+test('an answer offset may be in any unit, but earlier data rules accept only their original units', () => {
   const family = 'One.\r\n👩‍👩‍👧 Two. Three.';
   for (const [start, isOld] of [
     [17, true],

@@ -20,7 +20,7 @@ const texts = rows((i) => ({ text: `Crate number ${i}`, label: i % 3 }));
 for (const [extension, write] of Object.entries(recordFiles)) {
   const file = `data/train.${extension}`;
 
-  test(`the card names the classes, labels and tags of a ${extension} file`, async (context) => {
+  test(`the dataset card names the classes, labels and tags of a ${extension} file`, async (context) => {
     const { manifest } = await indexFiles(context, 'textClassification', { [file]: write(texts), 'README.md': card });
     assert.deepEqual(manifest.classes, ['late', 'wet', 'whole']);
 
@@ -41,7 +41,7 @@ for (const [extension, write] of Object.entries(recordFiles)) {
   });
 }
 
-test('the card names the classes of tar shards', async (context) => {
+test('the dataset card names the classes of tar shards', async (context) => {
   const members = rows((i) => [[`${i}.png`, `image ${i}`], [`${i}.cls`, `${i % 3}`]]).flat(); // biome-ignore format: pairs
   const files = { 'all-0.tar': tarFile(Object.fromEntries(members)), 'README.md': card };
   assert.deepEqual((await indexFiles(context, 'imageClassification', files)).manifest.classes, [
@@ -51,13 +51,13 @@ test('the card names the classes of tar shards', async (context) => {
   ]);
 });
 
-test('the card is among the files that another machine needs', async (context) => {
+test('the dataset card is among the files to upload', async (context) => {
   const root = await folderWith(context, { 'data/train.csv': recordFiles.csv(texts), 'README.md': card });
   const found = await findData(await DataPath.at(path.join(root, 'data/train.csv'), 'source'), { of: textModality });
   assert.ok([...(await found.files())].includes(path.join(root, 'README.md')));
 });
 
-test('each configuration has its own names, and a file outside all of them gets only shared ones', async (context) => {
+test('each dataset configuration has its own class names, and other files get only the shared names', async (context) => {
   const root = await temporaryFolder(context);
   const shared = { name: 'mood', dtype: classLabel('no', 'yes') };
   const config = (name: string) => ({
@@ -73,7 +73,7 @@ test('each configuration has its own names, and a file outside all of them gets 
   assert.deepEqual(await named('train.csv'), { label: 0, mood: 'yes' });
 });
 
-test('nested names apply to their own field, and values that are no index stay as they are', async (context) => {
+test('nested class names apply only to their own field, and values that are not indices are unchanged', async (context) => {
   const root = await temporaryFolder(context);
   const fields = [
     { name: 'id', dtype: 'int64' },
@@ -87,7 +87,7 @@ test('nested names apply to their own field, and values that are no index stay a
   assert.deepEqual(named, { objects: { id: [0], category: ['glove', -1, 2, 'cap'] } });
 });
 
-test('a README without usable names is no card', async (context) => {
+test('a README without usable class names is not a dataset card', async (context) => {
   const root = await temporaryFolder(context);
   const numeric = cardOf({ features: [{ name: 'label', dtype: classLabel('1', '2') }] });
   for (const text of ['# Crates', '---\ndataset_info: [\n---\n', '---\ndataset_info: *none\n---\n', numeric]) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { linesOf } from './text-lines.ts';
 
-test('lines are counted with the blank ones, which are skipped', () => {
+test('blank lines are skipped but count toward line numbers', () => {
   assert.deepEqual(
     [...linesOf('a\n\n  \nb')],
     [

@@ -15,9 +15,19 @@ async function search(context: TestContext, files: string, listed: readonly stri
 
 for (const [what, files, listed, expected] of [
   ['a name is found in a subfolder', 'v/a.mp4 v/b.mp4', ['a.mp4', 'b', './a.mp4'], 'v/a.mp4 v/b.mp4 v/a.mp4'],
-  ['the longest suffix wins', 'a.mp4 v/1/a.mp4 v/2/a.mp4', ['D:\\2\\a.mp4', '/x/1/a.mp4'], 'v/2/a.mp4 v/1/a.mp4'],
-  ['a file belongs to its best match', 'v/1/a.mp4', ['x/2/a.mp4', 'x/1/a.mp4'], '- v/1/a.mp4'],
-  ['a file belongs to the path that exists', 'a.mp4', ['2/a.mp4', 'a.mp4'], '- a.mp4'],
+  [
+    'a listed path resolves to the file with the longest common suffix',
+    'a.mp4 v/1/a.mp4 v/2/a.mp4',
+    ['D:\\2\\a.mp4', '/x/1/a.mp4'],
+    'v/2/a.mp4 v/1/a.mp4',
+  ],
+  [
+    'a file is assigned to the listed path that matches it best',
+    'v/1/a.mp4',
+    ['x/2/a.mp4', 'x/1/a.mp4'],
+    '- v/1/a.mp4',
+  ],
+  ['an exact path takes precedence over a match by file name', 'a.mp4', ['2/a.mp4', 'a.mp4'], '- a.mp4'],
   ['a name that two files have is not resolved', '1/a.mp4 2/a.mp4', ['a.mp4'], '-'],
   ['a file is not taken from a sibling folder', 'cats/b.mp4 dogs/a.mp4', ['cats/a.mp4'], '-'],
 ] as const)

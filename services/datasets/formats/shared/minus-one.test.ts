@@ -8,15 +8,15 @@ import { isMinusOneUnlabeled } from './minus-one.ts';
 
 for (const [what, counts, expected, column = 'label'] of [
   ['rare among class indices', { '-1': 2, 0: 50, 1: 50, 2: 50 }, true],
-  ['common among names', { '-1': 50, cat: 50, dog: 50 }, true],
+  ['common among class names', { '-1': 50, cat: 50, dog: 50 }, true],
   ['common among many indices', { '-1': 50, 0: 9, 1: 9, 2: 9, 3: 9, 4: 9 }, true],
   ['absent from the training set', { 0: 5, 1: 5 }, true, 'sentiment'],
   ['one of two classes', { '-1': 1, 1: 99 }, false],
   ['as common as 0 and 1', { '-1': 30, 0: 50, 1: 50 }, false],
   ['a rare sentiment', { '-1': 2, 0: 50, 1: 50 }, false, 'sentiment'],
-  ['part of a scale', { '-2': 50, '-1': 1, 0: 50, 1: 50 }, false],
+  ['part of a rating scale', { '-2': 50, '-1': 1, 0: 50, 1: 50 }, false],
 ] as const) {
-  test(`-1 ${expected ? 'means no label' : 'is a class'} if it is ${what}`, () => {
+  test(`the label -1 ${expected ? 'means no label' : 'is a class'} if it is ${what}`, () => {
     const labels = Object.entries(counts).flatMap(([label, count]) => range(count).map(() => label));
     assert.equal(isMinusOneUnlabeled({ labels, column }, { ledger: new InputLedger() }), expected);
   });

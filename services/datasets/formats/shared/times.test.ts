@@ -10,7 +10,7 @@ test('times are parsed in the notations of spreadsheets, subtitles, pandas and I
   for (const [text, seconds] of Object.entries(others)) assert.equal(secondsFrom(text), seconds, text);
 });
 
-test('other texts are not times', () => {
+test('strings in other notations are not parsed as times', () => {
   for (const text of ['', ' ', '1:60', '1:2', '0:60:00', '1,2,3', '1:02 min', 'PT', 's', '00:00:01:12', '2024-01-05'])
     assert.equal(secondsFrom(text), Number.NaN, text);
 });
@@ -20,7 +20,7 @@ test('the message for a timecode names its frame number', () => {
   assert.doesNotMatch(expectedTime('soon'), /timecode/);
 });
 
-test('the unit of times outside their videos is recognized', () => {
+test('the likely unit is inferred for times that exceed the video duration', () => {
   const found = (...ranges: [number, number][]) => {
     const segments = ranges.map(([start, end]) => ({ start, end, location: 'list.csv:2' }));
     const problem = unitProblem([{ id: 'a.mp4', seconds: 20, segments }]);

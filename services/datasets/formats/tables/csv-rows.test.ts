@@ -11,21 +11,26 @@ async function read(text: string | Buffer, more: Partial<Parameters<typeof readR
 }
 
 for (const [what, text, ...expected] of [
-  ['a separator that it names', 'sep=:\nfile:kind\na,b:c', 'file/kind', '3: a,b/c'],
+  ['a separator declared by sep=', 'sep=:\nfile:kind\na,b:c', 'file/kind', '3: a,b/c'],
   ['the most frequent separator, below an empty line', '\na;b;c,d\n1;2;3', 'a/b/c,d', '3: 1/2/3'],
-  ['commas where others are as frequent', 'a,b;c\n1,2', 'a/b;c', '2: 1/2'],
-  ['the separator that gives it paths and labels', '"Path";"Label";a,b,c,d\n1;2;3', 'Path/Label/a,b,c,d', '2: 1/2/3'],
-  ['a title among empty cells', 'Pets,,\n\npath,label,age\na,b,c', 'path/label/age', '4: a/b/c'],
-  ['a note that is called as a column', 'Pets\ntext,what it says\ntext,label\na,b', 'text/label', '4: a/b'],
-  ['a header of its own above the usual one', ' \na,b\npath,label', 'a/b', '3: path/label'],
+  ['commas if another separator is equally frequent', 'a,b;c\n1,2', 'a/b;c', '2: 1/2'],
+  [
+    'the separator that yields path and label columns',
+    '"Path";"Label";a,b,c,d\n1;2;3',
+    'Path/Label/a,b,c,d',
+    '2: 1/2/3',
+  ],
+  ['a title row padded with empty cells', 'Pets,,\n\npath,label,age\na,b,c', 'path/label/age', '4: a/b/c'],
+  ['a note row that starts with a column name', 'Pets\ntext,what it says\ntext,label\na,b', 'text/label', '4: a/b'],
+  ['a custom header above a row that looks like a header', ' \na,b\npath,label', 'a/b', '3: path/label'],
   ['one column, whose texts look like headers', 'text\n"text,label"\ntext', 'text', '2: text,label', '3: text'],
-  ['empty cells after a row', 'a,b\n1,2,,', 'a/b', '2: 1/2'],
-  ['no header, an empty line and capitals', '\nA.PNG cat', 'path/label', '2: A.PNG/cat'],
+  ['trailing empty cells', 'a,b\n1,2,,', 'a/b', '2: 1/2'],
+  ['no header, a leading blank line and an uppercase file name', '\nA.PNG cat', 'path/label', '2: A.PNG/cat'],
 ] as const) {
   test(`a table is read with ${what}`, async () => assert.deepEqual(await read(text), expected));
 }
 
-test('earlier rules keep an apostrophe before a formula and a repeated header, and know no title', async () => {
+test('earlier data rules keep formula-escaping apostrophes and repeated headers, and reject a title row', async () => {
   const text = "text,label\n'=1,a\ntext,label";
   assert.deepEqual(await read(text), ['text/label', '2: =1/a']);
   assert.deepEqual(await read(text, { dataRules: 3 }), ['text/label', "2: '=1/a", '3: text/label']);

@@ -16,7 +16,7 @@ const speech = [
   'Bob cried.,angry',
 ];
 
-test('the rows of a speech with a quotation mark at either end stay rows', () => {
+test('rows between an opening and a closing quote of reported speech stay separate rows', () => {
   const tabs = speech.map((line) => line.replace(/,(?=\w+$)/, '\t')).join('\n');
   const expected = [
     [1, 'text', 'label'],
@@ -35,13 +35,13 @@ test('the rows of a speech with a quotation mark at either end stay rows', () =>
   );
 });
 
-test('a letter whose lines have as many commas as a row stays one text', () => {
+test('a quoted multi-line text stays one value even if its lines have as many commas as a row', () => {
   const letter = 'Dear Ann, how are you?\nWell, I hope.\nBob';
   const text = `text,label\nHello,ham\n"${letter}",ham\nWin now,spam\n`;
   assert.deepEqual(rowsOf(text, ',')[2], [3, letter, 'ham']);
 });
 
-test('the quotes may be in a later column, and a column with over a thousand values has no classes', () => {
+test('stray quotes are detected in a later column, unless the label column has over 1,000 values', () => {
   const lastOf = (values: number) => {
     const others = Array.from({ length: values }, (_, i) => `${i},Hello`);
     return rowsOf(['label,text', ...others, '1,"Go', '2,away"'].join('\n'), ',').slice(values + 1);
@@ -53,7 +53,7 @@ test('the quotes may be in a later column, and a column with over a thousand val
   assert.deepEqual(lastOf(1001), [[1003, '1', 'Go\n2,away']]);
 });
 
-test('tab-separated rows need two columns but no known classes; with commas, an empty value is not a class', () => {
+test('stray-quote detection needs two columns in TSV, and a known non-empty class in CSV', () => {
   assert.deepEqual(rowsOf('text\tlabel\n"Go \t x\naway"\ty', '\t').slice(1), [
     [2, '"Go', 'x'],
     [3, 'away"', 'y'],
@@ -62,7 +62,7 @@ test('tab-separated rows need two columns but no known classes; with commas, an 
   assert.deepEqual(rowsOf('text,note\nHi,\n"Go,\naway",', ',').slice(2), [[3, 'Go,\naway', '']]);
 });
 
-test('a text stays whole if one of its lines is not a row, or its classes occur nowhere else', () => {
+test('a quoted text stays one value if a line is not a valid row, or its classes occur nowhere else', () => {
   assert.deepEqual(rowsOf('text\tlabel\n"Go\tx\nfar\naway"\ty', '\t').slice(1), [[2, 'Go\tx\nfar\naway', 'y']]);
   assert.deepEqual(rowsOf('text,label\nHi,a\n"Go,b\naway",b', ',').slice(2), [[3, 'Go,b\naway', 'b']]);
   const numbered = Array.from({ length: 1003 }, (_, i) => `${i},Hello`);

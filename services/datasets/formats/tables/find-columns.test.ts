@@ -27,10 +27,10 @@ const taken: readonly (readonly [
   wishes: Partial<ColumnOptions>,
   found: Partial<TableColumns>,
 ])[] = [
-  ['the group "path" is the column of files', 'label|file', { group: 'path' }, { group: 1 }],
+  ['grouping by "path" uses the file column', 'label|file', { group: 'path' }, { group: 1 }],
   ['a named split column is used', 'path|label|split|Part', { named: { split: 'PART' } }, { split: 3 }],
   ['a "Split" with other values is not a split column', 'path|label|Split\na|b|1', {}, { split: undefined }],
-  ['folds with numbers cause no warning', 'path|label|fold\na|b|1', {}, { warnings: [] }],
+  ['a numeric fold column causes no warning', 'path|label|fold\na|b|1', {}, { warnings: [] }],
   [
     'split names in a table that is not split cause no warning',
     'path|label|subset\na|b|test',
@@ -38,7 +38,7 @@ const taken: readonly (readonly [
     { warnings: [] },
   ],
   [
-    'texts without labels come alone',
+    'unlabeled texts are not read as a pair',
     `question|sentence\n${sentences}`,
     unlabeled,
     { path: 1, textPair: undefined, warnings: [] },
@@ -56,63 +56,83 @@ const taken: readonly (readonly [
     { path: 0, hasInlineSamples: false },
   ],
   [
-    'of two starts the one in seconds counts',
+    'a start column in seconds wins over one with clock times',
     'path|label|start_time|begin|stop\na|b|0:10|1|2',
     {},
     { timeRange: { start: 3, end: 4, isCertain: false } },
   ],
   [
-    'the end next to a "start" counts whatever it holds',
+    'the end column next to a "start" column is used whatever its values',
     'path|label|start|stop\na|b|1|x',
     {},
     { timeRange: { start: 2, end: 3, isCertain: true } },
   ],
   [
-    'earlier rules know no other names of times',
+    'earlier data rules do not recognize alternative time column names',
     'path|label|begin|stop\na|b|1|2',
     { dataRules: 2 },
     { timeRange: undefined },
   ],
   [
-    'earlier rules know no groups and no warnings',
+    'earlier data rules infer no group column and give no column warnings',
     'path|label|group|subset\na|b|c|test',
     { dataRules: 2 },
     { likelyGroup: undefined, warnings: [] },
   ],
-  ['an "ID" next to path and label is no id', 'path|label|ID', {}, { id: undefined }],
-  ['an "ID" next to another name of labels is the id', 'path|class|ID', {}, { id: 2 }],
-  ['a class wins over a score', 'path|score|rating|class', {}, { label: 3 }],
+  ['an "ID" column next to path and label is not used as the sample id', 'path|label|ID', {}, { id: undefined }],
+  ['an "ID" column is the sample id if the label column has another name', 'path|class|ID', {}, { id: 2 }],
+  ['a class column wins over a score column as the label', 'path|score|rating|class', {}, { label: 3 }],
   [
     'other split columns next to a "split" cause no warning',
     'path|label|split|subset\na|b|test|test',
     {},
     { split: 2, warnings: [] },
   ],
-  ['texts next to files cause no warning', `path|label|note|remark\na|b|${sentences}`, {}, { warnings: [] }],
-  ['texts next to videos are no pair', 'path|label|question|answer', {}, { path: 0, textPair: undefined }],
   [
-    'a column with files wins over a pair',
+    'text columns next to a file column cause no warning',
+    `path|label|note|remark\na|b|${sentences}`,
+    {},
+    { warnings: [] },
+  ],
+  [
+    'text columns in a video table are not a text pair',
+    'path|label|question|answer',
+    {},
+    { path: 0, textPair: undefined },
+  ],
+  [
+    'a file column wins over a text pair',
     'file|question|answer|label\na.txt|b|c|d',
     ofTexts,
     { path: 0, textPair: undefined },
   ],
-  ['a "text" wins over a pair', 'question|answer|text|label', ofTexts, { path: 2, textPair: undefined }],
-  ['a "text" wins over files', 'file|text|label\na.txt|b|c', ofTexts, { path: 1, hasInlineSamples: true }],
-  ['a named text wins over a "text"', 'text|mine|label', { ...ofTexts, named: { text: 'mine' } }, { path: 1 }],
+  ['a "text" column wins over a text pair', 'question|answer|text|label', ofTexts, { path: 2, textPair: undefined }],
   [
-    'a named text wins over the first of a pair',
+    'a "text" column wins over a file column',
+    'file|text|label\na.txt|b|c',
+    ofTexts,
+    { path: 1, hasInlineSamples: true },
+  ],
+  [
+    'the text column that the job names wins over a "text" column',
+    'text|mine|label',
+    { ...ofTexts, named: { text: 'mine' } },
+    { path: 1 },
+  ],
+  [
+    'the text column that the job names replaces the first text of a pair',
     'premise|hypothesis|mine|label',
     { ...ofTexts, named: { text: 'mine', textPair: 'hypothesis' } },
     { path: 2, textPair: 1 },
   ],
   [
-    'a pair outside a job causes no warning',
+    'a text pair causes no warning when the table is read without a job',
     'premise|hypothesis|label',
     { ...ofTexts, field: 'DATA' },
     { textPair: 1, warnings: [] },
   ],
   [
-    'named times go before usual ones',
+    'the time columns that the job names win over those with common names',
     'path|label|to|from|begin|stop',
     { named: { start: 'from', end: 'to' } },
     { timeRange: { start: 3, end: 2, isCertain: true } },
@@ -126,11 +146,11 @@ for (const [what, table, options, found] of taken) {
   });
 }
 
-test('a start without an end is named in a warning', () => {
+test('a start column without an end column causes a warning', () => {
   assert.match(columnsOf('path|label|begin\na|b|1').warnings.join(), /whole files.*"begin"/);
 });
 
-test('columns are identified by the names that datasets give them', () => {
+test('columns are recognized by the names that common datasets use', () => {
   const known = {
     path: 'files filepath filepaths relative_path rel_path image images img image_file image_name image_path img_path picture photo video videos video_file video_name clip_name clip_path link uri',
     label:
@@ -147,7 +167,7 @@ test('columns are identified by the names that datasets give them', () => {
   for (const pair of pairs.split(' ')) assert.equal(columnsOf(`${pair}|label`, ofTexts).textPair, 1, pair);
 });
 
-test('a column that is missing or in doubt is rejected with the remedy that helps', () => {
+test('a missing or ambiguous column is rejected with a specific remedy', () => {
   const [twenty, long] = [Array.from({ length: 20 }, (_, i) => `c${i}`), 'x'.repeat(60)];
   for (const [title, table, options] of [
     ['a name with a comma', 'path|a,b', {}],
@@ -172,7 +192,7 @@ test('a column that is missing or in doubt is rejected with the remedy that help
     );
 });
 
-test('times are identified by the names that datasets give them', () => {
+test('time columns are recognized by the names that common datasets use', () => {
   const times =
     'start_timestamp|end_timestamp begin_time|stop_time segment_start|segment_end clip_start|clip_end begin|stop_timestamp';
   for (const pair of times.split(' '))

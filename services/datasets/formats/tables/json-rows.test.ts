@@ -4,7 +4,7 @@ import { objectsOf } from '../records/json-objects.ts';
 import { objectRows, structureText } from './json-rows.ts';
 import { taskColumns } from './label-studio-tasks.ts';
 
-test('objects are found after blank lines, also those that are empty or have nothing but null', () => {
+test('JSON objects are read after blank lines, including empty and all-null objects', () => {
   for (const text of ['\n {"a": null}\n{}', '\n [{"a": null},\n{}]']) {
     assert.deepEqual(
       [...objectsOf(text, 'a')],
@@ -44,7 +44,7 @@ test('Label Studio tasks are detected, except under earlier data rules', () => {
   assert.deepEqual(objectRows(text, { file: 'a', dataRules: 3 }).header, ['data', 'annotations']);
 });
 
-test('the label of a task is its choice, rating or number, and no other result', () => {
+test('the label of a Label Studio task comes only from a choices, rating or number result', () => {
   const others = [
     null,
     { from_name: 'note', type: 'textarea', value: { textarea: 'a' } },

@@ -25,7 +25,7 @@ test('an empty row is ignored, except as a text in an unlabeled table', () => {
   );
 });
 
-test('complete rows have a sample and a label', () => {
+test('a row is complete only if it has both a sample and a label', () => {
   const rows = [
     ['a', 'x'],
     ['b', ''],
@@ -54,7 +54,7 @@ test('the suggested limit has two digits, and is never below the actual fraction
   );
 });
 
-test('misaligned labels count against all of their kind, whether or not the sample stays', () => {
+test('the limit on misaligned labels uses the total number of texts, questions, conversations or segments', () => {
   const samples = { length: 8, misplaced: ['a', 'b'].map((id) => ({ id, reason: 'is off' })) };
   for (const [labels, found, limit] of [
     ['entities', '2 of 10 texts have an entity .*: a is off, b is off', 0.2],
@@ -68,7 +68,7 @@ test('misaligned labels count against all of their kind, whether or not the samp
   }
 });
 
-test('one skipped sample is reported in the singular, and three are all named', () => {
+test('the warning uses the singular for one skipped sample, and lists all of three', () => {
   const warned = (...missing: string[]) => missingWarnings({ length: 7, missing, lacking: [] }).join();
   assert.match(warned('a'), /1 is missing \(a\); skipping it$/);
   assert.match(warned('a', 'b', 'c'), /3 are missing \(a, b, c\); skipping them$/);

@@ -25,7 +25,7 @@ const cases: readonly (readonly [what: string, task: TaskName, header: string, r
   ['another label separator', 'videoTagging', 'path,label', (i) => `v/${i}.mp4,${action(i)}|sit`, 'v/40.mp4,run;jump'],
   ['a word among class indices', 'videoTagging', 'path,label', (i) => `v/${i}.mp4,${i % 2} 2`, 'v/40.mp4,unknown'],
   ['a line without its label', 'videoClassification', '', (i) => `v/${i}.mp4 ${action(i)}`, 'v/40.mp4'],
-  ['a field of its own', 'videoClassification', '', (i) => `{"path":"v/${i}.mp4","label":"${action(i)}"}`, '{"path":"v/40.mp4","label":"run","split":"test"}'],
+  ['an extra field', 'videoClassification', '', (i) => `{"path":"v/${i}.mp4","label":"${action(i)}"}`, '{"path":"v/40.mp4","label":"run","split":"test"}'],
 ]; // biome-ignore format: a table
 
 for (const [what, task, header, rowOf, odd] of cases) {
@@ -61,7 +61,7 @@ test('a row that contradicts an earlier one is a bad sample', async (context) =>
   });
 });
 
-test('a file that two splits list stays in the held-out one, unless there are many', async (context) => {
+test('a file listed in two splits stays in the held-out split, and many such files are rejected', async (context) => {
   const listOf = (split: string, shared: number) =>
     csv(
       'id,path,label',

@@ -21,7 +21,7 @@ async function listed(
   return { folder, samples: [...list.samples] };
 }
 
-test('paths start at the CSV, absolute ones stay, and the path is the id', async (context) => {
+test('relative paths resolve against the CSV file, absolute paths are kept, and the path is the id', async (context) => {
   const { folder, samples } = await listed(context, 'path,label\nimages/1.png,cat\n/data/2.png,dog\n');
   assert.deepEqual(samples, [
     { id: 'images/1.png', file: path.join(folder, 'images/1.png'), label: 'cat' },
@@ -29,7 +29,7 @@ test('paths start at the CSV, absolute ones stay, and the path is the id', async
   ]);
 });
 
-test('columns id, split and the group', async (context) => {
+test('the id, split and group columns are read', async (context) => {
   const { samples } = await listed(
     context,
     'split,patient,label,id,path,other\ntest,p1,cat,one,1.png,x\ntrain,p2,dog,two,2.png,\n',
@@ -44,7 +44,7 @@ test('columns id, split and the group', async (context) => {
   );
 });
 
-test('byte order mark, CRLF, quotes, whitespace and empty lines', async (context) => {
+test('a BOM, CRLF, quotes, whitespace and empty lines are handled', async (context) => {
   const text = '\uFEFFpath,label\r\n"a, ""b"".png",cat\r\n\r\n  c.png , dog \r\n';
   assert.deepEqual(
     (await listed(context, text)).samples.map(({ id, label }) => [id, label]),
@@ -55,7 +55,7 @@ test('byte order mark, CRLF, quotes, whitespace and empty lines', async (context
   );
 });
 
-test('remarks below a table do not change what its columns are for', async (context) => {
+test('notes below a table do not affect column detection', async (context) => {
   const remarks = ',,,,,checked\n,,,,,twice\n';
   const sets = 'path,label,Split,a,b,note\n1.png,cat,train,,,\n2.png,dog,test,,,\n';
   const inSets = await listed(context, sets + remarks);
@@ -73,20 +73,24 @@ test('remarks below a table do not change what its columns are for', async (cont
 });
 
 const refused: readonly (readonly [what: string, text: string, message: RegExp, group?: string])[] = [
-  ['an empty file', '', /set\.csv: .*is empty/],
-  ['a file of blanks', ' \r\n\n', /set\.csv: .*only whitespace/],
-  ['a header alone', 'path,label\n', /^spec\.data\.source: .*set\.csv .*no row below/],
-  ['no label', 'path,lable\n1.png,cat\n', /columns path, lable; .*"label"; .*"lable"$/],
-  ['no group', 'path,label\n1.png,cat\n', /expected a column "patient"/, 'patient'],
-  ['a column twice', 'path,label,path\n1.png,cat,2.png\n', /found the column "path" twice/],
+  ['being empty', '', /set\.csv: .*is empty/],
+  ['containing only whitespace', ' \r\n\n', /set\.csv: .*only whitespace/],
+  ['having only a header', 'path,label\n', /^spec\.data\.source: .*set\.csv .*no row below/],
+  ['a missing label column', 'path,lable\n1.png,cat\n', /columns path, lable; .*"label"; .*"lable"$/],
+  ['a missing group column', 'path,label\n1.png,cat\n', /expected a column "patient"/, 'patient'],
+  ['a duplicate column', 'path,label,path\n1.png,cat,2.png\n', /found the column "path" twice/],
   [
-    'empty labels, all of them at once',
+    'empty labels, which are all reported together',
     'path,label\n1.png,cat\n2.png,\n3.png,\n4.png,\n',
     /set\.csv:3: column "label" is empty; .*line 4, 5\)$/,
   ],
   ['an empty group', 'path,label,patient\n1.png,cat,\n', /set\.csv:2: column "patient" is empty/, 'patient'],
   ['an empty id', 'path,label,id\n1.png,cat,x\n2.png,cat,\n', /set\.csv:3: column "id" is empty/],
-  ['a split for some', 'path,label,split\n1.png,cat,train\n2.png,cat,\n', /set\.csv:3: column "split" is empty/],
+  [
+    'a split column with empty cells',
+    'path,label,split\n1.png,cat,train\n2.png,cat,\n',
+    /set\.csv:3: column "split" is empty/,
+  ],
   [
     'an unknown split',
     'path,label,split\n1.png,cat,soon\n',
@@ -98,7 +102,11 @@ const refused: readonly (readonly [what: string, text: string, message: RegExp, 
     /set\.csv:3: ".*1\.png" is also on line 2, .*"cat"/,
   ],
   ['a short row', 'path,label\n1.png,cat\n2.png\n', /set\.csv:3: found 1 value; expected 2, /],
-  ['an open quote in the last row', 'path,label\n1.png,cat\n"2, b.png,cat\n', /set\.csv:3: found 3 values; expected 2/],
+  [
+    'an unclosed quote in the last row',
+    'path,label\n1.png,cat\n"2, b.png,cat\n',
+    /set\.csv:3: found 3 values; expected 2/,
+  ],
   [
     'a group in two splits',
     'path,label,split,patient\n1.png,cat,train,p\n2.png,cat,test,p\n',
@@ -108,12 +116,12 @@ const refused: readonly (readonly [what: string, text: string, message: RegExp, 
 ];
 
 for (const [what, text, message, group] of refused) {
-  test(`rejected: ${what}`, async (context) => {
+  test(`a table is rejected for ${what}`, async (context) => {
     await assert.rejects(listed(context, text, group), { code: 'DataInvalid', message });
   });
 }
 
-test('a listed name may lack its extension, if one file has it', async (context) => {
+test('a listed file name may omit its extension if exactly one file matches', async (context) => {
   const folder = await temporaryFolder(context);
   const files = { 'in/a.png': 'a', 'in/a.txt': 'notes', 'in/b.png': 'b', 'in/b.jpg': 'b', 'in/c.1.png': 'c' };
   await writeFiles(folder, { ...files, 'set.csv': 'path,label\nin/a,cat\nin/b,dog\nin/c.1,cat\n' });
@@ -145,7 +153,7 @@ test('a CSV that is missing is rejected', async (context) => {
   });
 });
 
-test('a hundred thousand rows take a few seconds of a core at most', async (context) => {
+test('reading 100,000 rows takes at most a few seconds of CPU time', async (context) => {
   const rows = Array.from({ length: 100_000 }, (_, i) => `images/${i}.png,class${i % 100}`);
   const before = process.cpuUsage();
   const { samples } = await listed(context, `path,label\n${rows.join('\n')}\n`);
@@ -154,7 +162,7 @@ test('a hundred thousand rows take a few seconds of a core at most', async (cont
   assert.ok(user + system < 10e6, `${(user + system) / 1e6} s`);
 });
 
-test('a table of videos may name time ranges, which stay together', async (context) => {
+test('a video table may list time ranges, which are grouped by video', async (context) => {
   const text = 'path,start,end,label\na b.mp4,0,2.5,run\na b.mp4,2.5,4,jump\nc.mp4,1,2,run\n';
   const { samples } = await listed(context, text, undefined, clipModality);
   assert.deepEqual(
@@ -171,12 +179,12 @@ test('a table of videos may name time ranges, which stay together', async (conte
 
 for (const [what, text, message] of [
   [
-    'half a time range',
+    'a start column without an end column',
     'path,label,start\na.mp4,run,1\n',
     /found a column "start" without "end"; expected both, or none/,
   ],
   [
-    'a time range backwards',
+    'a reversed time range',
     'path,label,start,end\na.mp4,run,3,1\n',
     /:2: invalid time range from "3" to "1"; expected seconds/,
   ],
@@ -185,27 +193,31 @@ for (const [what, text, message] of [
     'path,label,start,end\na.mp4,run,1:01 PM,1:02 PM\n',
     /:2: invalid time range from "1:01 PM" to "1:02 PM"/,
   ],
-  ['one twice', 'path,label,start,end\na.mp4,run,1,2\na.mp4,jump,1,2\n', /:3: "a.mp4 1-2" is also on line 2, .*"run"/],
+  [
+    'a time range listed with two labels',
+    'path,label,start,end\na.mp4,run,1,2\na.mp4,jump,1,2\n',
+    /:3: "a.mp4 1-2" is also on line 2, .*"run"/,
+  ],
 ] as const) {
-  test(`rejected: ${what}`, async (context) => {
+  test(`a video table is rejected for ${what}`, async (context) => {
     await assert.rejects(listed(context, text, undefined, clipModality), { code: 'DataInvalid', message });
   });
 }
 
 for (const [what, text] of [
   ['a path and a label in each line', 'a b.mp4 run\n\nsub/c,d.mp4 jump\n'],
-  ['the same with commas', 'a b.mp4,run\nsub/c,d.mp4, jump'],
-  ['objects of JSON', '{"label": "run", "path": "a b.mp4", "fps": 25}\n{"path": "sub/c,d.mp4", "label": "jump"}\n'],
+  ['comma-separated lines without a header', 'a b.mp4,run\nsub/c,d.mp4, jump'],
+  ['JSON lines', '{"label": "run", "path": "a b.mp4", "fps": 25}\n{"path": "sub/c,d.mp4", "label": "jump"}\n'],
   [
-    'an array of such objects',
+    'a JSON array of objects',
     '[\n{"path": "a b.mp4", "label": "run", "parts": [{"at": 1}, "]}"]},\n{"path": "sub/c,d.mp4", "label": "jump"}]\n',
   ],
   [
-    'such objects over several lines',
+    'multi-line JSON objects',
     '{\n  "path": "a b.mp4",\n  "label": "run"\n}\n{\n  "path": "sub/c,d.mp4", "label": "jump"}\n',
   ],
 ] as const) {
-  test(`reads ${what}`, async (context) => {
+  test(`a video table is read from ${what}`, async (context) => {
     const { samples } = await listed(context, text, undefined, clipModality);
     assert.deepEqual(
       samples.map(({ id, label }) => [id, label]),
@@ -217,7 +229,7 @@ for (const [what, text] of [
   });
 }
 
-test('rejects a line without a label, and one without an object', async (context) => {
+test('a line without a label, or with invalid JSON, is rejected', async (context) => {
   await assert.rejects(listed(context, 'a.mp4 1\nb.mp4\n', undefined, clipModality), {
     message: /set\.csv:2: found "b\.mp4"; .*label$/,
   });
@@ -227,17 +239,25 @@ test('rejects a line without a label, and one without an object', async (context
 });
 
 for (const [what, text, message] of [
-  ['cut off', '[\n{"path": "a.mp4", "label": 1},\n{"path": "b.mp4"', /set\.csv:3: .*truncated/],
-  ['of names', '["a.mp4", "b.mp4"]', /set\.csv:1: found "a\.mp4", .*not a sample; expected an array of objects/],
-  ['of nothing', '[]', /set\.csv: found an empty array; expected an array of objects/],
+  ['a truncated array', '[\n{"path": "a.mp4", "label": 1},\n{"path": "b.mp4"', /set\.csv:3: .*truncated/],
   [
-    'that is none',
+    'an array of strings',
+    '["a.mp4", "b.mp4"]',
+    /set\.csv:1: found "a\.mp4", .*not a sample; expected an array of objects/,
+  ],
+  ['an empty array', '[]', /set\.csv: found an empty array; expected an array of objects/],
+  [
+    'an object instead of an array',
     '{"a": {"label": "run"},\n "b": {"label": "jump"}}',
     /found \{"a": .*…, .*not a sample; expected an array of objects/,
   ],
-  ['without paths', '[{"id": "1", "label": "cutting a fish"}]', /found columns id, label; expected a column "path"/],
+  [
+    'an array of objects without paths',
+    '[{"id": "1", "label": "cutting a fish"}]',
+    /found columns id, label; expected a column "path"/,
+  ],
 ] as const) {
-  test(`rejected: an array of JSON ${what}`, async (context) => {
+  test(`JSON input is rejected: ${what}`, async (context) => {
     await assert.rejects(listed(context, text, undefined, clipModality), { code: 'DataInvalid', message });
   });
 }
@@ -255,7 +275,7 @@ test('files and time ranges that share an id are identified by their paths, with
   ]);
 });
 
-test('a table with shared ids still names the rows that it cannot use', async (context) => {
+test('a table with shared ids still reports its missing files and unlabeled rows', async (context) => {
   const folder = await temporaryFolder(context);
   const list = 'id,path,label\n7,a.png,cat\n7,b.png,dog\n8,gone.png,cat\n9,c.png,\n';
   await writeFiles(folder, { 'a.png': '', 'b.png': '', 'set.csv': list });
@@ -275,7 +295,7 @@ test('an entirely unlabeled table is rejected, and errors list at most twenty co
   );
 });
 
-test('an end without a start is rejected, and a line names the mistake in an array of JSON', async (context) => {
+test('an end column without a start is rejected, and an invalid JSON element is reported with its line', async (context) => {
   await assert.rejects(
     listed(context, 'path,label,end\na.mp4,run,1\n', undefined, clipModality),
     /found a column "end" without "start"/,
@@ -309,12 +329,12 @@ async function readBeside(
   return readSampleTable(path.join(folder, 'set.csv'), field, { of: imageModality, ...options });
 }
 
-test('a table of which no row can be used is read, and a row without a path is identified by its line', async (context) => {
+test('a table with no usable row is still read, and a row without a path is identified by its line', async (context) => {
   const { samples } = await readBeside(context, { 'set.csv': 'path,label\ngone.png,cat\n,dog\n' }, { mayMiss: true });
   assert.deepEqual([samples.missing, samples.lacking], [['gone.png'], [{ id: 'set.csv:3', column: 'path', line: 3 }]]);
 });
 
-test('a path from Windows finds its file, and leaves the id that the table gives', async (context) => {
+test('a Windows path resolves to its file, and the sample keeps the id from the table', async (context) => {
   const { samples } = await readBeside(context, { 'set.csv': 'id,path,label\n7,in\\a.png,cat\n', 'in/A.png': '' });
   assert.deepEqual(
     Array.from(samples, ({ id, file }) => [id, file.split(path.sep).slice(-2)]),
@@ -354,7 +374,7 @@ test("only the job's source gets group inference and the encoding hint", async (
   });
 });
 
-test('a note above a table is not a header, though it has the word label', async (context) => {
+test('a note above a table is not a header, even if it contains the word "label"', async (context) => {
   const { samples } = await readBeside(
     context,
     { 'set.csv': 'Pets\nlabel,what it is\ntext|label\nHi|ham' },
@@ -366,13 +386,13 @@ test('a note above a table is not a header, though it has the word label', async
   );
 });
 
-test('rows between two quotation marks are one text under earlier rules', async (context) => {
+test('earlier data rules read the rows between two quotation marks as one text', async (context) => {
   const files = { 'set.csv': 'text\tlabel\n"Go\tham\naway"\tspam' };
   assert.deepEqual((await readBeside(context, files, { of: textModality })).samples.labels, ['ham', 'spam']);
   assert.deepEqual((await readBeside(context, files, { of: textModality, dataRules: 3 })).samples.labels, ['spam']);
 });
 
-test('a line is rejected for several labels only if all are numbers, and is quoted without its whitespace', async (context) => {
+test('the error for a headerless line mentions several labels only if all are numbers, and trims the line', async (context) => {
   for (const [line, message] of [
     [' a.mp4 1 3 ', /found "a\.mp4 1 3", a path with 2 labels;/],
     [' run/a 60 0 ', /found "run\/a 60 0", .*folder of frames; .* a\.mp4 run/],

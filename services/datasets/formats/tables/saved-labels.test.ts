@@ -78,7 +78,7 @@ test('an ambiguous missing value stays a class, with a warning', async (context)
   assert.deepEqual(ofLabels(warnings), []);
 });
 
-test('a folder may be called anything', async (context) => {
+test('a class folder named #REF! or None stays a class, with a warning', async (context) => {
   const names = ['#REF!', 'None', 'cat'];
   const files = names.flatMap((name) => [0, 1, 2].map((i) => [`set/${name}/${i}.png`, name + i]));
   const { manifest, warnings } = await index(context, Object.fromEntries(files), { source: 'file:set' });
@@ -86,7 +86,7 @@ test('a folder may be called anything', async (context) => {
   assert.match(warnings.join('\n'), /^"#REF!" \(.*0\.png\), "None" \(.*0\.png\): treated as a class/m);
 });
 
-test('1 and 1.0 are named as two classes, and the letters of an alphabet are not', async (context) => {
+test('the classes 1 and 1.0 cause a warning, but single letters that differ by case do not', async (context) => {
   assert.match(
     (await index(context, listed(['1', '1.0', '2']))).warnings.join('\n'),
     /^"1" and "1\.0": .*two classes/m,
@@ -94,7 +94,7 @@ test('1 and 1.0 are named as two classes, and the letters of an alphabet are not
   assert.deepEqual(ofLabels((await index(context, listed(['a', 'A', 'b', '1', '01']))).warnings), []);
 });
 
-test('the digest is the same in every notation, and differs from independent parsing', async (context) => {
+test('the dataset digest is the same in every number notation, but not under data rules 2', async (context) => {
   const labels = 'numbers';
   const typed = ['90', '450', '720', '990', '1080', '2460'];
   const plain = await index(context, listed(typed), { labels });

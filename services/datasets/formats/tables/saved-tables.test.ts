@@ -27,37 +27,41 @@ interface Form {
 }
 
 const forms: readonly (readonly [what: string, saved: string | Buffer, form?: Form])[] = [
-  ['with a mark', `\uFEFF${plain}`],
+  ['with a BOM', `\uFEFF${plain}`],
   ['in UTF-16', utf16(`\uFEFF${plain}`)],
-  ['in UTF-16 without a mark', utf16(plain)],
-  ['in the other UTF-16', utf16(`\uFEFF${plain}`).swap16()],
+  ['in UTF-16 without a BOM', utf16(plain)],
+  ['in big-endian UTF-16', utf16(`\uFEFF${plain}`).swap16()],
   ['as "Unicode text"', utf16(`\uFEFF${typed('path,label,patient', '\t')}`), { name: 'list.txt' }],
   ['with semicolons', typed('path,label,patient', ';')],
   ['with tabs', typed('path,label,patient', '\t'), { name: 'list.tsv' }],
-  ['with the separator in a line of its own', `sep=;\r\n${typed('path,label,patient', ';')}`],
+  ['with a sep= line', `sep=;\r\n${typed('path,label,patient', ';')}`],
   ['with CRLF', plain.replaceAll('\n', '\r\n')],
   ['with CR', plain.replaceAll('\n', '\r')],
-  ['with CRLF until somebody added rows', plain.replace(/\n(?=.*Zoë [0-4])/g, '\r\n')],
-  ['with another letter case of the header', typed('Path,LABEL,Patient')],
+  ['with mixed CRLF and LF', plain.replace(/\n(?=.*Zoë [0-4])/g, '\r\n')],
+  ['with a differently capitalized header', typed('Path,LABEL,Patient')],
   ['with spaces around the values', ofEach((line) => ` ${line.replaceAll(',', ' , ')} `)],
   ['with every value in quotes', ofEach((line) => `"${line.replaceAll(',', '","')}"`)],
   ['with some spaces within quotes', ofEach((line, i) => (i % 3 ? line : `"${line.replaceAll(',', ' "," ')}"`))],
   ['with empty rows', `${plain.replaceAll('\n', '\n\n')},,\n , ,\n`],
   ['with a title and a note above', `Animals,,\n\n"As of May, 2024",,\n${plain}`],
-  ['with its header again where two lists were joined', plain.replace(/\n(?=.*Zoë 3)/, '\npath,label,patient\n')],
+  ['with a repeated header', plain.replace(/\n(?=.*Zoë 3)/, '\npath,label,patient\n')],
   ['with empty columns', ofEach((line) => `${line},,`)],
-  ['with the numbers of its rows', ofEach((line, i) => `${i || ''},${line}`)],
-  ['in which some spaces do not break', ofEach((line, i) => (i % 3 ? line : line.replaceAll(' ', '\u00A0')))],
-  ['in which some accents are letters of their own', ofEach((line, i) => (i % 3 ? line : line.normalize('NFD')))],
-  ['from Windows', ofEach((line) => line.replace('/', '\\'))],
-  ['from where letter case does not count', ofEach((line) => line.replace('.png', '.PNG'))],
-  ['named in capitals', plain, { name: 'LIST.CSV' }],
-  ['in a code page that is named', latin1(plain), { encoding: 'windows-1252' }],
-  ['in a code page', latin1(plain), { refused: /list\.csv:2: .*UTF-8.*spec\.data\.encoding/ }],
-  ['in UTF-8, with a code page', plain, { encoding: 'cp1252', refused: /UTF-8.*windows-1252; .*other than/ }],
-  ['as a workbook', `PK\x03\x04${'\0'.repeat(26)}[Content_Types].xml`, { name: 'list.xlsx', refused: /workbook.*CSV/ }],
+  ['with a row number column', ofEach((line, i) => `${i || ''},${line}`)],
+  ['with non-breaking spaces', ofEach((line, i) => (i % 3 ? line : line.replaceAll(' ', '\u00A0')))],
+  ['with decomposed (NFD) accents', ofEach((line, i) => (i % 3 ? line : line.normalize('NFD')))],
+  ['with backslashes in paths', ofEach((line) => line.replace('/', '\\'))],
+  ['with paths in another letter case', ofEach((line) => line.replace('.png', '.PNG'))],
+  ['under an uppercase file name', plain, { name: 'LIST.CSV' }],
+  ['in a declared code page', latin1(plain), { encoding: 'windows-1252' }],
+  ['in an undeclared code page', latin1(plain), { refused: /list\.csv:2: .*UTF-8.*spec\.data\.encoding/ }],
+  ['in UTF-8 but declared as cp1252', plain, { encoding: 'cp1252', refused: /UTF-8.*windows-1252; .*other than/ }],
   [
-    'as the page around it',
+    'as an Excel workbook',
+    `PK\x03\x04${'\0'.repeat(26)}[Content_Types].xml`,
+    { name: 'list.xlsx', refused: /workbook.*CSV/ },
+  ],
+  [
+    'as an HTML page',
     '<!DOCTYPE html>\n<html><title>list.csv at main</title></html>',
     { refused: /list\.csv: .*(web|HTML) page/ },
   ],
@@ -66,7 +70,7 @@ const forms: readonly (readonly [what: string, saved: string | Buffer, form?: Fo
     plain.slice(plain.indexOf('\n') + 1),
     { refused: /found columns column 1, .*; expected a column "label"/ },
   ],
-  ['with a comma too many', plain.replace('Tee', 'Tee, dog'), { refused: /list\.csv:3: found 4 values; expected 3, / }],
+  ['with an extra comma', plain.replace('Tee', 'Tee, dog'), { refused: /list\.csv:3: found 4 values; expected 3, / }],
   ['with absolute Windows paths', ofEach((line, i) => (i ? `C:\\${line}` : line))],
   [
     'with absolute Windows paths of other files',
@@ -92,7 +96,7 @@ function contentsOf({ classes, sets }: DataManifest): string[] {
 }
 
 for (const [what, saved, form = {}] of forms) {
-  test(`a table ${what}`, async (context) => {
+  test(`a table is read unchanged or rejected with a reason when saved ${what}`, async (context) => {
     const folder = await folderWith(context, { ...images, 'plain.csv': plain });
     await writeFiles(folder, { [form.name ?? 'list.csv']: saved });
     if (form.refused) {

@@ -62,16 +62,21 @@ test('a well-formed CSV has the rows that csv-parse finds in it', () => {
 });
 
 for (const [what, text, ...rows] of [
-  ['inches', 'ham,5" pipe', ['ham', '5" pipe']],
-  ['inches between blanks', 'ham , 5" pipe ', ['ham', '5" pipe']],
+  ['an inch mark', 'ham,5" pipe', ['ham', '5" pipe']],
+  ['an inch mark in a value padded with spaces', 'ham , 5" pipe ', ['ham', '5" pipe']],
   ['a quotation within a text', 'I said "hello, you",ham', ['I said "hello', 'you"', 'ham']],
   ['a quotation that begins a text', '"Well, no" was all,ham', ['"Well, no" was all', 'ham']],
-  ['a quotation that is a text', '"Well, no" , ham', ['Well, no', 'ham']],
-  ['a mark that nothing closes', '"Well,ham\nno,spam', ['"Well', 'ham'], ['no', 'spam']],
-  ['a mark in a later row', '"Well,ham\n"no" he said,spam', ['"Well', 'ham'], ['"no" he said', 'spam']],
-  ['a value of several lines', '"Dear ""Ann"",\nbye",ham\nno,spam', ['Dear "Ann",\nbye', 'ham'], ['no', 'spam']],
+  ['a fully quoted value', '"Well, no" , ham', ['Well, no', 'ham']],
+  ['an unclosed quote', '"Well,ham\nno,spam', ['"Well', 'ham'], ['no', 'spam']],
+  [
+    'an unclosed quote followed by quotes in a later row',
+    '"Well,ham\n"no" he said,spam',
+    ['"Well', 'ham'],
+    ['"no" he said', 'spam'],
+  ],
+  ['a multi-line value', '"Dear ""Ann"",\nbye",ham\nno,spam', ['Dear "Ann",\nbye', 'ham'], ['no', 'spam']],
 ] as const) {
-  test(`quotation marks: ${what}`, () => {
+  test(`CSV quotation marks are parsed: ${what}`, () => {
     assert.deepEqual(
       Array.from(separatedRows(text, ','), ({ values }) => values),
       rows,

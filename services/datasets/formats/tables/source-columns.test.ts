@@ -42,21 +42,21 @@ const mixed = (i: number, count: number): number => (i * 7919 + (i >> 2) * 10472
 const film = (i: number): string => `R${Math.floor(i / 3.5)}`;
 
 const found: readonly (readonly [what: string, ...list: Parameters<typeof listWith>])[] = [
-  ['recordings', { recording: film }],
-  ['recordings under a name that nobody foresaw', { Durchgang: film }],
-  ['the same in a list that has the actions one after the other', { Aufnahme: film }, { isByAction: true }],
-  ['numbered ones', { Halbzeit: (i) => Math.floor(i / 8) }],
+  ['recording ids', { recording: film }],
+  ['recording ids under an unknown column name', { Durchgang: film }],
+  ['recording ids in a table sorted by class', { Aufnahme: film }, { isByAction: true }],
+  ['numeric recording ids', { Halbzeit: (i) => Math.floor(i / 8) }],
   ['few athletes', { athlete: (i) => `A${mixed(i, 4)}` }],
-  ['five parts', { Teil: (i) => Math.floor(i / 32) }],
-  ['videos, of which some are not known', { Vorlage: (i) => (i % 9 ? `${mixed(i, 7)}.MP4` : '') }],
-  ['athletes with one number each, which is no class', { athlete: (i) => `A${i % 4}` }, { labels: 'numbers' }],
-  ['days', { date: (i) => `2026-03-${10 + Math.floor(i / 20)}` }],
-  ['numbered ones, of which many have one clip', { Halbzeit: (i) => (i < 80 ? i >> 1 : i) }],
-  ['five places for each class', { Ort: (i) => `O${i % 20}` }],
+  ['five consecutive blocks of rows', { Teil: (i) => Math.floor(i / 32) }],
+  ['source video names with some empty cells', { Vorlage: (i) => (i % 9 ? `${mixed(i, 7)}.MP4` : '') }],
+  ['athletes with one regression target each', { athlete: (i) => `A${i % 4}` }, { labels: 'numbers' }],
+  ['dates', { date: (i) => `2026-03-${10 + Math.floor(i / 20)}` }],
+  ['numeric recording ids, many with a single clip', { Halbzeit: (i) => (i < 80 ? i >> 1 : i) }],
+  ['five locations per class', { Ort: (i) => `O${i % 20}` }],
   ['three athletes for each class', { athlete: (i) => `A${i % 12}` }],
 ];
 for (const [what, columns, how] of found) {
-  test(`clips of one source are a group: ${what}`, async () => {
+  test(`a group column is inferred from ${what}`, async () => {
     const { samples } = await listWith(columns, how);
     assert.equal(samples.groupColumn, Object.keys(columns)[0]);
     assert.equal((await listWith(columns, { ...how, dataRules: 3 })).samples.groupColumn, undefined);
@@ -64,33 +64,37 @@ for (const [what, columns, how] of found) {
 }
 
 const others: typeof found = [
-  ['the class in other words', { Nummer: (i) => `no. ${i % 4}` }],
-  ['the same with a mistake', { Nummer: (i) => `no. ${i === 60 ? 9 : i % 4}` }, { isByAction: true }],
-  ['a kind of the class', { detail: (i) => `${actions[i % 4]} ${(i >> 2) % 3}` }],
-  ['what the class belongs to', { recording: (i) => (i % 4 < 2 ? 'fast' : 'slow') }],
+  ['a column that mirrors the class', { Nummer: (i) => `no. ${i % 4}` }],
+  [
+    'a column that mirrors the class except in one row',
+    { Nummer: (i) => `no. ${i === 60 ? 9 : i % 4}` },
+    { isByAction: true },
+  ],
+  ['a subclass column', { detail: (i) => `${actions[i % 4]} ${(i >> 2) % 3}` }],
+  ['a superclass column', { recording: (i) => (i % 4 < 2 ? 'fast' : 'slow') }],
   ['a number for each file', { nr: (i) => i }],
-  ['a measure', { frames: (i) => 40 + mixed(i, 30) }],
-  ['a trait with few values', { foot: (i) => (mixed(i, 2) ? 'left' : 'right') }],
+  ['a numeric measurement', { frames: (i) => 40 + mixed(i, 30) }],
+  ['an attribute with few values', { foot: (i) => (mixed(i, 2) ? 'left' : 'right') }],
   ['remarks', { remark: (i) => (i % 17 === 0 ? 'blurred' : '') }],
-  ['a measure with gaps', { Gewicht: (i) => (i % 9 ? `${mixed(i, 23)},5` : '') }],
-  ['four parts', { Teil: (i) => Math.floor(i / 40) }],
-  ['what few files share', { Notiz: (i) => `N${i < 38 ? i >> 1 : i}` }],
+  ['a numeric measurement with empty cells', { Gewicht: (i) => (i % 9 ? `${mixed(i, 23)},5` : '') }],
+  ['only four consecutive blocks of rows', { Teil: (i) => Math.floor(i / 40) }],
+  ['values that few files share', { Notiz: (i) => `N${i < 38 ? i >> 1 : i}` }],
   ['an athlete for each file', { athlete: (i) => `A${i}` }],
-  ['two athletes and none', { athlete: (i) => ['A', 'B', ''][Math.floor(i / 54)] ?? '' }],
+  ['two athletes and empty cells', { athlete: (i) => ['A', 'B', ''][Math.floor(i / 54)] ?? '' }],
   ['an athlete for each class', { athlete: (i) => `A${i % 4}` }],
-  ['another label', { rating: film }],
-  ['an athlete for each class, where classes are asked for', { athlete: (i) => `A${i % 4}` }, { labels: 'classes' }],
-  ['a kind of the class with a mistake', { detail: (i) => `kind ${i === 60 ? 1 : i % 12}` }],
-  ['a measure of which many values come once', { frames: (i) => (i < 80 ? i % 40 : i) }],
+  ['a second label column', { rating: film }],
+  ['one athlete per class in explicit classification', { athlete: (i) => `A${i % 4}` }, { labels: 'classes' }],
+  ['a subclass column with one wrong row', { detail: (i) => `kind ${i === 60 ? 1 : i % 12}` }],
+  ['a numeric measurement with many unique values', { frames: (i) => (i < 80 ? i % 40 : i) }],
 ];
 for (const [what, columns, how] of others) {
-  test(`not a group: ${what}`, async () => {
+  test(`no group column is inferred from ${what}`, async () => {
     const { samples, warnings } = await listWith(columns, how);
     assert.deepEqual([samples.groupColumn, warnings], [undefined, []]);
   });
 }
 
-test('the column that keeps the others intact is chosen, with a warning about one that it does not', async () => {
+test('the column whose groups contain the others is chosen, and a crossing column causes a warning', async () => {
   const inOrder = await listWith({ session: film, athlete: (i) => `A${Math.floor(i / 14)}` });
   assert.deepEqual([inOrder.samples.groupColumn, inOrder.warnings], ['athlete', []]);
   const crossing = await listWith({ match: (i) => `M${Math.floor(i / 14)}`, player: (i) => `P${mixed(i, 23)}` });
@@ -104,12 +108,12 @@ test('a column that may be an attribute causes a warning, but no grouping', asyn
   assert.match(warnings.join(), /^samples with the same "Reiterin" .*several splits/);
 });
 
-test('clips of a few videos are groups in any order, if a column names the files', async () => {
+test('a column of video file names defines groups, even with few videos in any order', async () => {
   const { samples } = await listWith({ Vorlage: (i) => `${mixed(i, 7)}.mp4` });
   assert.equal(samples.groupColumn, 'Vorlage');
 });
 
-test('unsorted locations are groups unless there are splits or a better column, and times never are', async () => {
+test('an unsorted location column defines groups unless splits or a better column exist; times never do', async () => {
   const Ort = (i: number): string => `O${mixed(i, 23)}`;
   const split = (i: number): string => (i < 120 ? 'train' : 'test');
   for (const [columns, expected] of [
@@ -124,7 +128,7 @@ test('unsorted locations are groups unless there are splits or a better column, 
   assert.equal(times.samples.groupColumn, undefined);
 });
 
-test('the higher-ranked column wins, then the finer one, unless a known column contains it', async () => {
+test('group columns are chosen by rank, then by granularity, unless a known column contains the finer one', async () => {
   const every = (count: number) => (i: number) => `T${Math.floor(i / count)}`;
   const player = (i: number): string => `P${mixed(i, 23)}`;
   for (const [columns, expected] of [

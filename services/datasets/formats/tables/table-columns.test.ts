@@ -32,7 +32,7 @@ for (const header of [
   'url,class_id',
   'clip,Class Name',
 ]) {
-  test(`files and labels in ${header}`, async (context) => {
+  test(`the file and label columns are detected in the header ${header}`, async (context) => {
     const list = await read(context, `${header}\na.mp4,run\nb.mp4,jump\n`);
     assert.deepEqual(listed(list), [
       ['a.mp4', 'run'],
@@ -42,7 +42,7 @@ for (const header of [
   });
 }
 
-test('of two candidate columns, the one with files wins, and a label name wins over a label id', async (context) => {
+test('a column with file names wins over a column of ids, and a label name wins over a label id', async (context) => {
   const list = await read(context, 'video,file,class_id,class\n17,a.mp4,3,run\n18,b.mp4,4,jump\n');
   assert.deepEqual(listed(list), [
     ['a.mp4', 'run'],
@@ -85,7 +85,7 @@ for (const [start, end] of [
   ['begin', 'stop'],
   ['start_sec', 'end_seconds'],
 ]) {
-  test(`time ranges from ${start} to ${end}`, async (context) => {
+  test(`time ranges are read from the columns ${start} and ${end}`, async (context) => {
     const list = await read(context, `path,label,${start},${end}\na.mp4,run,0,1.5\na.mp4,jump,0:01:02.5,\n`);
     assert.deepEqual(timeRanges(list), [{ start: 0, end: 1.5 }, { start: 62.5 }]);
     assert.deepEqual(
@@ -129,7 +129,7 @@ for (const [what, text, message] of [
   ],
   ['a split column', 'path,label,subset\na.mp4,run,train\n', /"subset".* data\.columns: \{split: "subset"\}/],
 ] as const) {
-  test(`a warning names ${what}`, async (context) => {
+  test(`a warning names the unused columns of a table with ${what}`, async (context) => {
     const { samples, warnings } = await read(context, text);
     assert.deepEqual([samples.timeRanges, warnings.length], [undefined, 1]);
     assert.match(warnings[0] ?? '', message);

@@ -28,7 +28,7 @@ test('a folder has one table per split, and a copy in another file type is repor
   assertMessages(warnings, [/^not used: the file train\.csv;/]);
 });
 
-test('a hub dataset has class names in its metadata, shards, and may withhold the test labels', async (context) => {
+test('a sharded hub dataset gets class names from its metadata, and its unlabeled test set is not used', async (context) => {
   const write = (records: readonly Fields[]) =>
     parquet(records, { label: { _type: 'ClassLabel', names: ['neg', 'pos'] } });
   const { counts, manifest, warnings } = await indexFiles(context, task, {
@@ -190,13 +190,13 @@ test('the split field of NER records, and the file names of plain texts, define 
   );
 });
 
-test('a text that is saved again with other line endings is a copy', async (context) => {
+test('a text that differs only in line endings is reported as a duplicate', async (context) => {
   const files = Object.fromEntries(rows(12, (i) => [`${splitNames[i % 3]}/${i % 2}/${i}.txt`, `Text\n${i}\n`]));
   const { warnings } = await indexFiles(context, task, { ...files, 'test/0/copy.txt': 'Text\r\n0\r\n' });
   assertMessages(warnings, [/copy\.txt = train train\/0\/0\.txt.*line endings/]);
 });
 
-test('the files of a folder are chosen by their names, and doubtful joins are reported', async (context) => {
+test('the tables in a folder are selected by file name, and questionable merges cause a warning', async (context) => {
   const [large, small] = [csv(texts(40)), csv(texts(20))];
   const marked = csv(texts(40, (i) => ({ split: i < 10 ? 'val' : 'train' })));
   const cases: readonly (readonly [DatasetFiles, readonly number[], RegExp?])[] = [

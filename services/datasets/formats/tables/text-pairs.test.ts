@@ -94,7 +94,7 @@ test('an array as the second text is rejected with its column', async (context) 
   });
 });
 
-test('a job that names the second text alone has the usual first one', async (context) => {
+test('a job that names only the second text column uses the default first column', async (context) => {
   assert.deepEqual(
     (await read(context, 'premise,hypothesis,label', { columns: { textPair: 'hypothesis' } })).written,
     both,
@@ -102,7 +102,7 @@ test('a job that names the second text alone has the usual first one', async (co
   assert.deepEqual((await read(context, 'text,more,label', { columns: { textPair: 'more' } })).written, both);
 });
 
-test('a column holds texts if more than half of its values have three words, and more than half of those differ', () => {
+test('a column counts as text if most values have three words, and most of those are distinct', () => {
   const holdsTexts = (values: readonly string[], name = 'note'): boolean =>
     otherTexts({ header: [name], rows: values.map((value, line) => ({ values: [value], line })) }, new Set()).length >
     0;

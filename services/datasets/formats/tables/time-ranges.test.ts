@@ -16,7 +16,7 @@ test('a time range must start before it ends, and may have an open end', () => {
   }
 });
 
-test('a file that ends before the middle of its time range was cut out of a longer one', async () => {
+test('a file that ends before the middle of its time range is treated as already trimmed', async () => {
   const columns = { path: 0, timeRange: { start: 1, end: 2, isCertain: false } } as never;
   const timeRanges = (seconds: number | null, ...rows: readonly (readonly string[])[]) =>
     areRangesInFiles(
@@ -38,7 +38,7 @@ test('eight evenly spaced files are probed for their duration, and invalid times
   assert.equal(asked.join(), '0,2,5,7,10,12,15,17');
 });
 
-test('one odd row does not decide whether files were trimmed', async () => {
+test('one atypical row does not decide whether files were trimmed', async () => {
   const columns = { path: 0, timeRange: { start: 1, end: 2, isCertain: false } } as never;
   const rows = Array.from({ length: 20 }, (_, line) => ({ values: [`${line}.mp4`, '30', '40'], line }));
   const repeated = [...rows, { values: ['3.mp4', '50', '60'], line: 20 }];

@@ -35,7 +35,7 @@ test('several labels of a text are rejected and listed', async (context) => {
   await assert.rejects(read(context, 'a.jsonl', lines({ text: 'Hi', label: ['ham', 'new'] })), { message });
 });
 
-test('conversations are not texts, whichever column is named', async (context) => {
+test('conversations in a text task are rejected with a hint about task: chat, under any column name', async (context) => {
   const list = lines({
     messages: [
       { role: 'user', content: 'Who?' },
@@ -55,7 +55,7 @@ const task = (text: string, ...answers: readonly (readonly [name: string, type: 
   return { id: 7, data: { text }, annotations: [{ was_cancelled: true, result: [] }, { result }], meta: {} };
 };
 
-test('choices of Label Studio are labels, all in one line or not', async (context) => {
+test('Label Studio choices are read as labels, and a task with several results is rejected', async (context) => {
   const tasks = [task('Hi', ['kind', 'choices', ['ham']]), task('Win', ['kind', 'choices', ['spam']]), task('Skipped')];
   const found = await read(context, 'a.json', JSON.stringify(tasks));
   assert.deepEqual(labelsOf(found), [
@@ -86,7 +86,7 @@ test('a shared id becomes the group, and texts are identified by line', async (c
   ]);
 });
 
-test('texts with a shared id on one line keep their locations after an unlabeled one', async (context) => {
+test('texts on one JSON line keep their position ids when an unlabeled text is skipped', async (context) => {
   const tasks = [{ label: 'ham' }, { label: [] }, { label: 'ham' }, { label: 'spam' }];
   const found = await read(context, 'a.json', JSON.stringify(tasks.map((one) => ({ id: 7, text: 'Hi', ...one }))));
   assert.deepEqual(labelsOf(found), [
@@ -123,7 +123,7 @@ for (const [what, list, encoding] of [
     'latin1',
   ],
 ] as const) {
-  test(`a resumed run finds its samples by the earlier rules: ${what}`, async (context) => {
+  test(`earlier data rules give a different dataset digest for ${what}`, async (context) => {
     const folder = await folderWith(context, { 'list.tsv': list });
     const spec = { source: 'file:list.tsv', encoding, split, of: modalityOf('textClassification') };
     const digestBy = async (dataRules?: EarlierRules): Promise<string> => {

@@ -36,20 +36,24 @@ async function read(context: TestContext, text: string, { of, columns, name = 'l
 
 const expected = { 'a.png': 'jump run', 'b.png': 'run', 'c.png': '' };
 
-describe('several labels for a sample are read from', () => {
+describe('multiple labels per sample are read from', () => {
   const forms: readonly (readonly [what: string, text: string, columns?: ColumnNames])[] = [
-    ['a cell with bars', 'path,label\na.png,run|jump\nb.png,run\nc.png,\n'],
+    ['a pipe-separated cell', 'path,label\na.png,run|jump\nb.png,run\nc.png,\n'],
     ['a cell with semicolons', 'path,label\na.png,run; jump\nb.png,run;\nc.png,\n'],
     ['a cell with commas', 'path,tags\na.png,"run, jump"\nb.png,run\nc.png,\n'],
-    ['lists of Python, as pandas writes them', `path,label\na.png,"['run', 'jump']"\nb.png,['run']\nc.png,[]\n`],
-    ['choices of Label Studio', 'image,label\na.png,"{""choices"":[""run"",""jump""]}"\nb.png,run\nc.png,\n'],
+    ['Python lists, as pandas writes them', `path,label\na.png,"['run', 'jump']"\nb.png,['run']\nc.png,[]\n`],
+    ['Label Studio choices', 'image,label\na.png,"{""choices"":[""run"",""jump""]}"\nb.png,run\nc.png,\n'],
     ['a column for each label', 'path,run,jump\na.png,1,1\nb.png,1,0\nc.png,0,0\n'],
-    ['crosses', 'file;run;jump;photographer\na.png;x;x;Ada\nb.png;x;;Ada\nc.png;;;Bob\n'],
+    ['columns marked with x', 'file;run;jump;photographer\na.png;x;x;Ada\nb.png;x;;Ada\nc.png;;;Bob\n'],
     ['columns that the job names', 'path,label,run,jump\na.png,1,yes,yes\nb.png,1,yes,no\nc.png,0,no,no\n', { labels: ['run', 'jump'] }], // biome-ignore format: a table
     ['several rows for a file', 'path,label\na.png,run\nb.png,run\na.png,jump\nc.png,\n'],
-    ['spaces, where the job says so', 'path,label\na.png,run jump\nb.png,run\nc.png,\n', { separator: ' ' }],
-    ['lists of JSON', '{"path": "a.png", "label": ["run", "jump"]}\n{"path": "b.png", "label": ["run"]}\n{"path": "c.png", "label": []}\n'], // biome-ignore format: a table
-    ['flags of JSON', '{"path": "a.png", "run": true, "jump": true}\n{"path": "b.png", "run": true, "jump": false}\n{"path": "c.png", "run": false, "jump": false}\n'], // biome-ignore format: a table
+    [
+      'a space-separated cell, if the job sets that separator',
+      'path,label\na.png,run jump\nb.png,run\nc.png,\n',
+      { separator: ' ' },
+    ],
+    ['JSON arrays', '{"path": "a.png", "label": ["run", "jump"]}\n{"path": "b.png", "label": ["run"]}\n{"path": "c.png", "label": []}\n'], // biome-ignore format: a table
+    ['JSON booleans', '{"path": "a.png", "run": true, "jump": true}\n{"path": "b.png", "run": true, "jump": false}\n{"path": "c.png", "run": false, "jump": false}\n'], // biome-ignore format: a table
   ];
   for (const [what, text, columns] of forms) {
     it(what, async (context) => {
@@ -59,7 +63,7 @@ describe('several labels for a sample are read from', () => {
   }
 });
 
-it('rows of one time range are one sample, and those of other time ranges are others', async (context) => {
+it('rows with the same time range merge into one sample, and other time ranges stay separate', async (context) => {
   const rows = ['a.mp4,0,2,run', 'a.mp4,0,2,jump', 'a.mp4,2,4,run', 'a.mp4,0,4,sit', 'a.mp4,3,4,sit'];
   const { labels, said } = await read(context, ['path,start,end,label', ...rows].join('\n'), {
     of: clipModality as unknown as Modality,
@@ -68,7 +72,7 @@ it('rows of one time range are one sample, and those of other time ranges are ot
   assert.match(said, /merged .* 1 row /);
 });
 
-it('texts with flags, and an id that comes again with the same text', async (context) => {
+it('texts get labels from indicator columns, or from repeated rows with the same id and text', async (context) => {
   const of = textModality as unknown as Modality;
   const flags = await read(context, 'id,text,toxic,insult\n1,you fool,1,1\n2,well done,0,0\n', { of });
   assert.deepEqual(flags.labels, { 1: 'insult toxic', 2: '' });
@@ -92,14 +96,14 @@ it('unannotated Label Studio tasks are skipped, but tasks annotated with no labe
   assert.match(said, /using 1 row without a label/);
 });
 
-describe('rejects, with its location,', () => {
+describe('a multi-label table is rejected with the error location for', () => {
   const lists: readonly (readonly [what: string, text: string, message: RegExp, columns?: ColumnNames])[] = [
     ['two label separators', 'path,label\na.png,"run, fast|jump"\n', /list\.csv, column "label": found "\|" as in "run, fast\|jump" and ","/],
     ['an uncertain label', 'path,run,jump\na.png,1,1\nb.png,-1,0\n', /list\.csv:3: found "-1" .*"run"/],
     ['a file in two splits', 'path,label,split\na.png,run,train\na.png,jump,test\n', /list\.csv:3: found "test" .*"train" in line 2/],
-    ['an error of a spreadsheet', 'path,label\na.png,run|#N/A\n', /list\.csv:2: .*"#N\/A", a spreadsheet error/],
+    ['a spreadsheet error', 'path,label\na.png,run|#N/A\n', /list\.csv:2: .*"#N\/A", a spreadsheet error/],
     ['an object in place of labels', '{"path": "a.png", "label": {"a": "b"}}\n', /list\.csv:1: found an object with a; expected a list of labels/],
-    ['a column that is not there', 'path,run\na.png,1\n', /columns path, run; .*"fly" .*data\.columns\.labels/, { labels: ['fly'] }],
+    ['a missing label column', 'path,run\na.png,1\n', /columns path, run; .*"fly" .*data\.columns\.labels/, { labels: ['fly'] }],
   ]; // biome-ignore format: a table
   for (const [what, text, message, columns] of lists) {
     it(what, (context) =>
@@ -124,7 +128,7 @@ it('labels may have escaped quotation marks, or be JSON choices', async (context
   assert.deepEqual((await read(context, choices)).labels, { 'a.png': '7 run' });
 });
 
-it('rows that name a sample again are counted, and five of the columns that are labels are reported', async (context) => {
+it('merged rows are counted, and the summary lists up to five label columns', async (context) => {
   const again = await read(context, 'path,label\na.png,run\na.png,jump\na.png,fly\n');
   assert.deepEqual(again.labels, { 'a.png': 'fly jump run' });
   assert.match(again.said, /^merged .* 2 rows [^;]*$/);

@@ -19,29 +19,29 @@ const cellsOf = ({ rows }: Pick<CsvRows, 'rows'>): string[] => Array.from(rows, 
 const times = (count: number, line: string): string[] => Array(count).fill(line);
 
 const flags: readonly (readonly [what: string, list: CsvRows, labels: string, wishes?: Partial<FlagOptions>])[] = [
-  ['two columns with crosses, and no third without any', listOf('a,b,c', ' X ,Yes,0'), 'a b'],
-  ['no single column', listOf('a,b', '1,0'), ''],
-  ['no columns with usual names of other things', listOf('a,id,Fold,image,text,group,end (s),,b', '1,1,1,1,1,1,1,1,1'), 'a b'],
-  ['no columns that the job uses', listOf('a,b,c,d', '1,1,1,1'), 'a d', { columns: { text: 'b' }, group: 'c' }],
-  ['none next to a column called labels', listOf('a,b, Labels', '1,1,1'), ''],
-  ['none next to a column that the job names as label', listOf('a,b,c', '1,1,run'), '', { columns: { label: 'c' } }],
-  ['none next to classes under a usual name', listOf('a,b,topic', '1,1,sport'), ''],
-  ['flags under a usual name of classes', listOf('a,b,action', '1,1,1'), 'a b action'],
-  ['a column with a mistake in ten cells', listOf('a,b,c', ...times(9, '1,1,1'), '1,1,?'), 'a b c'],
-  ['no column with a mistake in nine filled cells', listOf('a,b,c', ...times(8, '1,1,1'), '1,1,', '1,1,?'), 'a b'],
-  ['columns with uncertain labels', listOf('a,b', '1,1', '-1,-1.0'), 'a b'],
-  ['those that the job names', listOf('a,b,c', '1,1,1'), 'a', { columns: { labels: ['a'] }, mayLackNamed: true }],
-  ['its own in a list that may lack the named ones', listOf('a,b', '1,1'), 'a b', { columns: { labels: ['a', 'c'] }, mayLackNamed: true }],
+  ['selects marked columns, but not a column without a positive value', listOf('a,b,c', ' X ,Yes,0'), 'a b'],
+  ['needs more than one column', listOf('a,b', '1,0'), ''],
+  ['skips columns with known names such as id or fold', listOf('a,id,Fold,image,text,group,end (s),,b', '1,1,1,1,1,1,1,1,1'), 'a b'],
+  ['skips columns that the job uses for other purposes', listOf('a,b,c,d', '1,1,1,1'), 'a d', { columns: { text: 'b' }, group: 'c' }],
+  ['is off if a column is named labels', listOf('a,b, Labels', '1,1,1'), ''],
+  ['is off if the job names a label column', listOf('a,b,c', '1,1,run'), '', { columns: { label: 'c' } }],
+  ['is off if a column such as topic contains classes', listOf('a,b,topic', '1,1,sport'), ''],
+  ['accepts a 0/1 column with a name such as action', listOf('a,b,action', '1,1,1'), 'a b action'],
+  ['tolerates one invalid value in ten cells', listOf('a,b,c', ...times(9, '1,1,1'), '1,1,?'), 'a b c'],
+  ['skips a column with one invalid value in nine filled cells', listOf('a,b,c', ...times(8, '1,1,1'), '1,1,', '1,1,?'), 'a b'],
+  ['accepts columns with uncertain (-1) labels', listOf('a,b', '1,1', '-1,-1.0'), 'a b'],
+  ['uses the columns that the job names', listOf('a,b,c', '1,1,1'), 'a', { columns: { labels: ['a'] }, mayLackNamed: true }],
+  ['runs if a secondary table lacks the named columns', listOf('a,b', '1,1'), 'a b', { columns: { labels: ['a', 'c'] }, mayLackNamed: true }],
 ]; // biome-ignore format: a table
 
 for (const [what, list, labels, options] of flags) {
-  test(`labels are ${what}`, () => {
+  test(`indicator column detection ${what}`, () => {
     const { header } = withLabelColumn(list, { file, ...options });
     assert.equal(list.header.filter((name) => !header.includes(name)).join(' '), labels);
   });
 }
 
-test('flags are read in the languages of spreadsheets', () => {
+test('indicator values are recognized in several spreadsheet languages', () => {
   const yes = '1 1.0 TRUE yes y x ✓ ✔ WAHR ja VRAI oui VERO VERDADERO sí VERDADEIRO WAAR'.split(' ');
   const no = ['', ...'0 0.0 FALSE no n - FALSCH nein FAUX non FALSO não ONWAAR'.split(' ')];
   const list = listOf('a,b', ...[...yes, ...no].map((word) => ` ${word},1`));
@@ -73,7 +73,7 @@ test('the summary names the columns that are labels', () => {
   assert.match(ledger.reading.labels ?? '', /columns a, b, c, d, e$/);
 });
 
-test('a usual name in the plural has the labels, if no other column may have them', () => {
+test('a plural column name such as genres is the label column, unless there is another candidate', () => {
   const labelOf = (header: string, columns = {}) => withLabelColumn(listOf(header), { file, columns }).columns?.label;
   assert.deepEqual([labelOf('path,Categories'), labelOf('path,genres')], ['Categories', 'genres']);
   for (const other of [labelOf('tags,genres'), labelOf('tags,class'), labelOf('tags,own', { label: 'own' })])
@@ -107,13 +107,13 @@ test('unlabeled rows are counted, and a single-label table gets a hint about spa
   assert.match(warningsOf('a.png,run', 'b.png,run fast').join(), /than one label; .*separator/);
 });
 
-test('rows without a file are not joined, and an empty one gets no labels', () => {
+test('rows without a file are not merged, and an empty row gets no labels', () => {
   const list = listOf('path,label', 'a.png,run', ',sit', ',', 'b.png,', ',fly', 'a.png,jump|run');
   const cells = ['a.png ["run","jump"]', ' ["sit"]', ' ', 'b.png []', ' ["fly"]'];
   assert.deepEqual(cellsOf(taggedRows(list, columns, { file })), cells);
 });
 
-test('equal texts without an id are samples of their own', () => {
+test('identical texts without an id stay separate samples', () => {
   const list = listOf('text,label', 'So good,joy', 'So good,love');
   const cells = cellsOf(taggedRows(list, { ...columns, hasInlineSamples: true }, { file }));
   assert.deepEqual(cells, ['So good ["joy"]', 'So good ["love"]']);

@@ -19,8 +19,16 @@ async function tarWith(context: TestContext, files: TarFiles) {
 }
 
 for (const [what, files, labels] of [
-  ['keys may have dots', { 'x/t.1.jpg': '', 'x/t.1.cls': 'a', 'x/t.2.cls': 'b', 'x/t.2.jpg': '' }, 'a,b'],
-  ['a key may extend another', { 't.jpg': '', 't.cls': 'a', 't.5.jpg': '', 't.5.cls': 'b' }, 'a,b'],
+  [
+    'a sample key in a tar may contain dots',
+    { 'x/t.1.jpg': '', 'x/t.1.cls': 'a', 'x/t.2.cls': 'b', 'x/t.2.jpg': '' },
+    'a,b',
+  ],
+  [
+    'a sample key may start with another sample key',
+    { 't.jpg': '', 't.cls': 'a', 't.5.jpg': '', 't.5.cls': 'b' },
+    'a,b',
+  ],
   ["a label's name may include the sample's extension", { 't.jpg': '', 't.jpg.json': '{"label": "a", "w": NaN}' }, 'a'],
   ['numbered files in class folders are samples', { 'a/a.1.jpg': '', 'a/a.2.jpg': '' }, 'a,a'],
   ['a single tar may contain split folders', { 'train/a/1.jpg': '', 'dev/a/2.jpg': '' }, 'a train,a validation'],

@@ -34,28 +34,36 @@ const long = `${'folder/'.repeat(20)}a.jpg`;
 const [first, second] = [() => tarEntry('a', 'one'), tarEntry('b', 'two')];
 
 const tars: readonly (readonly [what: string, entries: readonly Buffer[], members: readonly string[]])[] = [
-  ['a long name of GNU', [tarEntry('././@LongLink', `${long}\0`, 'L'), first()], [`${long} one`]],
+  ['a GNU long name', [tarEntry('././@LongLink', `${long}\0`, 'L'), first()], [`${long} one`]],
   ['a name in pax records', [tarEntry('pax', '11 mtime=1\n16 path=é=.jpg\n', 'x'), first()], ['é=.jpg one']],
-  ['a length in pax records', [tarEntry('pax', '9 size=3\n', 'x'), changed(first(), 124, '00000000000')], ['a one']],
+  ['a size in pax records', [tarEntry('pax', '9 size=3\n', 'x'), changed(first(), 124, '00000000000')], ['a one']],
   [
-    'a length in binary',
+    'a base-256 size',
     [changed(tarEntry('a', 'x'.repeat(258)), 124, `\x80${'\0'.repeat(9)}\x01\x02`)],
     [`a ${'x'.repeat(258)}`],
   ],
-  ['a length between spaces', [changed(first(), 124, '         3  ')], ['a one']],
-  ['no length for an empty file', [changed(tarEntry('a', ''), 124, '\0'.repeat(12))], ['a ']],
-  ['the other type flags for files', [tarEntry('c', 'old', '\0'), tarEntry('d', 'whole', '7')], ['c old', 'd whole']],
-  ['a prefix of POSIX', [changed(first(), 345, 'pets/cat')], ['pets/cat/a one']],
-  ['times of GNU in the place of the prefix', [changed(changed(first(), 257, 'ustar  \0'), 345, '14712')], ['a one']],
+  ['a space-padded size', [changed(first(), 124, '         3  ')], ['a one']],
+  ['a blank size field for an empty file', [changed(tarEntry('a', ''), 124, '\0'.repeat(12))], ['a ']],
+  [
+    'the alternative type flags for regular files',
+    [tarEntry('c', 'old', '\0'), tarEntry('d', 'whole', '7')],
+    ['c old', 'd whole'],
+  ],
+  ['a POSIX name prefix', [changed(first(), 345, 'pets/cat')], ['pets/cat/a one']],
+  ['GNU timestamps in the prefix field', [changed(changed(first(), 257, 'ustar  \0'), 345, '14712')], ['a one']],
   ['a name that fills its field', [tarEntry('n'.repeat(100), 'one')], [`${'n'.repeat(100)} one`]],
-  ['a sum of signed bytes', [changed(first(), 265, '\xe9', (byte) => (byte > 127 ? byte - 256 : byte))], ['a one']],
+  [
+    'a checksum over signed bytes',
+    [changed(first(), 265, '\xe9', (byte) => (byte > 127 ? byte - 256 : byte))],
+    ['a one'],
+  ],
   [
     'folders and links',
     [tarEntry('d/', '', '5'), tarEntry('./h', '', '1'), tarEntry('/s', '', '2')],
     ['h is a link', 's is a link'],
   ],
-  ['another tar before it', [tarFile({ a: 'one' })], ['a one']],
-  ['a first name that begins as a file of another kind does', [tarEntry('PAR1_a.png', 'one')], ['PAR1_a.png one']],
+  ['another tar concatenated before it', [tarFile({ a: 'one' })], ['a one']],
+  ['a first member name that starts with the Parquet magic bytes', [tarEntry('PAR1_a.png', 'one')], ['PAR1_a.png one']],
 ];
 
 for (const [what, entries, members] of tars) {
@@ -64,7 +72,7 @@ for (const [what, entries, members] of tars) {
   });
 }
 
-test('a megabyte of zeros in a row ends a tar', async () => {
+test('one megabyte of consecutive zeros ends a tar', async () => {
   const zeros = Buffer.alloc(2 ** 20);
   assert.deepEqual((await membersOf([first(), zeros, second])).members, ['a one']);
   assert.deepEqual((await membersOf([zeros.subarray(0, 1024), first(), zeros.subarray(512), second])).members, [
@@ -90,7 +98,7 @@ test('a header with a bad checksum or size is invalid, and pax records end at a 
   assert.deepEqual([...readPaxRecords(Buffer.from('6 a=1\n\0\0\x006 b=2\n'))], [['a', '1']]);
 });
 
-test('small members are read several at a time, and of large ones little more than the header', async () => {
+test('small tar members are read in batches, and for large members little more than the header is read', async () => {
   const entries = (bytes: number) => ['a', 'b', 'c', 'd', 'e'].map((name) => tarEntry(name, 'x'.repeat(bytes)));
   assert.deepEqual((await membersOf(entries(512))).reads, [4096, 4096]);
   assert.deepEqual((await membersOf([...entries(512), ...entries(512), ...entries(512)])).reads, Array(4).fill(4096));

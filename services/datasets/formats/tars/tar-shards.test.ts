@@ -34,7 +34,7 @@ async function listed(location: string, options: Partial<SampleReadOptions> = {}
 
 const refused = (message: RegExp) => ({ code: 'DataInvalid', message });
 
-test('files whose names are alike up to the first dot are a sample with its label', async (context) => {
+test('tar members that share a name up to the first dot form one labeled sample', async (context) => {
   const root = await written(context, {
     '1.tar': { '0/a.jpg': 'picture a', '0/a.cls': 'cat\n', 'b.cls': 'dog', 'b.txt': 'a caption', 'b.PNG': 'picture b' },
     '0.tar': { 'a.jpg': 'another', 'a.seg.jpg': 'mask', 'a.cls': '7' },
@@ -91,7 +91,7 @@ test('tar names define the splits', async (context) => {
   await assert.rejects(listed(root), refused(/more\.tar has no split/));
 });
 
-test('braces name several tars', async (context) => {
+test('a brace pattern selects several tars, which must all exist', async (context) => {
   const tar = { 'a.jpg': '', 'a.cls': 'cat' };
   const root = await written(context, { 'x/08.tar': tar, 'x/09.tar': tar, 'x/10.tar': tar, 'x/11.tar': tar });
   assert.deepEqual((await listed(path.join(root, 'x/{09..10}.tar'))).lines, ['09.tar/a.jpg cat', '10.tar/a.jpg cat']);
@@ -162,7 +162,7 @@ test('a label that cannot be read is rejected with its tar and its name', async 
     await assert.rejects(listed(await written(context, { '0.tar': { 'a.jpg': '', ...label } })), refused(message));
 });
 
-test('another machine needs the tars and the names of their classes, and nothing else', async (context) => {
+test('the files to upload are exactly the tars and their class list', async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '' }, 'classes.txt': 'cat', 'README.md': 'Pets' });
   const found = await tarShards.find(await DataPath.at(root, 'data'), { ledger: new InputLedger(), of: imageModality });
   assert.deepEqual(await found?.files(), [path.join(root, '0.tar'), path.join(root, 'classes.txt')]);
@@ -205,13 +205,13 @@ test('a tar without samples or labels does not determine the label source', asyn
   assert.deepEqual([samples.map(({ file }) => file), lacking], [[`${root}/2.tar`], ['1.tar/a.jpg', '3.tar/a.jpg']]);
 });
 
-test('texts that accompany tars of texts are not unpacked samples', async (context) => {
+test('a README, license or class list next to tars of texts is not mistaken for extracted samples', async (context) => {
   const beside = { 'classes.txt': 'ham', 'README.md': 'Mails', 'license.txt': 'Free' };
   const root = await written(context, { '0.tar': { 'a.txt': 'Hi', 'a.cls': '0' }, ...beside });
   assert.deepEqual((await listed(root, { of: textModality })).lines, ['0.tar/a.txt ham']);
 });
 
-test('a tar index is cached only two seconds after the last change, whatever its modification time', async (context) => {
+test('a tar index is cached only once its ctime is over two seconds old, whatever its mtime', async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '', 'a.cls': 'cat' } });
   const [tar, cacheDirectory] = [path.join(root, '0.tar'), path.join(root, 'cache')];
   await utimes(tar, 1, 1);
@@ -231,7 +231,7 @@ test('a dot in a folder does not end the name of a sample', async (context) => {
   assert.deepEqual(lines, ['0.tar/x/v1.0/a.jpg cat', '0.tar/x/v1.0/b.jpg dog']);
 });
 
-test('folders are labels only if all samples are in one, and tars have their labels in the same files', async (context) => {
+test('folder labels require every sample to be in a folder, and all tars must use one label source', async (context) => {
   for (const [tars, message] of [
     [{ '0.tar': { 'cat/a.jpg': '', 'b.jpg': '' } }, /no labels, .*0\.tar\/cat\/a\.jpg/],
     [
@@ -242,7 +242,7 @@ test('folders are labels only if all samples are in one, and tars have their lab
     await assert.rejects(listed(await written(context, tars)), refused(message));
 });
 
-test('a tar that was replaced by one of the same length is read again', async (context) => {
+test('a tar that was replaced by a tar of the same size is read again', async (context) => {
   const root = await temporaryFolder(context);
   context.mock.method(systemClock, 'wall', () => Date.now() + 60_000);
   for (const [time, label] of ['cat', 'dog'].entries()) {

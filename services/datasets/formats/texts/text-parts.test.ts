@@ -31,15 +31,27 @@ const ending = (length: number, end = ''): string => end.padStart(length, 'x');
 
 for (const [what, text, lengths] of [
   [
-    'a paragraph of four times the wanted length stays whole',
+    'a paragraph of four times the target length stays whole',
     `${ending(3000, '\n')}${ending(5192, '\n\n')}y`,
     [8192, 1],
   ],
-  ['a longer paragraph is split at a line', `${ending(3000, '\n')}${ending(5193, '\n\n')}y`, [3000, 5193, 1]],
+  [
+    'a paragraph over four times the target length is split at a line break',
+    `${ending(3000, '\n')}${ending(5193, '\n\n')}y`,
+    [3000, 5193, 1],
+  ],
   ['a line stays whole, however long it is', ending(9000), [9000]],
-  ['a marked text of four times the wanted length stays whole', ending(3000, '\n\n') + ending(5192, mark), [8192]],
-  ['a longer marked text is split at a paragraph', ending(3000, '\n\n') + ending(5193, mark), [3000, 5193]],
-  ['a marked text of one long line ends at its mark', ending(9000, mark) + ending(20, mark), [9000, 20]],
+  [
+    'an EOS-terminated text of four times the target length stays whole',
+    ending(3000, '\n\n') + ending(5192, mark),
+    [8192],
+  ],
+  [
+    'an EOS-terminated text over four times the target length is split at a paragraph',
+    ending(3000, '\n\n') + ending(5193, mark),
+    [3000, 5193],
+  ],
+  ['an EOS-terminated text of one long line ends at its EOS token', ending(9000, mark) + ending(20, mark), [9000, 20]],
 ] as const) {
   test(what, async () => {
     assert.deepEqual(
@@ -49,12 +61,12 @@ for (const [what, text, lengths] of [
   });
 }
 
-test('parts are twice as long once a text has 128 of that length', async () => {
+test('the target part length doubles once a text is long enough for 128 parts of the doubled length', async () => {
   assert.match((await divided(ending(128 * 4096 - 1))).said, /paragraph.* 1 part .*2\.0 kB/);
   assert.match((await divided(ending(128 * 4096))).said, /about 4\.1 kB/);
 });
 
-test('fewer than 128 files are split at end-of-text tokens, if all are readable', async () => {
+test('files are split at end-of-text tokens only if there are fewer than 128 and all are readable', async () => {
   await writeFiles(folder, { marked: `${mark}One.`, plain: 'Two.', latin: Buffer.from('Käfer', 'latin1') });
   const warningsOf = async (...names: readonly string[]) => {
     const files = names.map((name, i) => ({ id: String(i), file: `${folder}/${name}`, label: '' }));

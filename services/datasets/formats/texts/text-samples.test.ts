@@ -46,7 +46,7 @@ test('inline texts are found under common column names, and identified by line',
   assert.equal(Object.keys(contents).length, 10);
 });
 
-test('a language model takes tables without labels, in any of their forms', async (context) => {
+test('language modeling reads an unlabeled JSONL table, which must have a text column', async (context) => {
   const lines = Array.from({ length: 5 }, (_, i) => JSON.stringify({ title: `t${i}`, content: `text ${i}` }));
   const spec = { source: 'file:a.jsonl', labels: 'none' } as const;
   const contents = await contentsOf(await indexed(context, { 'a.jsonl': lines.join('\n') }, spec));
@@ -56,7 +56,7 @@ test('a language model takes tables without labels, in any of their forms', asyn
   });
 });
 
-test('a table may name files of texts instead', async (context) => {
+test('a table may list text files instead of inline texts', async (context) => {
   const names = Array.from({ length: 5 }, (_, i) => `${i}.txt`);
   const files = Object.fromEntries(names.map((name) => [name, `in ${name}`]));
   const list = ['file,content,label', ...names.map((name, i) => `${name},a summary,${i % 2}`)].join('\n');
@@ -87,7 +87,7 @@ test('one large text is split losslessly into parts of whole paragraphs', async 
   assert.equal(Object.values(other).join('').length, whole.length);
 });
 
-test('a folder with one text alone is split as that text is', async (context) => {
+test('a folder with a single text file is split into parts, like the file itself', async (context) => {
   const whole = 'A paragraph of some words.\n\n'.repeat(400);
   const data = await indexed(context, { 'set/book.txt': whole }, { labels: 'none' });
   assert.ok(countOf(data.manifest) > 3);
@@ -172,7 +172,7 @@ test('a text without paragraphs is split at the ends of lines', async (context) 
   );
 });
 
-test('a large text of whitespace, or in an encoding that the job does not name, is rejected', async (context) => {
+test('a whitespace-only text is rejected, and so is a non-UTF-8 text unless the job sets its encoding', async (context) => {
   const spec = { source: 'file:a.txt', labels: 'none' } as const;
   await assert.rejects(indexed(context, { 'a.txt': ' \n\n' }, spec), {
     code: 'DataInvalid',

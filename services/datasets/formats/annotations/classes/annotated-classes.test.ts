@@ -34,7 +34,7 @@ test('a class without training samples is rejected, and so is a dataset without 
   assert.throws(() => annotatedClasses(one, ['train', 'test'], { ...asked, labels: 'masks' }), /one class \("road"\)/);
 });
 
-test('the error names five classes missing from training, and the kind of sample', () => {
+test('the error lists up to five classes missing from training, and names the sample type', () => {
   const list = listed([...'gfedcba'], [[0], [1, 2, 3, 4, 5, 6]]);
   assert.throws(() => annotatedClasses(list, ['train', 'validation'], { ...asked, labels: 'moments' }), {
     message: /^spec\.data\.split: .*no video with a, b, c, d, e in /,

@@ -32,7 +32,7 @@ test('boxes are labeled by class name, and an image without boxes is a sample to
   assert.deepEqual(found.warnings, ['1 class never occurs: cat']);
 });
 
-test('a file may list very many missing images', async (context) => {
+test('a COCO file with 150,000 missing images is read', async (context) => {
   const root = await temporaryFolder(context);
   const many = Array.from({ length: 150_000 }, (_, i) => i + 10);
   const lost = many.map((id) => ({ id, file_name: `${id}.jpg` }));
@@ -206,7 +206,7 @@ test('a file without any of its images is rejected', async (context) => {
   await assert.rejects(loadImages(root), { code: 'SourceNotFound', message });
 });
 
-test('a file of no images is rejected', async (context) => {
+test('a COCO file that lists no images is rejected', async (context) => {
   const root = await folderWith(context, { 'result.json': list({ images: [], annotations: [] }), 'a.jpg': image });
   await assert.rejects(loadImages(root), /list no images/);
 });
@@ -222,7 +222,7 @@ test('an image listed twice has both sets of objects, and may have only a URL', 
   await assert.rejects(loadImages(root), { code: 'DataInvalid', message: /images\.1.*expected a file_name/ });
 });
 
-test('five of the classes that never occur are reported', async (context) => {
+test('the warning about classes that never occur lists up to five of them', async (context) => {
   const root = await temporaryFolder(context);
   const unused = [...'abcdefg'].map((name) => ({ id: name, name }));
   await writeFiles(root, {
@@ -246,7 +246,7 @@ test('other fields are not mistaken for ids, and unusable sizes or keypoints are
   assertMessages(found.warnings, [/\["annotations\.attribution"\]$/]);
 });
 
-test('an unrotated Label Studio image is compared with its listed size', async (context) => {
+test('boxes of an unrotated Label Studio image are rescaled only if the listed aspect ratio matches', async (context) => {
   const root = await temporaryFolder(context);
   for (const [width, height, line, warned] of [
     [16, 12, 'a.jpg dog 0.5 1 2 2', /are rescaled/],
@@ -262,7 +262,7 @@ test('an unrotated Label Studio image is compared with its listed size', async (
   }
 });
 
-test('a file with a standard name is read alone; otherwise all files with images and annotations are', async (context) => {
+test('a COCO file with a standard name takes precedence; otherwise every complete COCO file is read', async (context) => {
   const root = await folderWith(context, {
     'draft.json': list({ annotations: [{ ...dog, category_id: 3 }] }),
     'draft.json.bak': list(),
@@ -299,7 +299,7 @@ test('a class may be its own supercategory, and ids may be strings', async (cont
   assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg person 1 2 4 4']);
 });
 
-test('each of two exports has the images of its own folder', async (context) => {
+test('two exports in one dataset each resolve images in their own folder', async (context) => {
   const root = await folderWith(context, { 'one/result.json': list(), 'one/images/a.jpg': image });
   await writeFiles(root, { 'two/result.json': list(), 'two/images/a.jpg': image });
   assert.deepEqual(boxLines(await loadImages(root)), ['one/images/a.jpg dog 1 2 4 4', 'two/images/a.jpg dog 1 2 4 4']);

@@ -39,13 +39,13 @@ test('RLE for a smaller image is resized to the actual image', () => {
 });
 
 for (const [what, polygons, counts] of drawnByCoco) {
-  test(`${what} has exactly the same pixels as in pycocotools`, () => {
+  test(`the instance mask matches pycocotools exactly: ${what}`, () => {
     const instanceMask = rasterizeInstance({ polygons, edges: [0, 0, 1, 1] }, drawnSize);
     assert.deepEqual(rleCountsOf(instanceMask, drawnSize.width), decodeCocoRle(counts));
   });
 }
 
-test('pixels come from polygons, else from run lengths within the image, else from the box', () => {
+test('an instance mask is rasterized from polygons, else from RLE within the image, else from the box', () => {
   const runs = { ...size, counts: [9, 2, 69] };
   for (const [object, borders] of [
     [{ edges: [1, 2, 3, 5] }, [10, 13, 18, 21]],

@@ -79,7 +79,7 @@ test('COCO: a wrong number of keypoints is rejected only if the task needs keypo
   assert.equal((await loadImages(root)).taken.length, 1);
 });
 
-test('YOLO: keypoints follow the box, with a visibility or without', async (context) => {
+test('YOLO: keypoints follow the box coordinates, with or without a visibility flag', async (context) => {
   for (const [numbers, line] of [
     [3, '0.25 0.5 2 0.1 0.1 0'],
     [2, '0.25 0.5 0 0'],
@@ -110,16 +110,16 @@ test('YOLO: keypoints follow the box, with a visibility or without', async (cont
 
 for (const [what, yaml, line, message] of [
   ['too few numbers', 'kpt_shape: [2, 3]', '0.2 0.5 2', /a\.txt:1: .*expected .* 2 keypoints/],
-  ['pixels', 'kpt_shape: [1, 3]', '7 5 2', /a\.txt:1: .*normalized keypoint/],
-  ['a dash for a number', 'kpt_shape: [1, 3]', '0.5 0.5 -', /a\.txt:1: .*normalized keypoint/],
-  ['four numbers for a point', 'kpt_shape: [1, 4]', '0.5 0.5 2 1', /a\.txt:1: .*1 keypoint of 2 or 3 /],
+  ['keypoints in pixel coordinates', 'kpt_shape: [1, 3]', '7 5 2', /a\.txt:1: .*normalized keypoint/],
+  ['a dash instead of a number', 'kpt_shape: [1, 3]', '0.5 0.5 -', /a\.txt:1: .*normalized keypoint/],
+  ['four numbers per keypoint', 'kpt_shape: [1, 4]', '0.5 0.5 2 1', /a\.txt:1: .*1 keypoint of 2 or 3 /],
   [
     'invalid flip pairs',
     'kpt_shape: [2, 2]\nflip_idx: [1, 1]',
     '0.1 0.1 0.2 0.2',
     /data\.yaml: found flip_idx \[1, 1\]/,
   ],
-  ['boxes alone', '', '', /no keypoint definition .*task: objectDetection/],
+  ['only boxes', '', '', /no keypoint definition .*task: objectDetection/],
   ['no labeled keypoint', 'kpt_shape: [1, 3]', '0 0 0', /1 object .*no labeled keypoint/],
 ] as const) {
   test(`YOLO with ${what} is rejected`, async (context) => {
@@ -133,7 +133,7 @@ for (const [what, yaml, line, message] of [
 
 const named = (...names: string[]) => ({ location: names.join(), count: names.length, names });
 
-test('keypoints are paired by the word for their side, however it is written', () => {
+test('left and right keypoints are paired by name, in any common spelling of the side', () => {
   const names = named(
     'LShoulder',
     'RShoulder',
@@ -148,7 +148,7 @@ test('keypoints are paired by the word for their side, however it is written', (
   assert.deepEqual(resolveSkeleton([names]).mirrored, [1, 0, 3, 2, 5, 4, 6, 7, 8]);
 });
 
-test("a body has COCO's sigmas, by the names of its keypoints or by their pairs", () => {
+test('a COCO person skeleton is recognized by keypoint names or flip pairs, and gets the COCO sigmas', () => {
   const { mirrored, sigmas } = resolveSkeleton([named(...cocoPerson.names)]);
   assert.deepEqual(sigmas, cocoPerson.sigmas);
   assert.deepEqual(resolveSkeleton([{ location: 'a', count: 17, mirrored }]), { ...cocoPerson, mirrored });
@@ -156,7 +156,7 @@ test("a body has COCO's sigmas, by the names of its keypoints or by their pairs"
   assert.deepEqual([names[0], usual[0], links], ['1', 0.05, []]);
 });
 
-test('files with other keypoints than the first one are rejected, and so are too many', () => {
+test('keypoint names that differ between files are rejected, and so are more than 256 keypoints', () => {
   assert.throws(
     () => resolveSkeleton([named('a', 'b'), named('a', 'c')]),
     /a,c: found "c" as keypoint 2; expected "b" as in a,b/,
@@ -187,7 +187,7 @@ test('an invalid skeleton is rejected with the reason', () => {
     });
 });
 
-test('a file with more keypoints is rejected, and one without names gets a hint about kpt_names', () => {
+test('differing keypoint counts are rejected, and a file without names gets a hint about kpt_names', () => {
   assert.throws(
     () => resolveSkeleton([named('a'), named('a', 'b')]),
     /a,b: found 2 keypoints; expected 1 as in a: [^;]*$/,
@@ -230,7 +230,7 @@ test('a skeleton may have 256 keypoints and names of 100 characters, and keeps a
   assert.deepEqual(resolveSkeleton([{ location: 'a', count: 2, ...own }]), own);
 });
 
-test('a body has the keypoints, sigmas and lines that COCO has published', () => {
+test('the built-in person skeleton has the published COCO keypoints, sigmas and links', () => {
   const parts = ['eye', 'ear', 'shoulder', 'elbow', 'wrist', 'hip', 'knee', 'ankle'];
   assert.deepEqual(cocoPerson.names, ['nose', ...parts.flatMap((part) => [`left_${part}`, `right_${part}`])]);
   assert.deepEqual(

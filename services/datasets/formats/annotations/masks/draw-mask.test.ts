@@ -14,7 +14,7 @@ function likelyGroupSource(one: Uint8Array, other: Uint8Array): number {
 }
 
 for (const [what, polygons, counts] of drawnByCoco) {
-  test(`${what} is rasterized as in pycocotools, except for edge pixels`, () => {
+  test(`the mask matches pycocotools except for edge pixels: ${what}`, () => {
     const own = drawMask(size, [{ value: 1, polygons }], 0).classes;
     const runs = { ...size, counts: decodeCocoRle(counts) };
     const theirs = drawMask(size, [{ value: 1, runs }], 0).classes;
@@ -68,7 +68,7 @@ test('masks have at most 1,024 pixels per side, and objects are scaled according
   }
 });
 
-test('polygons, boxes and run lengths of any scale are compared by their areas', () => {
+test('the smaller object is drawn in front for any mix of polygons, boxes and scaled RLE', () => {
   const forms = (value: number, from: number, to: number) => [
     { value, polygons: [[from, 0, to, 0, to, 1, from, 1]] },
     { value, edges: [from, 0, to, 1] as const },

@@ -43,7 +43,7 @@ const guesses: readonly (readonly [what: string, filesOf: Parameters<typeof draw
     'imageClassification',
   ],
   [
-    'drawings that match several classes',
+    'a folder of drawings whose names match several class folders',
     (i) => ({
       [`cat/${i}.png`]: noise(`a ${i}`),
       [`dog/${i}.png`]: noise(`b ${i}`),
@@ -54,7 +54,7 @@ const guesses: readonly (readonly [what: string, filesOf: Parameters<typeof draw
 ];
 
 for (const [what, filesOf, expected] of guesses) {
-  test(`the task is ${expected} for ${what}`, async (context) => {
+  test(`the inferred task is ${expected} for ${what}`, async (context) => {
     assert.equal((await guessJob(await folderWith(context, await drawFiles(6, filesOf)))).task, expected);
   });
 }
@@ -75,7 +75,7 @@ test('masks that cannot be used are rejected instead of becoming a class', async
     });
 });
 
-test('a segmentation job learns why unnamed masks have no images', async (context) => {
+test('a segmentation job is rejected with example file names if its masks match no images', async (context) => {
   const files = await drawFiles(6, (i) => ({ [`a/x${i}.png`]: noise(`${i}`), [`b/${i + 10}.png`]: stripes(binary) }));
   await assert.rejects(indexFiles(context, task, files), { code: 'DataInvalid', message: /b\/10\.png and a\/x0\.png/ });
 });
@@ -107,7 +107,7 @@ test('masks of one type are merged, and their conflicts are unlabeled', async (c
   assertMessages(found.warnings, [/pixel values/]);
 });
 
-test('of several types of masks, one is read and the others are reported', async (context) => {
+test('if there are several mask types, one type is read and the others are reported', async (context) => {
   const files = await drawFiles(20, (i) => ({
     [`images/${i}.png`]: noise(`${i}`),
     [`instance/${i}.png`]: stripes([0, 1, 2, 3]),
@@ -120,7 +120,7 @@ test('of several types of masks, one is read and the others are reported', async
   assert.deepEqual(other.manifest.classes, ['background', '1', '2', '3']);
 });
 
-test('masks that are named differently than the ones read are reported as masks', async (context) => {
+test('unused masks with a different naming pattern are reported as masks', async (context) => {
   const files = await drawFiles(20, (i) => ({
     [`images/${i}_training.png`]: noise(`${i}`),
     [`manual/${i}_manual1.png`]: stripes(binary),
@@ -129,7 +129,7 @@ test('masks that are named differently than the ones read are reported as masks'
   assertMessages((await indexFiles(context, task, files)).warnings, [/manual\/0_manual1\.png.*further masks/]);
 });
 
-test('the legend comes from every mask', async (context) => {
+test('the mapping from pixel values to classes is inferred from all masks', async (context) => {
   const files = await drawFiles(60, (i) => ({
     [`images/${100 + i}.png`]: noise(`${i}`),
     [`masks/${100 + i}.png`]: stripes(i === 1 || i === 58 ? binary : [0]),
@@ -138,7 +138,7 @@ test('the legend comes from every mask', async (context) => {
   assert.deepEqual([found.names, maskLines(found, 58)[0]], [['background', 'object'], 'bbbboooobbbb']);
 });
 
-test('an odd mask is a bad sample', async (context) => {
+test('a mask with unexpected pixel values counts as a bad sample', async (context) => {
   const files = await drawFiles(40, (i) => ({
     [`images/${i}.png`]: noise(`${i}`),
     [`masks/${i}.png`]: stripes(i === 0 ? [0, 2, 255] : binary),

@@ -65,12 +65,12 @@ const sets: readonly (readonly [
     ['bccb', 'bddb'],
   ],
   [
-    'a mask next to one whose image is missing',
+    'a valid mask next to a mask whose image is missing',
     { 'a.jpg': image, 'a_mask.png': numbers, 'b_mask.png': numbers, 'classes.txt': 'cat\ndog' },
     ['bccb', 'bdd?'],
   ],
   [
-    'names from 1, in masks without a background',
+    'class names from index 1, without a background',
     {
       'images/a.jpg': image,
       'masks/a.png': await gray(1, 1, 1, 1, 2, 2, 2, 2),
@@ -79,17 +79,17 @@ const sets: readonly (readonly [
     ['cccc', 'dddd'],
   ],
   [
-    'numbers with names',
+    'class indices with a class list',
     { 'images/a.jpg': image, 'masks/a.png': numbers, 'classes.txt': 'background\ncat\ndog' },
     ['bccb', 'bdd?'],
   ],
   [
-    'numbers with names of objects alone',
+    'class indices with a class list that omits the background',
     { 'images/a.jpg': image, 'masks/a.png': numbers, 'classes.txt': 'cat\ndog' },
     ['bccb', 'bdd?'],
   ],
   [
-    'numbers of LabelMe',
+    'LabelMe class indices',
     { 'JPEGImages/a.jpg': image, 'SegmentationClass/a.png': numbers, 'class_names.txt': '_background_\ncat\ndog' },
     ['bccb', 'bdd?'],
   ],
@@ -105,7 +105,7 @@ const sets: readonly (readonly [
     ['bccb', 'bdd?'],
   ],
   [
-    'masks of Roboflow',
+    'a Roboflow export',
     {
       'train/a.jpg': image,
       'train/a_mask.png': numbers,
@@ -114,7 +114,7 @@ const sets: readonly (readonly [
     ['bccb', 'bdd?'],
   ],
   [
-    'numbers without names',
+    'class indices without a class list',
     { 'img/a.jpg': image, 'gt/a.png': numbers },
     ['b11b', 'b22?'],
     /pixel values.*classes\.txt/,
@@ -125,7 +125,7 @@ const sets: readonly (readonly [
     ['boob', 'bbbb'],
   ],
   [
-    'folders of mmsegmentation',
+    'the mmsegmentation folder layout',
     { 'img_dir/train/a.jpg': image, 'ann_dir/train/a.png': numbers, 'classes.txt': 'background\ncat\ndog' },
     ['bccb', 'bdd?'],
   ],
@@ -135,18 +135,18 @@ const sets: readonly (readonly [
     ['boob', 'bbbb'],
   ],
   [
-    'black and white with a name',
+    'black and white with a class name',
     { 'a.jpg': image, 'a_mask.png': await gray(0, 255, 255, 0, 0, 0, 0, 0), 'classes.txt': 'crack\n' },
     ['bccb', 'bbbb'],
   ],
   [
-    'masks that the XML of another program names',
+    'masks that an unrelated XML file mentions',
     { 'images/a.jpg': image, 'masks/a.png': numbers, 'album.xml': '<album><image name="a.png"/></album>' },
     ['b11b', 'b22?'],
     /pixel values.*classes\.txt/,
   ],
   [
-    'names without a background',
+    'a class list without a background class',
     { 'images/a.jpg': image, 'masks/a.png': numbers, 'classes.txt': 'sky\nroad\nwood\ntown' },
     ['srrs', 'sww?'],
     /classes\.txt .*no background.* 0 .*"sky"/,

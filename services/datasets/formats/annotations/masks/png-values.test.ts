@@ -16,7 +16,7 @@ const written: readonly (readonly [
   valueAt: (x: number, y: number) => number,
 ])[] = [
   [
-    'indices, some with the same color',
+    'palette indices, some with the same color',
     'iVBORw0KGgoAAAANSUhEUgAAAAYAAAAEBAMAAABfKlNwAAAAD1BMVEUJCQnIAAAJCQkAyADIAAAmuiflAAAAGElEQVR42mNkVJJlMGFUZhAyYWTSu2cMAAtBAiLzdzfJAAAAAElFTkSuQmCC',
     'index',
     (x, y) => (x + 3 * y) % 5,
@@ -54,7 +54,7 @@ const written: readonly (readonly [
 ];
 
 for (const [what, base64, kind, valueAt] of written) {
-  test(`a PNG has the values that were written: ${what}`, async () => {
+  test(`a PNG written by Pillow decodes to its original values: ${what}`, async () => {
     const png = await pngValues(Buffer.from(base64, 'base64'));
     assert.deepEqual([png.kind, png.width, png.height], [kind, 6, 4]);
     assert.deepEqual(
@@ -93,7 +93,7 @@ const predictors: readonly ((left: number, up: number, corner: number) => number
 ];
 
 for (const [filter, predict] of predictors.entries()) {
-  test(`lines with filter ${filter} are restored`, async () => {
+  test(`scanlines with PNG filter type ${filter} are decoded`, async () => {
     const [width, height] = [8, 8];
     // Few levels make ties between the neighbors, and the highest one makes sums overflow.
     const byteAt = (i: number, y: number): number =>
@@ -113,7 +113,7 @@ for (const [filter, predict] of predictors.entries()) {
   });
 }
 
-test('alpha is read by itself, and a PNG without any is opaque', async () => {
+test('the alpha channel can be read separately, and a PNG without alpha is opaque', async () => {
   const opacityOf = async (png: Buffer) => [...(await pngValues(png, undefined, 'alpha')).values];
   assert.deepEqual(await opacityOf(pngOf([[0, 9, 40, 8, 50]], { width: 2, type: 4 })), [40, 50]);
   assert.deepEqual(await opacityOf(pngOf([[0, 9, 8]], { width: 2 })), [255, 255]);
@@ -142,12 +142,12 @@ test('the decoder reports the palette, the white value and the presence of alpha
   );
 });
 
-test('gray with alpha is its level, and 0 if it is transparent', async () => {
+test('a gray+alpha pixel decodes to its gray level, or to 0 if it is transparent', async () => {
   const { kind, values } = await pngValues(pngOf([[0, 9, 40, 8, 0]], { width: 2, type: 4 }));
   assert.deepEqual([kind, ...values], ['grey', 9, 0]);
 });
 
-test('the alpha of a PNG in colors is levels of gray', async () => {
+test('the alpha channel of an RGBA PNG decodes as grayscale', async () => {
   const { kind, white, values } = await pngValues(pngOf([[0, 1, 2, 3, 40]], { type: 6 }), undefined, 'alpha');
   assert.deepEqual([kind, white, ...values], ['grey', 255, 40]);
 });

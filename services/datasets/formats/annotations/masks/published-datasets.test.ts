@@ -50,7 +50,7 @@ test('ADE20K has the classes of objectInfo150.txt, and 0 is unlabeled', async (c
   assert.deepEqual([manifest.classes, counts, warnings], [['screen', 'screen, blind', 'wall'], [8, 3, 3], []]);
 });
 
-test('Pascal VOC has its class names, unless only the layout is borrowed', async (context) => {
+test('Pascal VOC gets its standard class names, but another dataset in the VOC layout does not', async (context) => {
   const index = async (prefix: string) => {
     const names = Array.from({ length: 20 }, (_, i) => `${prefix}${100000 + i}`);
     const files = await drawFiles(names.length, (i) => ({

@@ -33,13 +33,13 @@ const layouts: readonly (readonly [
     ['train', 'validation'],
   ],
   [
-    'a folder within another, and several for one split',
+    'nested folders, and several folders for one split',
     'train: [images/a, images/b]\nval: images/b/late',
     ['images/a/1.jpg', 'images/b/1.jpg', 'images/b/late/1.jpg'],
     ['train', 'train', 'validation'],
   ],
   [
-    'lists with paths',
+    'text files of image paths',
     'path: .\ntrain: lists/first.txt\nval: lists/second.txt',
     ['images/v1/0.jpg', 'images/v2/0.jpg'],
     ['validation', 'train'],
@@ -60,7 +60,7 @@ const layouts: readonly (readonly [
 ];
 
 for (const [what, yaml, files, sets, more = {}] of layouts) {
-  test(`data.yaml names ${what}`, async (context) => {
+  test(`splits are resolved for a data.yaml that lists ${what}`, async (context) => {
     const root = await folderWith(context, { ...labeled(...files), 'data.yaml': `${yaml}\nnames: [cat]\n`, ...more });
     for (const location of [root, `${root}/data.yaml`]) {
       const { taken, warnings } = await loadImages(location);
@@ -97,7 +97,7 @@ test('a data.yaml may be in another folder than its images, next to other datase
   });
 });
 
-test('data rules 3 keep their splits', async (context) => {
+test('data rules 3 ignore the splits in data.yaml', async (context) => {
   const root = await temporaryFolder(context);
   const yaml = 'train: images/first\nval: images/second\nnames: [cat]\n';
   await writeFiles(root, { ...labeled('images/first/a.jpg', 'images/second/b.jpg'), 'data.yaml': yaml });
@@ -108,7 +108,7 @@ test('data rules 3 keep their splits', async (context) => {
   );
 });
 
-test('the folder of the data is the nearest one that has all splits', async (context) => {
+test('the dataset root is the deepest folder that contains all splits', async (context) => {
   const root = await folderWith(context, {
     'pets/images/a/1.jpg': '',
     'pets/more/b/1.jpg': '',
@@ -141,7 +141,7 @@ test('splits may be named valid and test, and an unreadable file defines none', 
   for (const yaml of ['train: [a', 'train: a\0']) assert.deepEqual(await placesIn(yaml), []);
 });
 
-test('a data.yaml above the folder names its classes, and not its splits', async (context) => {
+test('a data.yaml in the parent folder provides class names but not splits', async (context) => {
   const root = await temporaryFolder(context);
   const yaml = 'train: one/images/a\nval: one/images/b\nnames: [cat]';
   await writeFiles(root, { ...labeled('one/images/a/1.jpg', 'one/images/b/1.jpg'), 'data.yaml': yaml });
@@ -149,7 +149,7 @@ test('a data.yaml above the folder names its classes, and not its splits', async
   assert.deepEqual([names, taken.map(({ set }) => set)], [['cat'], [undefined, undefined]]);
 });
 
-test('a path belongs to its first split, and is resolved next to the file or in the dataset folder', async (context) => {
+test('a path listed twice gets its first split, and paths resolve against data.yaml or the dataset folder', async (context) => {
   const root = await folderWith(context, { 'a/1.jpg': '', 'cfg/a/1.jpg': '', 'pets/a/1.jpg': '' });
   for (const [yaml, within, folder] of [
     ['train: a\nval: a', undefined, 'cfg/a'],

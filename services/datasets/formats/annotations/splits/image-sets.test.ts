@@ -55,7 +55,7 @@ const lists: readonly (readonly [
     { 'v1/f0.jpg': undefined, 'v2/f0.jpg': undefined, 'v1/f1.jpg': 'train', 'v2/f1.jpg': 'train' },
   ],
   [
-    'two years of Pascal VOC below their upper folder',
+    'VOC2007 and VOC2012 in a common parent folder',
     { 'VOC2007/ImageSets/Main/train.txt': '1\n', 'VOC2012/ImageSets/Main/val.txt': '1\n' },
     { 'VOC2007/JPEGImages/1.jpg': 'train', 'VOC2012/JPEGImages/1.jpg': 'validation' },
   ],
@@ -131,7 +131,7 @@ test('an unlisted image is skipped if there is a training set and another split'
   assert.deepEqual([await inNone('train.txt'), await inNone('valid.txt', 'test.txt')], [[], []]);
 });
 
-test('the source itself may be a split, with another one in a folder of it', async () => {
+test('the source folder may be one split and contain another split as a subfolder', async () => {
   const splitPaths = [
     { set: 'train', location: '/data', isFolder: true },
     { set: 'test', location: '/data/late', isFolder: true },
@@ -142,7 +142,7 @@ test('the source itself may be a split, with another one in a folder of it', asy
   assert.deepEqual(images.map(setOf), ['train', 'test', 'train', 'train']);
 });
 
-test('an image is skipped if the data.yaml lists omit it, but not if a list without a split has it', async (context) => {
+test('an image that no split file lists is skipped, and data.yaml decides which split files count', async (context) => {
   const root = await temporaryFolder(context);
   const texts = { 'ImageSets/train.txt': 'a', 'ImageSets/val.txt': 'b', 'ImageSets/mine.txt': 'c' };
   await writeFiles(root, texts);

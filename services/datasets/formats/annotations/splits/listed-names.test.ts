@@ -9,7 +9,7 @@ const images = ['x/v/0.jpg', 'y/v/0.jpg', 'x/w/1.png'];
 
 const lists: readonly (readonly [what: string, lines: readonly Line[], sets: string])[] = [
   [
-    'the longest common end of paths decides',
+    'a listed path matches the image with the longest common suffix',
     [
       ['/home/y/v/0.jpg', 'test'],
       ['x\\v\\0', 'train'],
@@ -26,24 +26,28 @@ const lists: readonly (readonly [what: string, lines: readonly Line[], sets: str
     '- - train',
   ],
   [
-    'a bare name does not undo a path',
+    'a bare file name does not override a listed path',
     [
       ['y/v/0', 'test'],
       ['0', 'train'],
     ],
     'train test -',
   ],
-  ['dots and empty folders of a path do not count', [['y/../v/.//0.jpg', 'test']], '- test -'],
+  ['dot segments and empty segments in a listed path are ignored', [['y/../v/.//0.jpg', 'test']], '- test -'],
   [
-    'a later path undoes an earlier one',
+    'a later entry for a path overrides an earlier entry',
     [
       ['y/v/0', 'test'],
       ['y/v/0', 'train'],
     ],
     '- train -',
   ],
-  ['bare names keep a set that no other list disputes', [['0', 'test'], ['0', 'test'], ['0']], 'test test -'],
-  ['a file without a split does not change the split', [['1', 'test'], ['1'], ['0']], 'listed listed test'],
+  [
+    'a bare file name keeps its split if no other split file disagrees',
+    [['0', 'test'], ['0', 'test'], ['0']],
+    'test test -',
+  ],
+  ['an entry without a split does not override an assigned split', [['1', 'test'], ['1'], ['0']], 'listed listed test'],
   [
     'bare names have no split once two files disagree',
     [

@@ -19,7 +19,7 @@ const columns: readonly (readonly [what: string, labels: readonly string[], sepa
   ['decimals', ['0.5', '1.250', '-3e2', '+4'], ',', { values: [0.5, 1.25, -300, 4] }],
   ['decimals of three digits', ['1.250', '23.125', '101.000'], ',', { values: [1.25, 23.125, 101] }],
   [
-    'the same in a list of a country with decimal commas',
+    'three-digit decimals in a semicolon-separated table',
     ['1.250', '23.125'],
     ';',
     {
@@ -27,7 +27,12 @@ const columns: readonly (readonly [what: string, labels: readonly string[], sepa
       says: /^list\.csv:2: .*"1\.250" is read as 1\.25, .*decimal.* 1250, .*without/,
     },
   ],
-  ['weights, typed by hand', ['1', '2', '3', '1.250', '2.500'], ',', { values: [1, 2, 3, 1.25, 2.5] }],
+  [
+    'integers mixed with three-digit decimals',
+    ['1', '2', '3', '1.250', '2.500'],
+    ',',
+    { values: [1, 2, 3, 1.25, 2.5] },
+  ],
   [
     'dots for thousands next to smaller whole numbers',
     [...prices, '1.080', '2.460'],
@@ -42,34 +47,34 @@ const columns: readonly (readonly [what: string, labels: readonly string[], sepa
   ['decimal commas', ['0,5', '1,250', '12,75'], ';', { values: [0.5, 1.25, 12.75] }],
   ['commas for thousands', [...prices, '1,260', '2,050'], ',', { values: [90, 450, 720, 990, 1260, 2050] }],
   ['commas for thousands next to decimal points', ['1,250', '12.5'], ';', { values: [1250, 12.5] }],
-  ['thousands of India', ['1,25,000', '25,000'], ',', { values: [125_000, 25_000] }],
-  ['both decimal signs', ['1.5', '2,5'], ',', { values: [1.5, 2.5] }],
+  ['Indian digit grouping', ['1,25,000', '25,000'], ',', { values: [125_000, 25_000] }],
+  ['both decimal points and decimal commas', ['1.5', '2,5'], ',', { values: [1.5, 2.5] }],
   [
     'apostrophes and thin spaces',
     ["1'250.5", '2’500', '3\u2009000', '4\u202F000', '5 000'],
     ',',
     { values: [1250.5, 2500, 3000, 4000, 5000] },
   ],
-  ['signs of typography', ['\u22125', '–2', '€ −3'], ',', { values: [-5, -2, -3] }],
+  ['typographic minus signs', ['\u22125', '–2', '€ −3'], ',', { values: [-5, -2, -3] }],
   ['a currency', ['€ 5', '1.250,50 €', '-€3'], ';', { values: [5, 1250.5, -3] }],
-  ['another currency', ['CHF 5', '12 CHF', '7'], ',', { values: [5, 12, 7] }],
+  ['a currency code', ['CHF 5', '12 CHF', '7'], ',', { values: [5, 12, 7] }],
   ['percentages', ['5 %', '12.5%'], ',', { values: [5, 12.5], says: /^percent .*"5 %" .* 5$/ }],
-  ['wide digits', ['１２．５', '３'], ',', { values: [12.5, 3] }],
+  ['full-width digits', ['１２．５', '３'], ',', { values: [12.5, 3] }],
   ['two currencies', ['€ 5', '$ 5'], ',', { refused: /:3: .*"\$ 5" .*"€ 5"; .*unit/ }],
-  ['percentages and shares', ['5 %', '0.05'], ',', { refused: /:3: .*"0\.05" .*"5 %"; .*percent sign/ }],
+  ['percentages mixed with fractions', ['5 %', '0.05'], ',', { refused: /:3: .*"0\.05" .*"5 %"; .*percent sign/ }],
   [
-    'what proves both notations',
+    'an ambiguous number among both decimal notations',
     ['1.5', '2,5', '1,250'],
     ',',
     {
       refused: /:4: .*"1,250", .* 1\.25 or 1250, .*"1\.5" and "2,5"; write 1250 .* 1\.25 as "1,2500"$/,
     },
   ],
-  ['commas of which nothing is known', ['1,250', '2,375'], '\t', { refused: /:2: .* 1\.25 or 1250; / }],
-  ['an error of a spreadsheet', ['5', '#N/A'], ',', { refused: /:3: .*"#N\/A", a spreadsheet error/ }],
+  ['ambiguous commas', ['1,250', '2,375'], '\t', { refused: /:2: .* 1\.25 or 1250; / }],
+  ['a spreadsheet error', ['5', '#N/A'], ',', { refused: /:3: .*"#N\/A", a spreadsheet error/ }],
   ['a missing value', ['5', 'nan'], ',', { refused: /:3: found the label "nan", a missing value; expected/ }],
   [
-    'a name',
+    'a word',
     ['5', 'five'],
     ',',
     { refused: /^spec\.data\.source: list\.csv:3: found the label "five"; expected a number$/ },
@@ -79,7 +84,7 @@ const columns: readonly (readonly [what: string, labels: readonly string[], sepa
 ];
 
 for (const [what, labels, separator, { values, says, refused }] of columns) {
-  test(`labels with ${what}`, () => {
+  test(`regression labels are parsed or rejected: ${what}`, () => {
     const read = () => readNumbers(column(labels, separator), 'spec.data.source');
     if (refused) {
       assert.throws(read, { code: 'DataInvalid', message: refused });
@@ -101,20 +106,20 @@ for (const [code, others] of [
   ['-999', usual],
   ['999', usual.map((label) => String(Number(label) / 10))],
 ] as const) {
-  test(`${code} for a missing number is reported`, () => {
+  test(`the missing-value code ${code} is reported as an outlier`, () => {
     const { warnings } = readNumbers(column([...others, code], ','), 'spec.data.source');
     assert.match(warnings.join('\n'), new RegExp(`^${code} \\(list\\.csv:42\\): outlier`));
   });
 }
 
-test('the ends of a long tail, and of both signs, are not outliers', () => {
+test('the extremes of a long-tailed, symmetric or uniform distribution are not outliers', () => {
   const tail = Array.from({ length: 200 }, (_, i) => Math.exp(((i - 100) / 100) * 4).toFixed(4));
   const angles = Array.from({ length: 41 }, (_, i) => ((i - 20) / 20).toFixed(2));
   const ages = Array.from({ length: 99 }, (_, i) => String(i + 1));
   for (const labels of [tail, angles, ages]) assert.deepEqual(readNumbers(column(labels, ','), 'x').warnings, []);
 });
 
-test('a label by itself has a decimal point, and is a finite number', () => {
+test('a label parsed on its own must be finite and must not use a decimal comma', () => {
   assert.deepEqual(['1.250', ' -3e2 '].map(parsePlainNumber), [1.25, -300]);
   for (const label of [' ', '1,5', 'Infinity'])
     assert.throws(() => parsePlainNumber(label), {
@@ -123,11 +128,11 @@ test('a label by itself has a decimal point, and is a finite number', () => {
     });
 });
 
-test('a dot and a comma that could both be either are rejected', () => {
+test('labels are rejected if both "." and "," could be decimal or thousands separators', () => {
   assert.throws(() => readNumbers(column(['1.250', '2,375'], ','), 'x'), /:2: .*"1\.250", .* 1\.25 or 1250;/);
 });
 
-test('the other labels and the delimiter decide whether three digits are thousands, and whether to warn', () => {
+test('the other labels and the CSV delimiter decide whether 1,250 or 1.250 has a thousands separator', () => {
   for (const [labels, separator, last, isReported] of [
     ['1,250 2,375', ';', 2.375, false],
     ['1,250 2,375', ',', 2375, false],
@@ -166,7 +171,7 @@ test('outliers are found on both sides, and reported once each', () => {
   assert.deepEqual(far(166), [166]);
 });
 
-test('nines are a missing-value code above twice the next value, and -1 if nothing else is negative', () => {
+test('9999 is a missing-value code if over twice the next value, and -1 if no other label is negative', () => {
   const far = (...others: readonly number[]) =>
     findOutliers(Float64Array.of(...Array.from({ length: 11 }, (_, i) => 400 * i), ...others));
   assert.deepEqual([far(9999), far(-1), far(9999, -99)], [[9999], [-1], [9999, -99]]);

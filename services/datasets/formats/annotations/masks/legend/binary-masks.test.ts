@@ -47,17 +47,17 @@ const colors = Object.fromEntries(Object.entries(grays).map(([letter, [gray = 0]
 const wide = Object.fromEntries(Object.entries(grays).map(([letter, [gray = 0]]) => [letter, [gray * 257]]));
 
 const twoTone: readonly (readonly [what: string, mask: Buffer, names?: string])[] = [
-  ['greys along smooth edges', drawn(grays)],
-  ['greys along smooth edges, with a name', drawn(grays), 'object\n'],
-  ['greys in three channels', drawn(colors)],
-  ['greys in 16 bits', drawn(wide, { bits: 16 })],
-  ['greys that a JPEG left', drawn({ '.': [2], w: [255], o: [251], x: [64], y: [9] })],
+  ['anti-aliased edges', drawn(grays)],
+  ['anti-aliased edges and one class name', drawn(grays), 'object\n'],
+  ['anti-aliased edges in RGB', drawn(colors)],
+  ['anti-aliased edges in 16 bits', drawn(wide, { bits: 16 })],
+  ['JPEG artifacts', drawn({ '.': [2], w: [255], o: [251], x: [64], y: [9] })],
   ['black on a transparent layer', drawn(layer)],
-  ['white of 16 bits', drawn({ '.': [0], o: [65535] }, { rows: object, bits: 16 })],
+  ['16-bit black and white', drawn({ '.': [0], o: [65535] }, { rows: object, bits: 16 })],
 ];
 
 for (const [what, mask, names] of twoTone) {
-  test(`a mask has one object if it has ${what}`, async (context) => {
+  test(`a mask is read as binary if it has ${what}`, async (context) => {
     const root = await temporaryFolder(context);
     const empty = drawn(Object.fromEntries(Object.keys(grays).map((letter) => [letter, layer['.']])));
     const more = what.includes('transparent') ? { 'images/b.jpg': image, 'masks/b.png': empty } : {};
@@ -88,7 +88,7 @@ const numbered: readonly (readonly [what: string, mask: Buffer, names: readonly 
 ];
 
 for (const [what, mask, names] of numbered) {
-  test(`grays stay classes if ${what}`, async (context) => {
+  test(`gray levels stay classes if ${what}`, async (context) => {
     const root = await folderWith(context, { 'images/a.jpg': image, 'masks/a.png': mask });
     const found = await loadImages(root, 'masks');
     assert.deepEqual([...found.names].sort(), names);
@@ -96,7 +96,7 @@ for (const [what, mask, names] of numbered) {
   });
 }
 
-test('a gray area is a class, and so is white next to it', async (context) => {
+test('a solid gray region is a class, and white in the same mask is a class too', async (context) => {
   const root = await folderWith(context, {
     'images/a.jpg': image,
     'masks/a.png': drawn({ ...grays, w: [128] }, { rows: area }),
@@ -108,7 +108,7 @@ test('a gray area is a class, and so is white next to it', async (context) => {
   );
 });
 
-test('a single mask with edges is thresholded, and one with class indices is rejected', async (context) => {
+test('among binary masks, an anti-aliased mask is thresholded and a class-index mask is rejected', async (context) => {
   const root = await temporaryFolder(context);
   const hard = drawn({ '.': [0], o: [255] }, { rows: object });
   const names = Array.from({ length: 30 }, (_, i) => String(i).padStart(2, '0'));
@@ -123,7 +123,7 @@ test('a single mask with edges is thresholded, and one with class indices is rej
   await assert.rejects(loadImages(root, 'masks'), /04\.png: .*value 2 at 2, 1; .*0 and 255/);
 });
 
-test('data rules 3 keep their classes', async (context) => {
+test('data rules 3 read anti-aliased gray levels as classes', async (context) => {
   const root = await folderWith(context, { 'images/a.jpg': image, 'masks/a.png': drawn(grays) });
   assert.deepEqual((await loadImages(root, 'masks', 3)).names, ['background', '64', '100']);
 });
@@ -137,7 +137,7 @@ async function readAfter(examined: readonly PngValues[], mask: PngValues): Promi
   return [...values];
 }
 
-test('grays above 63 are edges, which become white from the middle on', async () => {
+test('gray levels above 63 indicate anti-aliasing, and are thresholded at half the range', async () => {
   for (const [white, values, expected] of [
     [255, [0, 63, 255], [0, 63, 255]],
     [255, [0, 64, 255], [0, 0, 255]],
@@ -151,7 +151,7 @@ test('grays above 63 are edges, which become white from the middle on', async ()
   }
 });
 
-test('a mask of one bit is black and white next to masks of eight bits', async () => {
+test('a 1-bit mask is read as 0 and 255 if the other masks are 8-bit binary masks', async () => {
   const oneBit = maskValues([0, 1], { white: 1 });
   assert.deepEqual(await readAfter([oneBit, maskValues([0, 255])], oneBit), [0, 255]);
   assert.deepEqual(await readAfter([oneBit, maskValues([0, 1, 2, 255])], oneBit), [0, 1]);
@@ -170,7 +170,7 @@ test('a gray area is a class, unless it is nearly black or white in a mask with 
   }
 });
 
-test('the other masks decide how gray is read in a mask', async () => {
+test('the interpretation of gray in a mask depends on the other masks of the dataset', async () => {
   const [hard, soft] = [maskValues([0, 255]), maskValues([0, 100, 255])];
   const withArea = maskValues(Array(9).fill(100), { width: 3 });
   assert.deepEqual(await readAfter([soft, withArea], soft), [0, 100, 255]);
@@ -214,7 +214,7 @@ test('alpha is the mask if all pixels are black, thresholded at half its maximum
   }
 });
 
-test('a square of gray that lacks any of its nine pixels is an edge', async () => {
+test('a gray region smaller than a full 3 x 3 square is treated as anti-aliasing', async () => {
   for (let lacking = 0; lacking < 9; lacking++) {
     const mask = maskValues([...Array(9).fill(100).with(lacking, 0), 0, 0, 255], { width: 3 });
     assert.deepEqual(await readAfter([mask], mask), [...Array(11).fill(0), 255], `pixel ${lacking}`);

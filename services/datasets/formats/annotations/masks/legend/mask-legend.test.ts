@@ -42,18 +42,23 @@ const listOf = (count: number): Files => ({
 const meanings: readonly (readonly [what: string, files: Files, values: number[], classes: (string | null)[]])[] = [
   ['white is the object alongside black', {}, [255, 0], ['object', 'background']],
   ['1 is the object alongside 0', {}, [1, 0], ['object', 'background']],
-  ['white is unlabeled alongside numbers', {}, [255, 1, 0], [null, '1', 'background']],
-  ['white is the second of two names', listOf(2), [0, 255], ['background', 'c1']],
-  ['white is unlabeled alongside the second of two names', listOf(2), [1, 255], ['c1', null]],
-  ['white is unlabeled with three names', listOf(3), [0, 255], ['background', null]],
-  ['white is unlabeled with 255 names', listOf(255), [254, 255], ['c254', null]],
-  ['white is the last of 256 names', listOf(256), [254, 255], ['c254', 'c255']],
-  ['white is a class alongside spread levels', {}, [0, 128, 255], ['background', '128', '255']],
-  ['white is a class alongside gray alone', {}, [128, 255], ['128', '255']],
+  ['white is unlabeled alongside class indices', {}, [255, 1, 0], [null, '1', 'background']],
+  ['white is the second class if there are two class names', listOf(2), [0, 255], ['background', 'c1']],
+  ['white is unlabeled if index 1 occurs and there are two class names', listOf(2), [1, 255], ['c1', null]],
+  ['white is unlabeled if there are three class names', listOf(3), [0, 255], ['background', null]],
+  ['white is unlabeled if there are 255 class names', listOf(255), [254, 255], ['c254', null]],
+  ['white is the last class if there are 256 class names', listOf(256), [254, 255], ['c254', 'c255']],
+  ['white is a class alongside widely spaced gray levels', {}, [0, 128, 255], ['background', '128', '255']],
+  ['white is a class alongside a single gray level', {}, [128, 255], ['128', '255']],
   ['white is unlabeled alongside sparse indices', {}, [7, 23, 26, 255], ['7', '23', '26', null]],
   ['white is unlabeled alongside large indices', {}, [90, 91, 92, 255], ['90', '91', '92', null]],
-  ['spread levels take the names in order', listOf(3), [255, 0, 128], ['c2', 'background', 'c1']],
-  ['black precedes the names of spread levels', { 'classes.txt': 'a\nb' }, [0, 85, 170], ['background', 'a', 'b']],
+  ['widely spaced gray levels map to the class names in order', listOf(3), [255, 0, 128], ['c2', 'background', 'c1']],
+  [
+    'black is the background if only the other gray levels have names',
+    { 'classes.txt': 'a\nb' },
+    [0, 85, 170],
+    ['background', 'a', 'b'],
+  ],
   ['white can be the background', { 'classes.txt': 'a\nb\nbackground' }, [0, 128, 255], ['a', 'b', 'background']],
   ['a color map makes white a class', { 'labelmap.txt': 'a:1,1,1::\nb:255,255,255::' }, [1, 255], ['a', 'b']],
   [
@@ -62,8 +67,13 @@ const meanings: readonly (readonly [what: string, files: Files, values: number[]
     [9, 255],
     ['a', null],
   ],
-  ['numbers may have gaps', { 'data.yaml': 'names: {1: cat, 3: dog}' }, [3, 1], ['dog', 'cat']],
-  ['0 is the background of names from 1', { 'data.yaml': 'names: {1: cat, 2: dog}' }, [0, 2], ['background', 'dog']],
+  ['class indices may have gaps', { 'data.yaml': 'names: {1: cat, 3: dog}' }, [3, 1], ['dog', 'cat']],
+  [
+    '0 is the background if the class names start at index 1',
+    { 'data.yaml': 'names: {1: cat, 2: dog}' },
+    [0, 2],
+    ['background', 'dog'],
+  ],
 ];
 
 for (const [what, files, values, classes] of meanings) {
@@ -74,7 +84,7 @@ for (const [what, files, values, classes] of meanings) {
 
 const gray = { kind: 'grey', palette: [] } as const;
 
-test('one odd mask does not change how the others are read', async (context) => {
+test('one atypical mask does not change how the other masks are read', async (context) => {
   const lists = [{}, listOf(2), listOf(3), { 'classes.txt': 'sky\nroad\nwood' }];
   const usual = [
     [0, 255],
