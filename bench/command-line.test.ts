@@ -7,12 +7,12 @@ import { textFiles } from '../test/tidy/text-files.ts';
 import { benchmarks } from './catalog.ts';
 import { parseCommand } from './command-line.ts';
 
-test('options become numbers and lists', () => {
+test('benchmark options are parsed into numbers and lists', () => {
   const command = parseCommand(['time-to-result', '--sizes', '96,224', '--epochs=2', '--networks', 'vgg16']);
   assert.deepEqual('options' in command && command.options, { sizes: [96, 224], epochs: 2, networks: ['vgg16'] });
 });
 
-test('a mistake is named before anything runs', () => {
+test('an unknown benchmark or invalid option is rejected with an error that names it', () => {
   const mistakes = {
     alreduce: /mean allreduce/,
     'start --psases 2': /--psases/,
@@ -24,7 +24,7 @@ test('a mistake is named before anything runs', () => {
   for (const [line, expected] of Object.entries(mistakes)) assert.throws(() => parseCommand(line.split(' ')), expected);
 });
 
-test('all help fits 80 columns', () => {
+test('the help text of every benchmark fits in 80 columns', () => {
   for (const args of [[], ...Array.from(benchmarks.keys(), (name) => [name, '--help'])]) {
     const command = parseCommand(args);
     assert.ok('help' in command);

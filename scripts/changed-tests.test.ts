@@ -29,7 +29,7 @@ test('a change affects the tests that import it, even through a chunk; slow and 
   assert.deepEqual(reach('README.md'), ['', 2]);
 });
 
-test('a change to the trainer reaches the tests that start its process', () => {
+test('a change to the trainer selects the tests that start a trainer process', () => {
   const outputs = {
     'asks.mjs': output('asks.test.ts', ['asks.test.ts', 'services/trainer/inference/inference-process.ts']),
     'other.mjs': output('other.test.ts', ['other.test.ts']),

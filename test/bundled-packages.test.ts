@@ -10,7 +10,7 @@ import { compiledProgram } from './support/compiled-program.ts';
 /** What tells two exports apart although they were loaded twice. */
 const formOf = (exported: object): string => `${exported.constructor?.name} ${Object.keys(exported).sort()}`;
 
-test('a compiled program has the default export of a package that its source has', async () => {
+test('a bundled package has the same default export as when it is imported from source', async () => {
   const starter = await compiledProgram('cli');
   const folder = path.dirname(starter);
   const [, packages = ''] = /'(\.\.\/packages-\w+)'/.exec(await readFile(starter, 'utf8')) ?? [];

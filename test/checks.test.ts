@@ -16,8 +16,12 @@ const generator = JSON.stringify(path.join(repositoryRoot, 'scripts', 'generate.
 const checks = {
   // Each additional checker would resolve the shared types again.
   types: () => [path.join(modules, 'typescript', 'bin', 'tsc'), '--noEmit', '--checkers', '1', '-p', repositoryRoot],
-  'lint and format': () => [path.join(modules, '@biomejs', 'biome', 'bin', 'biome'), 'check', '--error-on-warnings'],
-  'generated files are fresh': async (context: TestContext) => [
+  'the sources pass the lint and format checks': () => [
+    path.join(modules, '@biomejs', 'biome', 'bin', 'biome'),
+    'check',
+    '--error-on-warnings',
+  ],
+  'generated files are up to date': async (context: TestContext) => [
     await compiledScript(context, `import ${generator};`),
     '--check',
   ],

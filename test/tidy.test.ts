@@ -86,7 +86,7 @@ const rules: readonly Rule[] = [
     expected: /^a\.ts: .*purpose\nd\.ts: .*purpose$/,
   },
   {
-    name: 'comments can be read alone',
+    name: 'comments do not start with a fragment such as "Of" or "By"',
     check: fragmentComments,
     broken: {
       'services/a.ts':
@@ -152,7 +152,7 @@ const rules: readonly Rule[] = [
     expected: /^services\/cli\/a\.ts:1: use labelRules\(\)$/,
   },
   {
-    name: 'cores import cores, common and types',
+    name: 'core/ modules import only other core/ modules, common and types',
     check: impureImports,
     broken: {
       'services/x/core/a.ts':
@@ -163,7 +163,7 @@ const rules: readonly Rule[] = [
       /^services\/x\/core\/a\.ts:1: a core imports node:fs\nservices\/x\/core\/a\.ts:3: a core imports \.\.\/c\.ts$/,
   },
   {
-    name: 'cores use no clock, randomness, await or I/O',
+    name: 'core/ modules use no clock, randomness, await or I/O',
     check: impureCode,
     broken: {
       'services/x/core/a.ts':
@@ -185,7 +185,7 @@ const rules: readonly Rule[] = [
     expected: /^services\/x\/a\.ts:1: reads process\.env; only main\.ts does$/,
   },
   {
-    name: 'commands write names to the terminal as text',
+    name: 'commands do not write directly to stdout or stderr',
     check: rawOutput,
     broken: {
       'services/cli/commands/a.ts': "world.stdout.write('');\nstderr.write('');\nfile.write('');",
@@ -200,7 +200,7 @@ const rules: readonly Rule[] = [
     expected: /^services\/x\/a\.slow\.test\.ts$/,
   },
   {
-    name: 'every file is reachable',
+    name: 'every source file is reachable from an entry point',
     check: deadFiles,
     broken: {
       'services/x/main.ts': "import './a.ts'; start('./thread.ts');",
@@ -218,7 +218,7 @@ const rules: readonly Rule[] = [
   },
 ];
 
-test('there are sources to check', () => {
+test("the tidy rules find the repository's source files", () => {
   assert.ok(sources.length > 100 && files.length > sources.length, `${sources.length} sources, ${files.length} files`);
 });
 
@@ -276,7 +276,7 @@ test('ADR numbers are unique', () => {
   assert.deepEqual(misnumbered(records), []);
 });
 
-test("a release's version names one protocol, one set of defaults and one version of the numerics", async () => {
+test('a change to the protocol, defaults or numerics version requires a new package version', async () => {
   const released = { version: '1.9.0', protocolVersion: 5, latestDefaults: 2, numericsVersion: 1 };
   const found = (change: object): string => changesSinceRelease({ ...released, ...change }, released).join('\n');
   assert.equal(found({}), '');
@@ -295,7 +295,7 @@ test('the changelog has at most 60 lines per release', async () => {
   assert.deepEqual(longChangelogSections(await read('CHANGELOG.md')), []);
 });
 
-test('package-lock.json names no registry', async () => {
+test('package-lock.json contains no registry URLs', async () => {
   const lock = await read('package-lock.json');
   assert.match(lock, /"lockfileVersion": 3/);
   assert.deepEqual(

@@ -21,7 +21,7 @@ function idsIn(text: string): string[] {
   });
 }
 
-test('the chart has all objects of the manifests that kustomize takes', async () => {
+test('the Helm chart contains every object of the kustomize manifests', async () => {
   const chart = new Map(await helmChart(repositoryRoot));
   const templates = [...chart].filter(([name]) => name.endsWith('.yaml') && name.includes('/templates/'));
   const inChart = new Set(templates.flatMap(([, text]) => idsIn(text)));
@@ -36,7 +36,7 @@ test('the chart has all objects of the manifests that kustomize takes', async ()
   assert.ok(inChart.has('ConfigMap thaw-operator') && inChart.has('ClusterRoleBinding x'), [...inChart].join());
 });
 
-test('no placeholder remains, and every referenced value has a default', async () => {
+test('the Helm chart has no leftover placeholder, and every referenced value has a default', async () => {
   const chart = new Map(await helmChart(repositoryRoot));
   const values = parseAllDocuments(chart.get('deploy/helm/thaw/values.yaml') ?? '')[0];
   for (const [name, text] of chart) {

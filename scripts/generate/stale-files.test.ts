@@ -7,7 +7,7 @@ import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { messageTypes } from './message-types.ts';
 import { staleFiles } from './stale-files.ts';
 
-test('a generated file is stale when it is missing, differs, or is made no more', async (t) => {
+test('a generated file is stale if it is missing, differs, or is no longer generated', async (t) => {
   const root = await mkdtemp(path.join(tmpdir(), 'thaw-stale-'));
   t.after(() => rm(root, { recursive: true, force: true }));
   await mkdir(path.join(root, 'gen', 'inner'), { recursive: true });
@@ -26,7 +26,7 @@ test('a generated file is stale when it is missing, differs, or is made no more'
   ]);
 });
 
-test('the message types in proto/gen are what the generator of proto-loader makes', async () => {
+test("the message types in proto/gen match the output of proto-loader's generator", async () => {
   const texts = new Map(await messageTypes(repositoryRoot));
   assert.match(texts.get('proto/gen/thaw/v1/Train.ts') ?? '', /'firstStep': \(number\);/, '64-bit fields are numbers');
   assert.match(texts.get('proto/gen/session.ts') ?? '', /from '\.\/thaw\/v1\/Train\.ts'/, 'imports end in .ts');

@@ -27,7 +27,7 @@ it('replaces invalid and bidirectional control characters with a box', () => {
   assert.equal(escaped(kept), kept);
 });
 
-it('escapes every insert but markup, in lists too', () => {
+it('the markup template escapes every interpolated value except markup, including inside arrays', () => {
   const hostile = '<b>"&';
   const items = [hostile, markup`<li title="${hostile}">${1}</li>`, null, trusted('<hr>')];
   assert.equal(

@@ -6,7 +6,7 @@ const about = { name: 'a.npy', model: 'net', noun: 'picture', queryCount: 1 };
 const sample = (id: string) =>
   ({ id, thumbnail: { kind: 'made', jpeg: Buffer.from('abc'), width: 3, height: 2 } }) as const;
 
-it('carries the thumbnails of a query and its nearest samples, each with its cosine', () => {
+it('the nearest-neighbor page shows thumbnails of a query and its neighbors, with cosine similarities', () => {
   const page = nearestPage({
     ...about,
     count: 2,
@@ -19,12 +19,12 @@ it('carries the thumbnails of a query and its nearest samples, each with its cos
   assert.doesNotMatch(page, /<script/);
 });
 
-it('reports it where the query is the only sample', () => {
+it('the nearest-neighbor page shows a note if the query is the only sample', () => {
   const page = nearestPage({ ...about, count: 1, queries: [{ query: sample('a'), nearest: [] }] });
   assert.match(page, / 1 picture in .*no other picture\./s);
 });
 
-it('gives texts more room, and reports how many queries it has left out', () => {
+it('the nearest-neighbor page uses larger cards for texts, and notes how many queries are shown', () => {
   const text = { id: null, thumbnail: { kind: 'quoted', text: 'a' } } as const;
   const page = nearestPage({
     ...about,

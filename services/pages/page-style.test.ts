@@ -36,7 +36,7 @@ for (const [scheme, colours] of [
 ] as const) {
   const of = (name: string): Colour => hex(colours?.get(name));
 
-  it(`has texts with a contrast of 4.5 and lines with one of 3 (${scheme})`, () => {
+  it(`text has a contrast ratio of at least 4.5 and chart lines at least 3 (${scheme} theme)`, () => {
     for (const ground of ['--page', '--card', '--band-0', '--band-1']) {
       for (const text of ['--text', '--muted'])
         assert.ok(contrast(of(text), of(ground)) >= 4.5, `${text} on ${ground}: ${contrast(of(text), of(ground))}`);
@@ -49,7 +49,7 @@ for (const [scheme, colours] of [
     for (const fill of [1, 2, 3, 4, 5, 6]) assert.ok(contrast(of(`--c${fill}`), of('--page')) >= 3, `--c${fill}`);
   });
 
-  it(`has numbers that can be read on every color of the matrix (${scheme})`, () => {
+  it(`numbers have a contrast ratio of at least 4.5 on every confusion matrix color (${scheme} theme)`, () => {
     const cells = [...pageStyle.matchAll(/\.(hit|miss)-(\d)\{background:rgba\(var\(--\w+\),([\d.]+)\)(;color)?/g)];
     assert.equal(cells.length, 20);
     for (const [, kind, level, alpha, isStrong] of cells) {

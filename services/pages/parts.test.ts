@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { tableMarkup } from './parts.ts';
 
-it('a table has its first column as the headings of rows, and can be sorted only where that is asked for', () => {
+it('a table uses its first column as row headers, and is not sortable by default', () => {
   const columns = [
     { title: 'name', cell: () => 'a' },
     { title: 'time', isNumber: true, cell: () => '1 min', value: (seconds: number) => seconds },

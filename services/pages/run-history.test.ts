@@ -9,7 +9,7 @@ const epochs = epochRecordsPerStageMax + 12;
 const { report, log } = someRun([aStage({ steps: 4 * epochs }), aStage({ name: 'block' })]);
 const last = { epoch: epochs + 1, stage: 1 };
 
-it('has every epoch of a run whose report keeps only some', () => {
+it('the run history recovers from the event log the epochs that the report omits', () => {
   assert.equal(report.stages[0]?.history.length, epochRecordsPerStageMax);
   const history = runHistory(report.stages, loggedEpochs(log));
   assert.deepEqual(
@@ -24,20 +24,20 @@ it('has every epoch of a run whose report keeps only some', () => {
   );
 });
 
-it('goes by the report where there is no log, and counts what is gone', () => {
+it('without an event log, the run history uses the report and counts the missing epochs', () => {
   const { epochs: known, epochsMissing } = runHistory(report.stages, new Map());
   assert.deepEqual([known.length, epochsMissing], [epochRecordsPerStageMax + 2, 12]);
   assert.deepEqual([known.at(-1)?.epoch, known.at(-1)?.stage], [last.epoch, last.stage]);
 });
 
-it('leaves a line out that is not whole yet', () => {
+it('the run history ignores an incomplete last line of the event log', () => {
   assert.deepEqual(
     runHistory(report.stages, loggedEpochs(`${log}{"kind":"epochTr`)),
     runHistory(report.stages, loggedEpochs(log)),
   );
 });
 
-it('takes an epoch that was run again as it was run last, and one of an older log without its parts', () => {
+it('a repeated epoch uses its latest event, and an event from an older log has no time breakdown', () => {
   const again = {
     ...last,
     kind: 'epochTrained',
@@ -55,7 +55,7 @@ it('takes an epoch that was run again as it was run last, and one of an older lo
   );
 });
 
-it('puts kept and logged epochs in order, with what is left of the previous task and no accuracy where none is', () => {
+it('epochs from the report and the log are merged in order, with retention metrics and no invented accuracy', () => {
   const retention = { accuracy: 0.75, loss: 1, drop: 0.125 };
   const events = [
     { kind: 'epochTrained', epoch: 1, stage: 0 },
@@ -72,7 +72,7 @@ it('puts kept and logged epochs in order, with what is left of the previous task
   );
 });
 
-it('says the same of an epoch from its record as from its events', () => {
+it("an epoch's history entry is the same from the report as from the event log", () => {
   const [recorded] = runHistory(report.stages, new Map()).epochs;
   assert.deepEqual(loggedEpochs(log).get(recorded?.epoch ?? -1), recorded);
 });

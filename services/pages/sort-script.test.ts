@@ -41,7 +41,7 @@ function aTable(headings: readonly { readonly isNumber: boolean }[], rows: reado
   };
 }
 
-test('numbers are sorted from the largest at first, by the values behind them, and texts from a to z', () => {
+test('the first click sorts numeric columns descending by raw value, and text columns ascending', () => {
   const table = aTable(
     [{ isNumber: false }, { isNumber: true }],
     [

@@ -68,7 +68,7 @@ it('detects when lights are on, with bitwise identical weights for 1 and 3 train
   assert.ok((momentMap as number) > 0.6, `mAP ${momentMap}`);
 });
 
-it('reports the precision and recall of `thaw predict`, also across chunk boundaries', () =>
+it('the reported precision and recall match `thaw predict`, including across chunk boundaries', () =>
   assertReportMatchesPredictions(folder, 'job.yaml', 'out-1'));
 
 it('predicts the action segments of a video with their times', async () => {
@@ -86,7 +86,7 @@ it('predicts the action segments of a video with their times', async () => {
   }
 });
 
-it('rejects training the per-window backbone, and suggests an alternative', async () => {
+it('a stage that unfreezes the backbone for action detection is rejected, with an alternative', async () => {
   const stages = [{ name: 'all', trainable: ['**'], epochs: 1 }];
   await writeFile(path.join(folder, 'thawed.yaml'), job({ schedule: { stages } }));
   const { status, stderr } = await runThaw(['validate', 'thawed.yaml'], { cwd: folder });

@@ -72,7 +72,7 @@ describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine(
     assert.match(String(failed?.tensor), /^head\//);
   });
 
-  it('an output folder that contains another job, a finished run or an active run', async () => {
+  it('an output folder that contains another job, a finished run or an active run is rejected', async () => {
     const folder = finishedFolder;
     const run = (...args: string[]) => runThaw(['run', ...args], { cwd: folder });
 
@@ -99,7 +99,7 @@ describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine(
     assert.equal((await long.ended).status, 130);
   });
 
-  it('an output folder without write permission', {
+  it('an output folder without write permission is reported', {
     skip: process.getuid?.() === 0 ? false : 'needs root to run as another user',
   }, async () => {
     const folder = await aFolder({});
@@ -110,7 +110,7 @@ describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine(
     assert.match(oneLine(stderr), /\[StorageFailed\] .*failed at .*out.*: permission denied; .*write access/);
   });
 
-  it('a full disk and a read-only disk', async (context) => {
+  it('a full disk and a read-only disk are reported as StorageFailed', async (context) => {
     const folder = await aFolder({});
     const disk = await mountSmallDisk(path.join(folder, 'disk'), 1);
     if (!disk) return context.skip('this user may not mount a tmpfs');

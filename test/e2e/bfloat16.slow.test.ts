@@ -14,7 +14,9 @@ import { thawOutput } from '../support/thaw-process.ts';
 const unsupported = !readFileSync('/proc/cpuinfo', 'utf8').includes('_bf16') && 'the CPU has no bfloat16';
 const skip = (await skipWithoutEngine()) || unsupported;
 
-test('matches the float32 loss; its weights differ, but not by cache or trainer count', { skip }, async (context) => {
+test('bfloat16 training has a loss close to float32, and weights independent of cache and trainer count', {
+  skip,
+}, async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const args = ['--set', 'trainers.products=bfloat16'];

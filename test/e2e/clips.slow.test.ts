@@ -79,7 +79,7 @@ it('classifies the segments with a video model, training first its head and then
   assert.ok((accuracy as number) >= 0.75, `accuracy ${accuracy}`);
 });
 
-it('caches a coarse 16-bit grid for any head, and derives identical features from a finer cache', async () => {
+it('coarse 16-bit features are cached for any head, and can be derived identically from a finer cache', async () => {
   await writeClipModel(path.join(folder, 'vjepa'), 'V-JEPA 2');
   const job = aTinyJob({
     spec: {

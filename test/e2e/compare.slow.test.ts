@@ -27,7 +27,7 @@ async function compare(args: readonly string[], options: ThawOptions): Promise<C
   return JSON.parse(stdout) as Comparison;
 }
 
-it('recommends the working image model, resumes after Ctrl-C, and caches features for the run', async (context) => {
+it('model compare recommends the better image model, resumes after Ctrl-C, and caches features for training', async (context) => {
   const options = await aWorkspace(context);
   const { cwd } = options;
   await writeImages(path.join(cwd, 'photos'), { perClass: 100 });

@@ -18,7 +18,9 @@ const updates = {
   cosine: 'if (/trainer/.test(process.argv[1])) { const { cos } = Math; Math.cos = (x) => cos(x) * (1 + 2 ** -52); }',
 };
 
-it('a stopped run survives an update', { skip: await skipWithoutEngine() }, async (context) => {
+it('a stopped run resumes after a Node.js update, and needs --allow-engine-change if numerics differ', {
+  skip: await skipWithoutEngine(),
+}, async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyJob(cwd, { changes: { spec: { train: { schedule: { stages } } } } });
   const { env } = await slowSteps(cwd, { milliseconds: 100 });

@@ -52,7 +52,7 @@ describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
     });
   }
 
-  it('by a hangup continues under nohup, with all its processes', async () => {
+  it('by SIGHUP under nohup keeps training with all its processes', async () => {
     const { thaw } = await aRunUnderWay(folder, 'out-nohup', { THAW_NOHUP: '1' });
     const kinds = (): string[] => eventsOf(thaw.stdout()).map(({ kind }) => kind);
     const epochs = (): number => kinds().filter((kind) => kind === 'epochEvaluated').length;
@@ -77,7 +77,7 @@ describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
     { when: 'the trainers start', reached: runs('trainer') },
   ];
   for (const [i, { when, reached }] of phases.entries()) {
-    it(`by Ctrl-C before training, as soon as ${when}, leaves nothing`, async (context) => {
+    it(`by Ctrl-C before training, as soon as ${when}, cleans up completely`, async (context) => {
       const begun = path.join(folder, `begun-${i}`);
       const out = path.join(folder, `out-early-${i}`);
       const env = { PATH: await pathWithBroker(folder, `: > '${begun}'\nsleep 2`) };

@@ -62,23 +62,23 @@ describe('bitwise identical weights for any feature cache state', { skip: await 
     return (await Promise.all(files.map((file) => readFile(path.join(logs, file), 'utf8')))).join('');
   };
 
-  it('off: recomputes all features and writes none to disk', async () => {
+  it('cache off: all features are recomputed and none are written to disk', async () => {
     assert.match(await run('off', { memory: '0', disk: '0' }), /features of 0 of \d+ samples fit/);
     assert.equal(await bytesUnder(features()), 0);
   });
 
-  it('too small: stays within the budgets', async () => {
+  it('cache too small: the size limits are respected', async () => {
     assert.match(await run('small', { memory: '1k', disk: '8Ki' }), /features of \d+ of \d+ samples fit/);
     const bytes = await bytesUnder(features());
     assert.ok(bytes > 0 && bytes <= 8 * 1024, `${bytes} bytes`);
   });
 
-  it('on: all features fit', async () => {
+  it('cache large enough: all features are cached', async () => {
     await rm(features(), { recursive: true });
     assert.doesNotMatch(await run('on', plenty), /samples fit|damaged/);
   });
 
-  it('warm: verifies the features of another machine', async () => {
+  it('warm cache: features from another machine are verified and then read', async () => {
     await forgetWriters(features());
     assert.match(await run('warm', plenty), /features at .* are read from the cache/);
     const { featureCache } = await reportIn(folder, 'warm', 'out');
@@ -87,7 +87,7 @@ describe('bitwise identical weights for any feature cache state', { skip: await 
     assert.ok(choices.length > 0 && choices.every(({ otherBits }) => !otherBits), JSON.stringify(choices));
   });
 
-  it('truncated and corrupt: logs a warning and recomputes', async () => {
+  it('truncated and corrupt cache: a warning is logged and features are recomputed', async () => {
     const packs = (await readdir(features(), { recursive: true })).filter((file) => file.endsWith('.pack'));
     assert.ok(packs.length >= 2, packs.join());
     for (const [i, name] of packs.entries()) {

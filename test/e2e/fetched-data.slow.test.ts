@@ -17,7 +17,7 @@ import { eventsOf, runThaw, startThaw, until } from '../support/thaw-process.ts'
 
 const folder = await temporaryFolder({ after });
 
-describe('trainers without the data', { skip: await skipWithoutEngine() }, () => {
+describe('trainers without a local copy of the dataset', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
     const data = { augment: [{ flip: { axis: 'horizontal' } }], views: 2, maxBadSamples: 0.2 };
     await writeTinyJob(folder, { changes: { spec: { data } } });

@@ -55,7 +55,7 @@ describe('a video job in a bucket', { skip: await skipWithoutEngine() }, () => {
   });
   after(() => rm(setup.folder, { recursive: true, force: true }));
 
-  it('divides the pass among trainers that come and go, and ends with the same weights', async () => {
+  it('splits feature extraction among trainers that join and leave, and ends with the same weights', async () => {
     const options: RunOptions = {
       replicas: 1,
       fields,
@@ -84,7 +84,7 @@ describe('a video job in a bucket', { skip: await skipWithoutEngine() }, () => {
     assert.ok(measured.downloadsPerClip < calm.measured.downloadsPerClip + 0.25, JSON.stringify(measured));
   });
 
-  it('leaves its features to a second job on new hosts', async () => {
+  it('shares its cached features with a second job on new hosts', async () => {
     const { measured } = await runJob(setup, { replicas: 1, workspace: calm.workspace, fields: epochs(1, 0.02) });
     assert.ok(calm.measured.decodesPerClip >= 1 && measured.decodesPerClip < 0.1, JSON.stringify(measured));
   });

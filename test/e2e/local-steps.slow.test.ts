@@ -16,7 +16,7 @@ const midRound = { delayMilliseconds: 600, stepMilliseconds: 300 };
 
 describe('local steps', { skip: await skipWithoutEngine() }, () => {
   for (const path of ['host', 'device']) {
-    it(`give one digest for 1, 2 and 4 trainers, through a kill, a join and a resume, on the ${path} path`, async (context) => {
+    it(`give identical weights for 1, 2 and 4 trainers, despite a kill, a join and a resume (${path} path)`, async (context) => {
       process.env.THAW_TEST_DEVICE_PATH = path === 'device' ? '1' : '';
       const folder = await temporaryFolder(context);
       await writeChaosJob(folder, job);

@@ -27,7 +27,7 @@ interface Reading {
 
 const folder = await temporaryFolder({ after });
 
-describe('2,000 steps', { skip: await skipWithoutEngine() }, () => {
+describe('2,000 training steps', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
     const stages = [{ name: 'long', trainable: ['head/**', 'last(2)'], steps }];
     await writeTinyJob(folder, {

@@ -59,7 +59,7 @@ for (const [what, train, message] of [
   });
 }
 
-it('quotes a non-numeric label, and rejects it if no sample may be skipped', async () => {
+it('a non-numeric regression label is rejected and quoted in the error if no sample may be skipped', async () => {
   const csv = await readFile(path.join(folder, 'discs.csv'), 'utf8');
   await writeFile(path.join(folder, 'words.csv'), csv.replace(/0003\.png,.*/, '0003.png,large'));
   await writeFile(path.join(folder, 'words.yaml'), job().replace('discs.csv', 'words.csv'));

@@ -62,7 +62,7 @@ after(async () => {
   for (const cleanup of cleanups.reverse()) await cleanup();
 });
 
-it('serves the first model', async () => {
+it('the first model of a repeating job is served', async () => {
   const { run, stdout } = await runNightly(200, 1);
   first = run;
   assert.match(run, /^discs-\d{6}-\d{6}$/);
@@ -96,7 +96,7 @@ it('compares the served model with a better one, and switches without dropping a
   assert.deepEqual(await readdir(at('out')), ['discs', run]);
 });
 
-it('trains nothing without new data, and keeps the served run regardless of its age', async () => {
+it('a repeat without new data reuses all training, and keeps the served run regardless of its age', async () => {
   const { run, report, stdout } = await runNightly(300, 12);
   assert.equal(report.stepsReused, report.steps);
   assert.equal(report.serving?.before?.test?.loss, report.test.loss);

@@ -54,7 +54,7 @@ describe('a job that monitors its previous task', { skip: await skipWithoutEngin
     return { report: await reportIn(folder, name), events: eventsOf(stdout) };
   }
 
-  it('evaluates the source model, then its classifier on the backbone of each epoch', async () => {
+  it("evaluates the pretrained model, then its original classifier on each epoch's backbone", async () => {
     const { report, events } = await next('watched', { retention: { source: 'file:images' } });
     watched = report;
     const { oldTask, stages } = report;
@@ -93,7 +93,7 @@ describe('a job that monitors its previous task', { skip: await skipWithoutEngin
     assert.ok(drops.length === 1 || stage?.best.epoch !== drops.length - 1);
   });
 
-  it('rolls such a stage back on request, with any number of trainers, and reuses the rollback', async () => {
+  it('with onExceed: rollback, reverts a stage that exceeds maxDrop, and reuses that cached result', async () => {
     const stages = [
       { name: 'head', trainable: ['head/**'], epochs: 1 },
       { name: 'all', trainable: ['head/**', 'backbone/**'], epochs: 8, learningRate: 0.02, onEnter: 'restoreBest' },

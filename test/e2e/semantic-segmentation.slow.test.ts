@@ -29,7 +29,7 @@ interface FoundObject {
 
 const folder = await temporaryFolder({ after });
 
-describe('spatial labels', { skip: await skipWithoutEngine() }, () => {
+describe('object detection and semantic segmentation', { skip: await skipWithoutEngine() }, () => {
   const thaw = (...args: string[]): Promise<string> => thawOutput(args, { cwd: folder });
   const reportOf = async (out: string): Promise<Report & { test: Readonly<Record<string, number>> }> =>
     JSON.parse(await readFile(path.join(folder, out, 'report.json'), 'utf8'));
@@ -53,7 +53,7 @@ describe('spatial labels', { skip: await skipWithoutEngine() }, () => {
     assert.equal(one.test.tables?.[0]?.rows.length, 2);
   });
 
-  it('reports the precision and recall of `thaw predict`, and has the threshold in the model card', async () => {
+  it('reports precision and recall that match `thaw predict`, and puts the threshold in the model card', async () => {
     await assertReportMatchesPredictions(folder, 'objectDetection.yaml', 'boxes-1');
     const card = await readFile(path.join(folder, 'boxes-1', 'README.md'), 'utf8');
     assert.ok(card.includes(`score_min=${(await reportOf('boxes-1')).test.operatingPoint?.threshold})`));

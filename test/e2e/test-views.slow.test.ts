@@ -75,7 +75,7 @@ async function assertEvaluateMatches(out: string, { test }: Report): Promise<voi
   assert.deepEqual(testViews, { clips: 2, crops: 3 });
 }
 
-it('reuses the training, and reports the same metrics with 1 and 3 trainers', async () => {
+it('adding test views reuses the trained stages, and gives the same metrics with 1 and 3 trainers', async () => {
   const plain = await reportOf('job.yaml', 'plain', '--trainers', '1');
   const one = await reportOf('job.yaml', '1', '--trainers', '1', ...views);
   assert.deepEqual([one.stepsReused, one.weightsDigest], [plain.steps, plain.weightsDigest]);
@@ -104,7 +104,7 @@ it('tunes label thresholds on the averaged predictions', async () => {
   assert.notEqual(await textOf('tags', 'thresholds.json'), await textOf('plain-tags', 'thresholds.json'));
 });
 
-it('plans the views, and rejects crops if the input is not cropped', async () => {
+it('thaw plan accounts for test views, and rejects test crops unless the resize mode is crop', async () => {
   const planOf = async (...args: string[]) => JSON.parse(await thaw('plan', 'job.yaml', '--json', ...args));
   const [plain, viewed]: PlanSummary[] = [await planOf(), await planOf(...views)];
   const rows = 6 * (splits.validation + splits.test);

@@ -82,10 +82,10 @@ it('learns from conversations, with bitwise identical weights for 1 and 3 traine
   assert.match(said, /\[DataInvalid\].*empty question/);
   const evaluated = await runThaw(['evaluate', 'answers', 'chat.jsonl', '--json'], { cwd: folder });
   assert.equal((JSON.parse(evaluated.stdout) as { readonly nextTokens: number }).nextTokens, 1);
-  await context.test('and serves the OpenAI client', queryWithOpenAiClient);
+  await context.test('the trained chat model is served to the OpenAI client', queryWithOpenAiClient);
 });
 
-it('unfreezes a Gemma block by block, which then stops generating at the end of a turn', async () => {
+it('a Gemma model trained with gradual unfreezing stops generating at the end of a turn', async () => {
   await writeTinyChat(folder);
   await writeTinyDecoder(path.join(folder, 'gemma'), { ...tinyGemma, num_hidden_layers: 2, sliding_window_pattern: 2 });
   const stages = [

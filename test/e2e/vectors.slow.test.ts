@@ -84,7 +84,7 @@ it('cleans up after Ctrl-C, and embeds a text bitwise identically in any batch',
   assert.deepEqual((await bytesOf('all.npy')).subarray(-last.length), last);
 });
 
-it('finds a clip from its copy, with a video model and with an image model', async (context) => {
+it('thaw nearest finds a clip from its copy, with a video model and with an image model', async (context) => {
   const { cwd, thaw, bytesOf } = await aWorkspace(context);
   await writeTinyModel(path.join(cwd, 'model'));
   await writeClipModel(path.join(cwd, 'vjepa'), 'V-JEPA 2');

@@ -53,7 +53,7 @@ it('trains X-CLIP deterministically, and uses the trained model with the same or
 });
 
 for (const source of ['xclip', 'vjepa']) {
-  it(`trains the LoRA adapters of ${source} through the segments`, async () => {
+  it(`multi-segment training of ${source} updates exactly the weights that have LoRA adapters`, async () => {
     const model = { source: `file:${source}`, input, adapters: { rank: 2 } };
     const train = { schedule: { stages: [{ name: 'lora', trainable: ['head/**', 'adapters'], epochs: 2 }] } };
     await thaw('run', await writeJob('lora', model, { train, output: { weights: 'last' } }), '--out', `${source}-lora`);

@@ -13,7 +13,7 @@ import { runThaw } from '../support/thaw-process.ts';
 
 const folder = await temporaryFolder({ after });
 
-describe('a job on wasm', { skip: skipWithoutNatsServer() }, () => {
+describe('a job on the WebAssembly engine', { skip: skipWithoutNatsServer() }, () => {
   let first: Report | null = null;
 
   before(async () => {

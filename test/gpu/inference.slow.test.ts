@@ -40,7 +40,7 @@ test('an image classifier', async (context) => {
   const cwd = await trained(context, 'imageClassification');
   const images = (await readdir(path.join(cwd, 'images'), { recursive: true })).filter((name) => path.extname(name));
 
-  await context.test('predict uses the device by default, and says so on stderr', async () => {
+  await context.test('predict uses the GPU by default, and reports that on stderr', async () => {
     const { stdout, stderr } = await runOnDriver(cwd, 'predict', 'out', 'images', '--json');
     assert.equal(eventsOf(stdout).length, images.length);
     assert.equal(stderr.match(/Null GPU/g)?.length, 1);
@@ -51,7 +51,7 @@ test('an image classifier', async (context) => {
     assert.equal(JSON.parse(stdout).count, images.length);
   });
 
-  await context.test("embed caches the device's embeddings apart from the CPU's", async () => {
+  await context.test('embed caches GPU embeddings separately from CPU embeddings', async () => {
     const { machine } = await runOnDriver(cwd, 'embed', 'out', 'images', '--out', 'gpu.npy');
     await thawOutput(['embed', 'out', 'images', '--out', 'cpu.npy', '--gpus', '0'], machine);
     assert.notDeepEqual(await readFile(path.join(cwd, 'cpu.npy')), await readFile(path.join(cwd, 'gpu.npy')));

@@ -118,7 +118,7 @@ it('init writes gpus: 1 if there is a usable GPU, unless --gpus overrides it', a
   }
 });
 
-it('the null driver has no device for a cache that is not a throwaway one', async (context) => {
+it('the null GPU driver exposes no device unless the cache is marked as disposable', async (context) => {
   const job = await aGpuJob(context, images);
   await rm(path.join(job.env.THAW_CACHE as string, 'null-gpu'));
   assert.match((await runThaw(runArgs, job)).said, /EngineUnavailable.*cuInit/);

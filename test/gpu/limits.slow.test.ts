@@ -10,7 +10,7 @@ import { runThaw } from '../support/thaw-process.ts';
 import { aGpuJob, logsPeaks, peakBytes, trainerLog, trainOnGpu } from './train-workload.ts';
 import { longContextWorkload, taskWorkload } from './workloads.ts';
 
-it('uses no CUDA toolkit on PATH, and makes no choice that depends on free memory', async (context) => {
+it("GPU training ignores a CUDA toolkit on PATH, and does not run TensorFlow's memory optimizer", async (context) => {
   const stages = [{ name: 'all', trainable: ['**'], steps: 2 }];
   const logging = { TF_CPP_MIN_LOG_LEVEL: '0', TF_CPP_VMODULE: 'meta_optimizer=1' };
   const job = await aGpuJob(context, { ...taskWorkload('imageClassification'), stages }, logging);

@@ -10,7 +10,7 @@ import { hostEstimateFor, withHostPeak } from './host-memory.ts';
 import { aGpuJob, logsPeaks, peakBytes, trainOnGpu } from './train-workload.ts';
 
 for (const [name, workload] of Object.entries(fullSizeWorkloads)) {
-  it(`${name}: the estimates fit the peaks`, async (context) => {
+  it(`${name}: estimated GPU and host memory are close to the measured peaks`, async (context) => {
     const job = await aGpuJob(context, { ...workload, trainers: { max: 1 } }, logsPeaks);
     const [, hostPeak] = await withHostPeak(job.out, trainOnGpu(job));
     const { gpuMemoryBytes, stages } = JSON.parse(

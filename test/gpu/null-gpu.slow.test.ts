@@ -22,7 +22,7 @@ for (const [type, ...inputs] of [
 }
 `;
 
-it('reports an op on the CPU, a missing kernel and a determinism refusal', async (context) => {
+it('the null GPU driver detects a CPU fallback, a missing kernel and an op with no deterministic kernel', async (context) => {
   const { env, observed } = await nullGpu(await temporaryFolder(context));
   await promisify(execFile)(process.execPath, [await compiledScript(context, faultyOps)], {
     env: { ...process.env, ...env },

@@ -48,7 +48,7 @@ describe('the real NVIDIA libraries', () => {
       await assert.rejects(inImage(['env', 'CUDA_VISIBLE_DEVICES=0', ...train]), /runtimeClassName/);
     });
 
-    it('the base check fails without zlib', async () => {
+    it('the base image check fails without zlib', async () => {
       const script = `${repositoryRoot}/services/cli/images/check-base.cjs:/thaw/check-base.cjs:ro`;
       const mounts = [script, hidden('/lib/x86_64-linux-gnu/libz.so.1')];
       await assert.rejects(
@@ -57,7 +57,7 @@ describe('the real NVIDIA libraries', () => {
       );
     });
 
-    it("a job trains on a null driver at GKE's path", async () => {
+    it("a job trains with the null driver mounted at GKE's driver path", async () => {
       await inImage(train, await nullDriverMounts());
     });
 

@@ -28,13 +28,13 @@ async function runSelfTest(context: TestContext, env: NodeJS.ProcessEnv, options
   return { status, text, passed, stdout: world.stdoutText() };
 }
 
-it("passes with the CPU in the GPU's role", async (context) => {
+it('the GPU self-test passes when the CPU substitutes for the GPU', async (context) => {
   const { status, text, passed, stdout } = await runSelfTest(context, {}, { workloads: [transformer(16)], json: true });
   assert.deepEqual([status, passed], [0, [true, true, true, true, true]], text);
   assert.equal(stdout, text);
 });
 
-it('fails on GPUs that compute only zeros, although their digests are equal', async (context) => {
+it('the GPU self-test fails on GPUs that compute only zeros, although their digests are equal', async (context) => {
   const gpu = await nullGpu(await temporaryFolder(context), { NULL_GPU_COUNT: '2' });
   const { status, text, passed, stdout } = await runSelfTest(context, gpu.env, {
     gpuIds: ['0', '1'],
@@ -49,7 +49,7 @@ it('fails on GPUs that compute only zeros, although their digests are equal', as
   assert.deepEqual([problems, devices], [[], ['0', '1']]);
 });
 
-it('reports the logs of crashed runs without secrets', async (context) => {
+it('the GPU self-test includes the logs of crashed runs, without secrets', async (context) => {
   const program = ['-e', 'console.error("crashed with", process.env.HF_TOKEN); process.exit(3)'];
   const { status, text } = await runSelfTest(context, { HF_TOKEN: 'hf_0123456789' }, { workloads: [cnn(16)], program });
   assert.equal(status, 1);

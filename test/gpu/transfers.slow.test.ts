@@ -30,12 +30,12 @@ const images = (perClass: number): Workload['data'] => ({
 const cnn: Workload = { ...taskWorkload('imageClassification'), data: images(20) };
 const allLayers = { trainable: ['**'], steps, batchNorm: 'train' };
 
-it('one trainer uploads its pixels as bytes, and moves neither weights nor gradients', async (context) => {
+it('a single trainer uploads pixels as bytes, and transfers neither weights nor gradients', async (context) => {
   const [calls = []] = await train(context, cnn, allLayers);
   assertMoves(steadySteps(calls, { shards, steps, isCheap: true }), { up: shards * microBatch * imageBytes, down: 0 });
 });
 
-it('each of two trainers moves one gradient each way for its two shards', async (context) => {
+it('each of two trainers uploads and downloads one gradient per step for its two shards', async (context) => {
   const trainers = await train(context, cnn, allLayers, 2);
   assert.equal(trainers.length, 2);
   for (const calls of trainers) {

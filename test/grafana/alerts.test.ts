@@ -19,7 +19,7 @@ it('alerts fire on the metrics of their fault, and not on those of a healthy job
   await run('promtool', ['test', 'rules', path.join(repositoryRoot, 'grafana', 'alerts.test.yaml')]);
 });
 
-it('every alert names a chapter of the runbook that is there', async () => {
+it('every alert links to an existing section of the runbook', async () => {
   const { groups } = parse(await read('grafana/alerts.yaml')) as {
     readonly groups: readonly {
       readonly rules: readonly { readonly annotations?: { readonly runbook_url: string } }[];
@@ -40,7 +40,7 @@ it('every alert names a chapter of the runbook that is there', async () => {
   );
 });
 
-it('every metric of earlier releases is served, under its name and with its labels', async () => {
+it('every Prometheus metric of earlier releases is still exported, with the same name and labels', async () => {
   const released = (await read('test/grafana/released-metrics.txt')).trim().split('\n');
   const served = new Set(servedMetrics());
   assert.ok(released.length > 90);
@@ -50,7 +50,7 @@ it('every metric of earlier releases is served, under its name and with its labe
   );
 });
 
-it('dashboards and alerts ask for metrics that are served', async () => {
+it('dashboards and alerts query only metrics that are exported', async () => {
   const own = servedMetrics().map((line) => line.split(' ')[0] ?? '');
   const common = (await createRegistry().getMetricsAsJSON()).map(({ name }) => name);
   const known = new Set([...own, ...common]);

@@ -11,7 +11,7 @@ import { repositoryRoot } from '../../services/setup/locations.mjs';
 const read = (name: string): Promise<string> => readFile(path.join(repositoryRoot, name), 'utf8');
 const component = async (name: string) => parse(await read(`deploy/k8s/components/${name}`));
 
-it('both configurations scrape a served model at its port', async () => {
+it('both Prometheus configurations scrape the port of a served model', async () => {
   const [deployment] = servingObjects({
     name: 'photos',
     namespace: 'team',
@@ -32,7 +32,7 @@ it('both configurations scrape a served model at its port', async () => {
   assert.match(port, new RegExp(`^(${keep.regex})$`));
 });
 
-it('the manual labels every object that kube-prometheus-stack selects by its release', async () => {
+it('the monitoring docs add the release label to every object that kube-prometheus-stack selects', async () => {
   const objects = await Promise.all(
     ['pod-monitor', 'rules'].map((name) => component(`prometheus-operator/${name}.yaml`)),
   );
@@ -40,7 +40,7 @@ it('the manual labels every object that kube-prometheus-stack selects by its rel
   assert.ok((await read('docs/monitoring.md')).includes(`label ${names.join(' ')} release=`));
 });
 
-it("the ConfigMap that Grafana's sidecar reads keeps its name through an update", async () => {
+it("the dashboard ConfigMap for Grafana's sidecar has a stable name, without a hash suffix", async () => {
   const [{ name, options }] = (await component('prometheus-operator/kustomization.yaml')).configMapGenerator;
   assert.deepEqual([name, options.disableNameSuffixHash], ['thaw-dashboards', true]);
 });

@@ -32,7 +32,7 @@ it('every dashboard preselects the default data source', () => {
   }
 });
 
-it('the five answers are the top row of the job dashboard', () => {
+it("the job dashboard's top row shows state, progress, samples, time left, bottleneck and scaling gain", () => {
   const topRow = firstScreen(job).filter(({ gridPos }) => gridPos?.y === 1);
   assert.deepEqual(
     topRow.map(({ title }) => title),
@@ -122,12 +122,12 @@ describe('the job dashboard', { skip: skipWithoutPrometheus() }, () => {
     .map(({ expr }): Expectation => [`count(${expr})`, [{ labels: '{}', value: 1 }]]);
 
   for (const name of operations) {
-    it(`fills its first screen from the operation ${name} alone`, (context) =>
+    it(`has data in every first-screen panel when only the operation ${name} is reported`, (context) =>
       evaluate(context, { [operation(name)]: '1x10' }, oneSeriesEach));
   }
 
   for (const [name, [input, expected]] of Object.entries(situations)) {
-    it(`lists ${name}, and fills its first screen`, (context) => {
+    it(`lists ${name} in its job selector, and has data in every first-screen panel`, (context) => {
       const options = (variable: string): string =>
         /^query_result\((.+)\)$/.exec(job.templating.list.find((one) => one.name === variable)?.query ?? '')?.[1] ?? '';
       return evaluate(context, input, [

@@ -62,12 +62,12 @@ async function faultsOf(context: TestContext, texts: Readonly<Record<string, str
   );
 }
 
-it("the dashboards are as Grafana's schema wants them", async (context) => {
+it("the dashboards conform to Grafana's schema", async (context) => {
   assert.equal(names.length, 4);
   assert.equal(await faultsOf(context, files), '');
 });
 
-it('the schema refuses a dashboard that is spoiled', async (context) => {
+it("Grafana's schema rejects a dashboard with unknown, missing or invalid fields", async (context) => {
   const spoiled = {
     unknownField: ['"graphTooltip"', '"graphToolTip"'],
     missingField: ['"schemaVersion": 41,', ''],
@@ -83,7 +83,7 @@ it('the schema refuses a dashboard that is spoiled', async (context) => {
   assert.deepEqual(new Set(faults.match(/^\w+(?=\.ts\()/gm)), new Set(Object.keys(spoiled)));
 });
 
-it('the schema is that of the Grafana which the monitoring component installs', async () => {
+it('the schema version matches the Grafana version that the monitoring component installs', async () => {
   const { version } = JSON.parse(await read('node_modules/@grafana/schema/package.json'));
   const objects = await read('deploy/k8s/components/monitoring/grafana.yaml');
   // Patch releases of Grafana fix security holes, and keep the schema.
@@ -91,7 +91,7 @@ it('the schema is that of the Grafana which the monitoring component installs', 
   assert.equal(minorRelease(/image: grafana\/grafana:(.*)/.exec(objects)?.[1]), minorRelease(version));
 });
 
-it('no two panels of a dashboard have the same id, and no two queries of a panel', () => {
+it('panel IDs are unique within a dashboard, and query IDs within a panel', () => {
   for (const name of names) {
     const panels = allPanels(JSON.parse(files[name]) as Dashboard);
     assert.equal(new Set(panels.map(({ id }) => id)).size, panels.length, name);

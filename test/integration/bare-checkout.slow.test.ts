@@ -32,7 +32,7 @@ describe('./thaw doctor', () => {
     return { file: path.join(root, 'thaw'), env: { PATH: bin, THAW_CACHE: path.join(root, 'cache') } };
   }
 
-  it('reports in plain words what is missing where nothing is installed, and installs nothing', async () => {
+  it('lists the missing dependencies in a fresh checkout, and installs nothing', async () => {
     const { file, env } = await bareCheckout({ node: null, npm: '#!/bin/sh\necho "11.1"\n' });
     const { code, stdout, stderr } = await runScript(file, env);
     assert.deepEqual([code, stdout], [1, '']);
@@ -52,7 +52,7 @@ describe('./thaw doctor', () => {
     assert.deepEqual([code, stderr.startsWith('thaw: found Node.js v16.20.2. Install version 20.19')], [1, true]);
   });
 
-  it('runs where setup fails, as soon as the packages are there', { skip }, async () => {
+  it('runs even if setup fails, as long as the npm packages are installed', { skip }, async () => {
     const { file, env } = await bareCheckout({ node: null });
     const root = path.dirname(file);
     await writeFile(path.join(root, 'package-lock.json'), '{}'); // other packages, and no npm to install them

@@ -25,7 +25,7 @@ const jobs: readonly [JobAccount, JobAccount] = [
 const [a, b] = jobs;
 
 for (const isSecured of [false, true]) {
-  describe(isSecured ? 'a broker with certificates' : 'a broker in the clear', { skip }, () => {
+  describe(isSecured ? 'a broker with certificates' : 'a broker without TLS', { skip }, () => {
     let folder = '';
     let server: NatsServer;
     let certificates: Certificates | null = null;
@@ -63,7 +63,7 @@ for (const isSecured of [false, true]) {
       return { client, refused };
     }
 
-    it('carries the gradients of each job to that job alone, also under equal subjects', async () => {
+    it("delivers each job's gradients only to that job's trainers", async () => {
       const [first, second, ofOther, another] = await Promise.all([trainer(a), trainer(a), trainer(b), trainer(b)]);
       const large = new Uint8Array(300_000).map((_, i) => i);
       const received = new Promise<Uint8Array>((resolve) => {
@@ -82,19 +82,19 @@ for (const isSecured of [false, true]) {
 
     const forbidden: readonly { readonly what: string; readonly use: (client: NatsClient) => unknown }[] = [
       { what: "another job's gradients", use: (client) => client.subscribe('thaw.01B.1.all', () => undefined) },
-      { what: 'everything', use: (client) => client.subscribe('>', () => undefined) },
+      { what: 'subscribing to all subjects', use: (client) => client.subscribe('>', () => undefined) },
       { what: 'a wildcard over jobs', use: (client) => client.subscribe('thaw.*.1.all', () => undefined) },
       { what: "the job's stored state", use: (client) => client.subscribe('$KV.thaw-01A.>', () => undefined) },
-      { what: 'answers to others', use: (client) => client.subscribe('_INBOX.>', () => undefined) },
-      { what: 'events of the job', use: (client) => client.publish('thaw.01A.events', [new Uint8Array(1)]) },
+      { what: 'replies to other clients', use: (client) => client.subscribe('_INBOX.>', () => undefined) },
+      { what: 'publishing job events', use: (client) => client.publish('thaw.01A.events', [new Uint8Array(1)]) },
       {
-        what: "frames into another job's step",
+        what: "publishing to another job's step",
         use: (client) => client.publish('thaw.01B.1.all', [new Uint8Array(1)]),
       },
-      { what: 'the removal of a stream', use: (client) => client.publish('$JS.API.STREAM.DELETE.x', []) },
+      { what: 'deleting a stream', use: (client) => client.publish('$JS.API.STREAM.DELETE.x', []) },
     ];
     for (const { what, use } of forbidden) {
-      it(`refuses a trainer ${what}, and reports it`, async () => {
+      it(`denies a trainer permission for ${what}, and reports the violation`, async () => {
         const { client, refused } = await trainer(a);
         use(client);
         const { code, message } = await refused;
@@ -103,7 +103,7 @@ for (const isSecured of [false, true]) {
       });
     }
 
-    it("keeps each coordinator's state and events out of the other's sight", async () => {
+    it("hides each coordinator's state and events from the other job's coordinator", async () => {
       const own = await readCertificates(isSecured ? path.join(folder, 'certs') : null, 'coordinator');
       const connections = await Promise.all(
         jobs.map((job) => connectBroker({ url: url(job, 'coordinator'), name: job.uid, certificates: own })),
@@ -121,7 +121,7 @@ for (const isSecured of [false, true]) {
       );
     });
 
-    it('lets nobody in without a password of one of them', async () => {
+    it("rejects a connection with no password or with another job's password", async () => {
       const cases = [url(a, 'trainer', 'of-trainers-b'), url(a, 'trainer').replace(/\/\/.*@/, '//')];
       for (const wrong of cases) {
         const connecting = connectNats({

@@ -108,12 +108,12 @@ after(async () => {
   await Promise.all([secured.close(), inTheClear.close()]);
 });
 
-it('has a rule for every method that is served, and for no other', () => {
+it('the access table covers exactly the gRPC methods that are served', () => {
   assert.deepEqual(Object.keys(table).sort(), methods);
 });
 
 for (const role of roles) {
-  it(`allows a ${role} the methods of its role, and explains each denial`, async () => {
+  it(`the ${role} role may call only its own gRPC methods, and each denial gives the reason`, async () => {
     for (const [method, { may }] of Object.entries(table)) {
       refused = [];
       const error = await call(ofRole.get(role) as Client, method, token);
@@ -131,7 +131,7 @@ for (const role of roles) {
 }
 
 for (const shown of [null, '', `${token} `, token.slice(1)]) {
-  it(`asks a trainer for the job's token, and not for ${JSON.stringify(shown)}`, async () => {
+  it(`trainer methods that need the job's token reject the token ${JSON.stringify(shown)}`, async () => {
     for (const [method, rule] of Object.entries(table)) {
       if (!rule.may.includes('trainer')) continue;
       refused = [];
@@ -145,7 +145,7 @@ for (const shown of [null, '', `${token} `, token.slice(1)]) {
   });
 }
 
-it('requires the token without TLS, except for health checks', async () => {
+it('without TLS, every gRPC method except health checks requires the token', async () => {
   const client = new Client(`127.0.0.1:${inTheClear.port}`, credentials.createInsecure());
   clients.push(client);
   for (const [method, rule] of Object.entries(table)) {
@@ -155,7 +155,7 @@ it('requires the token without TLS, except for health checks', async () => {
   }
 });
 
-it("allows only read access on the pod's loopback interface", async () => {
+it("the pod's loopback server allows only read-only methods", async () => {
   const stamps = /(Jobs\/(Get|Watch)|Health\/(Check|Watch))$/;
   const reasons: CallRefusal[] = [];
   const access = { job, refused: (reason: CallRefusal) => void reasons.push(reason) };
@@ -179,7 +179,7 @@ it("allows only read access on the pod's loopback interface", async () => {
   });
 });
 
-it('lets a trainer that is bound to a job take part in that job only', async () => {
+it('a trainer certificate that is bound to a job is accepted only by that job', async () => {
   const own = connect(secured, await certificates('trainer', job));
   assert.equal(await call(own, '/thaw.v1.Blobs/Fetch', token), null);
   const other = connect(secured, await certificates('trainer', '02OTHER'));
@@ -188,12 +188,12 @@ it('lets a trainer that is bound to a job take part in that job only', async () 
   assert.match(error.details, /for job 02OTHER; expected one for job 01TEST$/);
 });
 
-it('refuses a method that it has no rule for', async () => {
+it('a gRPC method without an access rule is rejected', async () => {
   const error = await call(ofRole.get('operator') as Client, '/thaw.v1.Jobs/Destroy', token);
   assert.ok(error?.code === status.PERMISSION_DENIED || error?.code === status.UNIMPLEMENTED);
 });
 
-it('speaks to nobody without a certificate of its authority, and to no server that is not a coordinator', async () => {
+it("TLS rejects a client without a certificate from the job's CA, and a server that is not a coordinator", async () => {
   const foreign = await makeAuthority(now);
   const impostor = await serve(await certificates('trainer'));
   const cases: readonly { readonly who: string; readonly client: Client; readonly said: RegExp }[] = [

@@ -121,7 +121,9 @@ function bytesOf({ buffer, byteOffset, byteLength }: Int32Array): Buffer {
   return Buffer.from(buffer, byteOffset, byteLength);
 }
 
-test('three members hold the exact sums while a stranger publishes garbage on their subjects', { skip }, async (t) => {
+test('three members compute exact sums while an unrelated client publishes garbage on their subjects', {
+  skip,
+}, async (t) => {
   const cluster = await aCluster(t);
   const stranger = await connectNats({ url: cluster.server.url, name: 'stranger', onLost() {}, onDrain() {} });
   const subjects = generationSubjects(uid, generation.number, 0);
@@ -165,7 +167,7 @@ test('members on one machine send no gradient through the broker', { skip }, asy
   }
 });
 
-test('a state of several parts reaches those who have none, from memory and through the broker', {
+test('a multi-part state is broadcast to all members, through shared memory and through the broker', {
   skip,
 }, async (t) => {
   const sender = 1;

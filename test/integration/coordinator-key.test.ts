@@ -19,7 +19,9 @@ const monotonic = (): number => performance.now();
 
 const folder = await temporaryFolder({ after });
 
-describe('the job key', { skip: natsFile ? false : 'nats-server is missing: run ./thaw doctor' }, () => {
+describe("the job's key in the NATS key-value store", {
+  skip: natsFile ? false : 'nats-server is missing: run ./thaw doctor',
+}, () => {
   let nats: NatsServer;
   let broker: NatsConnection;
 
@@ -35,7 +37,7 @@ describe('the job key', { skip: natsFile ? false : 'nats-server is missing: run 
   const stateOf = (uid: string, coordinatorId = 'a'.repeat(16)) =>
     initialState(aPlan(), { uid, runToken: 'c'.repeat(16), coordinatorId, term: 1 });
 
-  it('is taken with term 1 when nobody has it, and written again and again', async () => {
+  it('is acquired with term 1 if it has no holder, and can then be written repeatedly', async () => {
     const key = await openJobKey(broker, { uid: 'FIRST', monotonic });
     const taken = await key.take(stateOf('FIRST'));
     assert.equal(taken.term, 1);
@@ -56,7 +58,7 @@ describe('the job key', { skip: natsFile ? false : 'nats-server is missing: run 
     await second.save({ ...taken, write: 2 });
   });
 
-  it('counts a write that went through unanswered as written', async () => {
+  it('accepts the retry of a write whose acknowledgment was lost', async () => {
     const key = await openJobKey(broker, { uid: 'LOST', monotonic });
     const taken = await key.take(stateOf('LOST'));
     const next = { ...taken, write: 1 };
@@ -66,7 +68,7 @@ describe('the job key', { skip: natsFile ? false : 'nats-server is missing: run 
   });
 
   for (const order of ['first', 'second'] as const) {
-    it(`is taken by one of two that take over together, the ${order} a moment earlier; the other waits its turn`, async () => {
+    it(`is acquired by only one of two concurrent contenders while the other waits (the ${order} starts earlier)`, async () => {
       const uid = `BOTH-${order}`;
       const incumbent = await openJobKey(broker, { uid, monotonic });
       await incumbent.take(stateOf(uid));
@@ -104,7 +106,7 @@ describe('the job key', { skip: natsFile ? false : 'nats-server is missing: run 
     });
   }
 
-  it('holds an event once, in the stream and in the file', async () => {
+  it('an event that is appended twice is written to the event file only once', async () => {
     const file = path.join(folder, 'events.jsonl');
     const stream = await openEventStream(broker, 'EVENTS', file);
     const event = { id: '1.1', sequence: 1, at: 0, entry: { kind: 'jobCancelled', reason: 'x' } } as const;

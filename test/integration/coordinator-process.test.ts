@@ -59,13 +59,13 @@ describe('a coordinator that waits for its broker', () => {
   const ways: readonly { how: string; cancel: (coordinator: Coordinator) => void; reason: string }[] = [
     { how: 'SIGTERM', cancel: ({ process: child }) => void child.kill('SIGTERM'), reason: 'SIGTERM' },
     {
-      how: 'a launcher that is gone',
+      how: 'the exit of its launcher',
       cancel: ({ process: child }) => child.stdin?.end(),
       reason: 'the launcher exited',
     },
   ];
   for (const { how, cancel, reason } of ways) {
-    it(`is cancelled by ${how}: exit status 130, and the folder reports it`, async () => {
+    it(`is cancelled by ${how}, exits with status 130, and marks the output folder as cancelled`, async () => {
       const coordinator = await aClaimedFolder(reason.replaceAll(' ', '-'));
       cancel(coordinator);
       assert.equal(await coordinator.status, 130);

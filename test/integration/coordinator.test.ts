@@ -179,7 +179,7 @@ function watch(address: string): Promise<JobUpdate__Output[]> {
 }
 
 describe('a job', { skip: noNats }, () => {
-  it('goes from the first hello to the written result', async (context) => {
+  it('runs from the first trainer connection to the exported model and report', async (context) => {
     const run = await startRun(context);
     const watched = watch(run.address);
     const trainers = [0, 1].map((i) => run.startTrainer(i, goodTrainer()));
@@ -228,7 +228,7 @@ describe('a job', { skip: noNats }, () => {
     assert.deepEqual(leftovers, []);
   });
 
-  it('serves metrics, health and status, and reports how many trainers it can have', async (context) => {
+  it('serves metrics, health and status, and rejects scaling beyond its maximum trainer count', async (context) => {
     const run = await startRun(context);
     const base = `http://127.0.0.1:${run.announcement.metricsPort}`;
     const metrics = await (await fetch(`${base}/metrics`)).text();
@@ -258,7 +258,7 @@ describe('a job', { skip: noNats }, () => {
     assert.equal(final.failure?.message, 'enough');
   });
 
-  it('tells a refused trainer why, with both engines side by side', async (context) => {
+  it("rejects a trainer with a mismatched engine, and reports both engines' digests", async (context) => {
     const run = await startRun(context);
     const first = run.startTrainer(0, goodTrainer());
     await untilReady(run.address);
@@ -273,7 +273,7 @@ describe('a job', { skip: noNats }, () => {
     await first.ended;
   });
 
-  it('lets a launcher say at once why the trainer that it started was refused', async (context) => {
+  it('lets the launcher report immediately why a trainer that it started was rejected', async (context) => {
     const run = await startRun(context);
     const first = run.startTrainer(0, goodTrainer());
     await untilReady(run.address);
@@ -322,7 +322,7 @@ describe('a job that was trained before', { skip: noNats }, () => {
     return { report, works, final };
   }
 
-  it("only tests the cached states, and reports the first run's findings", async (context) => {
+  it('only evaluates the cached stages, and reports the same weights and metrics as the first run', async (context) => {
     const first = await finished(context);
     assert.deepEqual(new Set(first.works), new Set(['train', 'evaluate', 'store', 'finish']));
     const again = await finished(context);
@@ -341,7 +341,7 @@ describe('a job that was trained before', { skip: noNats }, () => {
   });
 });
 
-describe('trainers that come and go', { skip: noNats }, () => {
+describe('trainers that join and leave', { skip: noNats }, () => {
   /** The end of the undisturbed job: whoever trained it. */
   const expected = weightsDigest(
     finalWeights(prepared.graph, prepared.weights, readFloatTensors(stateOf(2), 'state'), 'state'),
@@ -366,7 +366,7 @@ describe('trainers that come and go', { skip: noNats }, () => {
     );
   });
 
-  it('are not waited for when their launcher reports that they have ended', async (context) => {
+  it('are dropped immediately when their launcher reports that they exited', async (context) => {
     const run = await startRun(context);
     const silent: TrainerScript = { answer: async () => null };
     const trainers = [0, 1].map((i) => run.startTrainer(i, silent));
@@ -382,8 +382,8 @@ describe('trainers that come and go', { skip: noNats }, () => {
   });
 });
 
-describe('a job that goes wrong', { skip: noNats }, () => {
-  it("fails with a trainer's own failure", async (context) => {
+describe('a job under faults', { skip: noNats }, () => {
+  it('fails with the error that a trainer reports', async (context) => {
     const run = await startRun(context);
     const failure = {
       code: 'NonFinite',
@@ -412,7 +412,7 @@ describe('a job that goes wrong', { skip: noNats }, () => {
     await run.final;
   });
 
-  it('fails with BrokerLost when nats-server is gone, and trainers hear of it', async (context) => {
+  it('fails with BrokerLost when nats-server stops, and notifies the trainers', async (context) => {
     assert.ok(natsFile);
     const own = await startNatsServer(natsFile, ['-js', '-sd', path.join(folder, 'jetstream-own')]);
     context.after(own.stop);
@@ -429,7 +429,7 @@ describe('a job that goes wrong', { skip: noNats }, () => {
     assert.deepEqual([last.kind, last.code], ['jobFailed', 'BrokerLost'], 'the file tells it without the stream');
   });
 
-  it('is refused by name when its events are there and its state is not', async (context) => {
+  it('fails with OutputConflict if its event log exists but its state does not', async (context) => {
     const out = path.join(folder, `out-${runs + 1}`);
     await mkdir(out);
     await writeFile(resultFiles(out).events, '{"sequence":3}\n');
@@ -439,7 +439,7 @@ describe('a job that goes wrong', { skip: noNats }, () => {
     });
   });
 
-  it('is refused by name when there is no nats-server', async (context) => {
+  it('fails with BrokerLost if nats-server is unreachable at startup', async (context) => {
     await assert.rejects(startRun(context, 'nats://127.0.0.1:1'), (error: unknown) => {
       return error instanceof ThawError && error.code === 'BrokerLost';
     });

@@ -41,7 +41,7 @@ const event = (sequence: number): OutboxEvent => ({
 });
 
 const skip = natsFile ? false : 'nats-server is missing: run ./thaw doctor';
-it('writes the event again whose line was cut off, and none that is there', { skip }, async () => {
+it('the event log rewrites a truncated last line, and duplicates no complete event', { skip }, async () => {
   const file = path.join(folder, 'events.jsonl');
   const lines = [1, 2, 3].map((sequence) => `${eventLine(event(sequence))}\n`);
   await writeFile(file, `${lines[0]}${lines[1]?.slice(0, 20)}`);
@@ -52,7 +52,7 @@ it('writes the event again whose line was cut off, and none that is there', { sk
   assert.equal(await readFile(file, 'utf8'), lines.join(''));
 });
 
-it('continues with new sequence numbers after an end that only the file recorded', { skip }, async () => {
+it('sequence numbers continue after a final event that was written only to the file', { skip }, async () => {
   const file = path.join(folder, 'ended.jsonl');
   await writeFile(file, [1, 2, 3].map((sequence) => `${eventLine(event(sequence))}\n`).join(''));
   assert.ok(broker);
@@ -69,7 +69,9 @@ it('continues with new sequence numbers after an end that only the file recorded
   assert.deepEqual(sequences, [1, 2, 3, 4]);
 });
 
-it('publishes no event again that the stream held before, however long ago', { skip }, async () => {
+it('an event that is already in the stream is not republished, even after the deduplication window', {
+  skip,
+}, async () => {
   assert.ok(broker);
   const [first, ...others] = [1, 2, 3].map(event) as [OutboxEvent, OutboxEvent, OutboxEvent];
   const file = path.join(folder, 'published.jsonl');

@@ -63,7 +63,7 @@ before(async () => {
     assert.ok(Math.max(...row) - Math.min(...row) > 0.1, `nearly equal, so little is shown: ${row}`);
 });
 
-it('gives the same probabilities in stock TensorFlow.js, to 1e-5', async () => {
+it('an exported model gives the same probabilities in stock TensorFlow.js, within 1e-5', async () => {
   const model = await loadLayersModel({ load: () => layersModel(path.join(folder, 'out', 'model')) });
   const rules = JSON.parse(await readFile(path.join(folder, 'out', 'preprocessing.json'), 'utf8')) as ImageSettings;
   const { height, width, channelOrder, scale, mean, std } = rules;
@@ -78,7 +78,7 @@ it('gives the same probabilities in stock TensorFlow.js, to 1e-5', async () => {
   requireNear(output, 1e-5);
 });
 
-it('gives bitwise identical tensors in NumPy, and the same probabilities to 1e-4', {
+it('an exported model has bitwise identical tensors in NumPy, and the same probabilities within 1e-4', {
   skip: typeof python === 'string' && python,
 }, async () => {
   assert.ok(typeof python !== 'string');
@@ -100,7 +100,7 @@ it('gives bitwise identical tensors in NumPy, and the same probabilities to 1e-4
 });
 
 for (const source of ['file:out', 'file:out/model/model.h5', 'file:out/model/model.keras']) {
-  it(`${source} is the source of another job, with every tensor as it was`, async () => {
+  it(`${source} loads as the source model of another job, with every tensor unchanged`, async () => {
     const opened = await openModelSource(source, { baseDirectory: folder });
     const values = [...opened.weights.values()].map(({ data }) => data);
     const exported = result.prepared.graph.layers.flatMap(({ weights }) =>
@@ -109,7 +109,7 @@ for (const source of ['file:out', 'file:out/model/model.h5', 'file:out/model/mod
     assert.deepEqual(values, exported);
   });
 
-  it(`${source} passes its preprocessing and the start of its head to the next job`, async () => {
+  it(`${source} passes its preprocessing and its backbone cut point to the next job`, async () => {
     const jobText = aTinyJob({ metadata: { name: 'next' }, spec: { model: { source, input: undefined } } });
     const next = await prepareJob({ jobText, fileName: 'next.yaml', baseDir: folder, cacheDirectory: folder });
     const { preprocessing, cut } = next.job.model;
@@ -120,7 +120,7 @@ for (const source of ['file:out', 'file:out/model/model.h5', 'file:out/model/mod
   });
 }
 
-it('is rejected if its preprocessing is invalid', async () => {
+it('an exported model with invalid preprocessing metadata is rejected', async () => {
   const file = path.join(folder, 'out', 'model', 'model.json');
   const whole = await readFile(file, 'utf8');
   try {

@@ -194,7 +194,7 @@ function withoutGrowth(run: (many: number) => Counts, many: number): Counts {
   return counts;
 }
 
-test(`${frames} damaged frames are taken or refused`, (context) => {
+test(`${frames} fuzzed gradient frames are each accepted or rejected, without memory growth`, (context) => {
   const chance = seededRandom(seed, 'fuzz');
   const counts = withoutGrowth((many) => exchangeFrames(chance, many), frames);
   context.diagnostic([...counts].join(' '));
@@ -202,7 +202,7 @@ test(`${frames} damaged frames are taken or refused`, (context) => {
     assert.ok(counts.has(what));
 });
 
-test(`${messages} damaged messages to the coordinator break nothing`, (context) => {
+test(`${messages} fuzzed messages to the coordinator are each accepted or rejected, without memory growth`, (context) => {
   const chance = seededRandom(seed, 'fuzz');
   const heard = aJob();
   const counts = withoutGrowth((many) => hearMessages(chance, heard, many), messages);

@@ -66,7 +66,7 @@ describe('Keras files', { skip }, () => {
       });
     }
     for (const format of weightsAlone) {
-      it(`${name}.${format} fills the model that it belongs to`, async () => {
+      it(`the weights in ${name}.${format} load into their own architecture and give Keras' outputs`, async () => {
         const graph = await topologyOf(name);
         const { layers, what } = await readKerasWeights(path.join(folder, `${name}.${format}`));
         await requireOutputsOf(name, graph, matchLayers(graph, layers, what));
@@ -83,14 +83,14 @@ describe('Keras files', { skip }, () => {
     });
   }
 
-  it('weights without any name fill a model by Keras’ order of its layers', async () => {
+  it("unnamed weights are matched to layers by Keras' layer order", async () => {
     const graph = await topologyOf('automatic-again');
     const { layers, what } = await readKerasWeights(path.join(folder, 'automatic.nameless.keras'));
     const nameless = layers.map((layer) => ({ ...layer, name: null }));
     await requireOutputsOf('automatic', graph, matchLayers(graph, nameless, what));
   });
 
-  it('knows the order in which Keras lists layers, whatever the graph’s own', async () => {
+  it("Keras' layer order is reconstructed regardless of the order of layers in the graph", async () => {
     const graph = await topologyOf('automatic');
     const turned = { ...graph, layers: [...depthFirst(graph, graph.output)] };
     assert.notDeepEqual(turned.layers, graph.layers);

@@ -29,7 +29,9 @@ async function shows(page: Page, expected: RegExp): Promise<void> {
   }
 }
 
-it('follows a run to its end', { skip: browser ? false : 'no chromium on PATH' }, async () => {
+it('the live page updates during a run, reconnects after a lost connection, and shows the final state', {
+  skip: browser ? false : 'no chromium on PATH',
+}, async () => {
   const run = showRun(resultFiles(out).events, { stages: [aStage(), aStage({ name: 'block' })] });
   const { play, job } = run;
   play.gather(12);

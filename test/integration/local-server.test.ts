@@ -54,7 +54,9 @@ async function aServer(context: TestContext) {
   return { server, certificates, peer, owner, toPeerPort, toInboxPort };
 }
 
-test('messages of every size that a peer sends with TLS reach the trainer without TLS', { skip }, async (context) => {
+test('messages of any size from a peer over TLS reach the trainer on its plaintext listener', {
+  skip,
+}, async (context) => {
   const { toPeerPort, toInboxPort, owner } = await aServer(context);
   const events = new EventEmitter();
   const received = on(events, 'message');
@@ -78,7 +80,7 @@ test("a peer needs the job's certificate and the password", { skip }, async (con
   }
 });
 
-test("no password opens the peers' port without TLS", { skip }, async (context) => {
+test('the peer port rejects plaintext connections, even with a valid password', { skip }, async (context) => {
   const { server, toPeerPort, peer, owner } = await aServer(context);
   for (const credentials of [peer, owner]) {
     // One client waits for the server's greeting, and the other does not.
@@ -132,6 +134,6 @@ test("the server has one thread and a memory limit, unless the trainer's environ
   await assert.rejects(start({ GOMAXPROCS: '3' }), { code: 'BrokerLost', message: / 3 off 64MiB$/ });
 });
 
-test('a server without certificates listens beyond loopback only with consent', async () => {
+test('a server without certificates refuses by default to listen beyond loopback', async () => {
   await assert.rejects(startLocalServer({ ...secure, host: '0.0.0.0', certificates: null }), { code: 'AccessDenied' });
 });

@@ -90,7 +90,7 @@ describe('the manual', () => {
     assert.deepEqual(wrong, []);
   });
 
-  it('has no command in a block that is neither in a scene nor listed with a reason', () => {
+  it('has only commands that a test scenario runs or that are listed as not run, with a reason', () => {
     const lines = pages.flatMap(typedLines);
     const known = [
       ...[...scenes, ...largeScenes, clusterScene].flatMap(({ steps }) => steps.map(({ command }) => command)),

@@ -113,7 +113,7 @@ async function aJob(
   return { step, settlesAt, warnings };
 }
 
-test('gradients bypass the broker with mutual TLS, and the links carry the bytes of a ring of the nodes', {
+test('gradients bypass the broker over mutual TLS, with the traffic of a ring all-reduce between nodes', {
   skip,
 }, async (context) => {
   const { settlesAt } = await aJob(context, ['a', 'b', 'a', 'c', 'a', 'b'], { isSecured: true });
@@ -124,14 +124,16 @@ for (const nodes of [
   ['a', 'a', 'a'],
   ['a', undefined, undefined],
 ]) {
-  test(`no server starts for the nodes ${JSON.stringify(nodes)}`, { skip }, async (context) => {
+  test(`no mesh server starts if trainers are not on distinct known nodes: ${JSON.stringify(nodes)}`, {
+    skip,
+  }, async (context) => {
     const { step } = await aJob(context, nodes);
     assert.deepEqual([await step(), servers()], [[0, 3], []]);
   });
 }
 
 for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
-  test(`a server that gets ${signal} in a step is replaced`, { skip }, async (context) => {
+  test(`a mesh server that receives ${signal} during a step is replaced`, { skip }, async (context) => {
     const { step, settlesAt } = await aJob(context, ['a', 'b', 'c']);
     await settlesAt([4, 0]);
     const [victim = assert.fail()] = servers();
@@ -143,7 +145,7 @@ for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
   });
 }
 
-test('a member without a server receives through the broker, and each sender says so once', {
+test('a member without a mesh server receives through the broker, and each sender warns once', {
   skip,
 }, async (context) => {
   const { settlesAt, warnings } = await aJob(context, ['a', 'b', 'c'], { blocked: 2 });

@@ -30,7 +30,7 @@ async function machineFor(t: { after(cleanUp: () => Promise<void>): void }): Pro
   return machine;
 }
 
-it('compiles a changed source again, and keeps what a run may have been started with', async (t) => {
+it('a changed source is recompiled, and the previous build is kept for runs that use it', async (t) => {
   const machine = await machineFor(t);
   assert.equal(runCompiled(machine), 'started\n');
   const [first] = folders(machine);
@@ -41,7 +41,7 @@ it('compiles a changed source again, and keeps what a run may have been started 
   assert.equal(execFileSync(process.execPath, [before], { encoding: 'utf8' }), 'started\n');
 });
 
-it('compiles into the same folder when a source was only touched', async (t) => {
+it('a source with only a new modification time compiles into the same folder', async (t) => {
   const machine = await machineFor(t);
   runCompiled(machine);
   await utimes(path.join(machine.root, 'main.ts'), 1, 1);
@@ -70,7 +70,7 @@ it('a crash trace refers to the source file', async (t) => {
   );
 });
 
-it('leaves what was compiled before where a source does not compile', async (t) => {
+it('a compile error leaves the previous build usable', async (t) => {
   const machine = await machineFor(t);
   runCompiled(machine);
   await writeFile(path.join(machine.root, 'main.ts'), 'const = 1');

@@ -119,7 +119,7 @@ test('a trainer reads only its own samples from a tar', async (context) => {
   assert.deepEqual([asked.length - before, counted.bytes], [samples, 0]);
 });
 
-test('the coordinator checks a redirect first', async (context) => {
+test('a redirected sample URL is requested through the coordinator instead of by the trainer', async (context) => {
   const { asked, counted, said, readAll, samples } = await served(context, 'elsewhere');
   await readAll();
   assert.equal(asked.filter((one) => one.startsWith('coordinator')).length, 1 + samples);
@@ -127,7 +127,7 @@ test('the coordinator checks a redirect first', async (context) => {
   assert.deepEqual(said, []);
 });
 
-test('a server that a trainer cannot reach is reported once, and not asked again soon', async (context) => {
+test('a data server that a trainer cannot reach is reported once, and not retried immediately', async (context) => {
   const { asked, said, readAll } = await served(context, 'not at all');
   await readAll();
   const before = asked.filter((one) => one.startsWith('trainer')).length;
@@ -136,7 +136,7 @@ test('a server that a trainer cannot reach is reported once, and not asked again
   assert.equal(said.length, 1);
 });
 
-test('relayed samples outlast an outage, and resume after a break', async (context) => {
+test('samples relayed by the coordinator survive an outage, and an interrupted transfer resumes', async (context) => {
   const { faults, readAll } = await served(context, 'not at all');
   Object.assign(faults, { outageSeconds: 60, breaks: 2 });
   await readAll();

@@ -49,7 +49,7 @@ before(async () => {
   pages = { exported: path.join(folder, 'exported.html'), withMistakes };
 });
 
-it('is written beside the report, and carries images of mistakes', async () => {
+it('the report page is written next to the report, and embeds images of mistakes', async () => {
   const [exported, withMistakes] = [await readFile(pages.exported, 'utf8'), await readFile(pages.withMistakes, 'utf8')];
   assert.ok(exported.includes(report.weightsDigest));
   const mistakes = result.prepared.manifest.sets.test.ids.length;
@@ -58,7 +58,7 @@ it('is written beside the report, and carries images of mistakes', async () => {
   assert.equal(withMistakes.match(/no longer exists/g)?.length, 1);
 });
 
-describe('in a browser', { skip: noBrowser }, () => {
+describe('the report page in a browser', { skip: noBrowser }, () => {
   const opened = <T>(file: string, work: (page: Page) => Promise<T>): Promise<T> =>
     withPage(browser as string, file, work);
 
@@ -72,7 +72,7 @@ describe('in a browser', { skip: noBrowser }, () => {
     });
   }
 
-  it('the browser check detects real faults', async () => {
+  it('the test harness detects policy violations and network requests in a deliberately broken page', async () => {
     const broken = path.join(folder, 'broken.html');
     const text = await readFile(pages.exported, 'utf8');
     const image = '<img src="http://127.0.0.1:9/x.png" onerror="document.title = 1">';
@@ -87,7 +87,7 @@ describe('in a browser', { skip: noBrowser }, () => {
     await opened(without, async ({ requests }) => assert.deepEqual(requests(), ['http://127.0.0.1:9/x.png']));
   });
 
-  it('shows hostile names as text', async () => {
+  it('shows names that contain HTML as plain text', async () => {
     await opened(pages.withMistakes, async (page) => {
       const rows = 'document.querySelectorAll("table.sortable")[0].tBodies[0].rows';
       const names = await page.evaluate<string[]>(`[...${rows}].map((row) => row.cells[0].textContent)`);
@@ -98,7 +98,7 @@ describe('in a browser', { skip: noBrowser }, () => {
     });
   });
 
-  it('fits a phone, a desk and paper: only boxes made for it scroll', async () => {
+  it('fits phone, desktop and print widths without horizontal page scrolling', async () => {
     await opened(pages.withMistakes, async (page) => {
       await page.evaluate('document.querySelectorAll("details").forEach((one) => { one.open = true; })');
       for (const width of [390, 768, 1280]) {
@@ -112,7 +112,7 @@ describe('in a browser', { skip: noBrowser }, () => {
     });
   });
 
-  it('sorts a table by the heading that is pressed, and the other way when it is pressed again', async () => {
+  it('sorts a table by the clicked header, and reverses the order on a second click', async () => {
     await opened(pages.exported, async (page) => {
       const press = (column: number): Promise<[string[], string | null]> =>
         page.evaluate(`(() => {

@@ -50,7 +50,7 @@ function aCache() {
   return { device, memory, cache, fromHost, prepared, hits };
 }
 
-it('keeps rows on the device while they fit', { skip }, () => {
+it('the device feature cache keeps samples on the device while they fit', { skip }, () => {
   const { cache, fromHost } = aCache();
   assert.deepEqual(fromHost(1, unreadable, 2), [1, unreadable, 2]);
   assert.deepEqual(fromHost(2, 3, 4, 5), [3, 4, 5]);
@@ -61,7 +61,9 @@ it('keeps rows on the device while they fit', { skip }, () => {
   assert.equal(liveDeviceTensors(), 0);
 });
 
-it('gives up its rows when the device is full, and then keeps half as many', { skip }, ({ mock }) => {
+it('the device feature cache is cleared on out-of-memory, and then keeps half as many samples', { skip }, ({
+  mock,
+}) => {
   const { device, fromHost } = aCache();
   fromHost(1, 2, 3, 4);
   const full = (): never => {
@@ -75,21 +77,23 @@ it('gives up its rows when the device is full, and then keeps half as many', { s
   assert.throws(() => fromHost(1, 2), { code: 'GpuOutOfMemory' });
 });
 
-it('adds no rows once little memory is free', { skip }, () => {
+it('the device feature cache adds no samples when free memory is low', { skip }, () => {
   const { memory, fromHost } = aCache();
   fromHost(1, 2);
   memory.freeBytes = memory.totalBytes / 5;
   assert.deepEqual([fromHost(1, 2, 3), fromHost(1, 2, 3)], [[3], [3]]);
 });
 
-it('uses the memory that the allocator has taken and the stage does not need', { skip }, () => {
+it('the device feature cache uses allocator-reserved memory that training does not need', { skip }, () => {
   const { device, memory, fromHost } = aCache();
   memory.freeBytes = 0;
   device.caches.trainingBytes = memory.totalBytes - 2 * 2 ** 14;
   assert.deepEqual([fromHost(1, 2, 3), fromHost(1, 2, 3)], [[1, 2, 3], [3]]);
 });
 
-it('reads no rows that are on the device, and keeps them through an eviction', { skip }, async () => {
+it('samples cached on the device are not read from the host, and an eviction keeps some of them', {
+  skip,
+}, async () => {
   const { device, cache, fromHost, prepared, hits } = aCache();
   fromHost(1, 2, 3);
   await prepareBatches(cache, refsOf(3, 4), refsOf(1, 2));

@@ -92,7 +92,7 @@ function withoutMoments(lines: readonly string[]): string[] {
 
 describe('the live view on a pseudo-terminal', { skip }, () => {
   for (const columns of [80, 20]) {
-    it(`leaves all of the history and the result, and nothing of the block, at ${columns} columns`, async () => {
+    it(`leaves the full history and the summary on screen, without the progress display, at ${columns} columns`, async () => {
       const played = await play({ columns, arguments: '--speed 100' });
       assert.equal(played.status, 0);
       assert.ok(played.screen.colours > 0);
@@ -133,7 +133,7 @@ describe('the live view on a pseudo-terminal', { skip }, () => {
     });
   }
 
-  it('takes the block away before the trace of a defect is printed', async () => {
+  it("restores the terminal before a crash's stack trace is printed", async () => {
     const { text } = await play({ columns: 80, arguments: '--speed 200 --crash-at 200' });
     const shown = text.indexOf('\x1b[?25h');
     assert.ok(shown !== -1 && shown < text.indexOf('Error: a made-up defect'));

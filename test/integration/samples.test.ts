@@ -65,7 +65,7 @@ async function served(context: TestContext, files: Readonly<Record<string, Uint8
   return { root, counted, calls, fetch, local, fetched: () => downloadedTexts(opened, positions) };
 }
 
-test('small and large, changed, missing and no files at all: the same bytes, or the same error', async (context) => {
+test('fetching small, large, changed or missing files gives the same bytes or error as a local read', async (context) => {
   const large = Buffer.alloc(1_300_000, 'large');
   const before = { whole: 'picture', empty: '', gone: 'gone', longer: 'long', other: 'this', folder: 'file' };
   const files = Object.fromEntries(Object.entries(before).map(([name, text]) => [`a/${name}.png`, Buffer.from(text)]));
@@ -87,7 +87,7 @@ test('small and large, changed, missing and no files at all: the same bytes, or 
   assert.deepEqual([counted.samples, counted.bytes], [6, 7 + 2 * 4 + large.length + 4], 'a changed one comes twice');
 });
 
-test('hundreds of small files come whole and in order, many with a call', async (context) => {
+test('200 small files are fetched intact and in order, batched into four calls', async (context) => {
   const files = Array.from({ length: 200 }, (_, i) => [`${i}.png`, Buffer.from(`picture ${i}`)] as const);
   const { fetched, calls } = await served(context, Object.fromEntries(files));
   assert.deepEqual(
@@ -97,7 +97,7 @@ test('hundreds of small files come whole and in order, many with a call', async 
   assert.equal(calls.callCount(), 4);
 });
 
-test('nothing is served but what the manifest lists', async (context) => {
+test('the sample service serves only samples that the manifest lists', async (context) => {
   const { fetch } = await served(context, { 'a.png': Buffer.from('a') });
   for (const [wanted, message] of [
     [{ rows: [0, 1] }, /row 1 .*train.* below 1/],

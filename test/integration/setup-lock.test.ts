@@ -98,7 +98,7 @@ async function assertExclusive(folder: string, lockers: readonly Locker[]): Prom
   assert.ok(!existsSync(path.join(folder, 'set-up.lock')), 'the lock is given back');
 }
 
-test('setups at once exclude each other', { timeout }, async (t) => {
+test('concurrent setups hold the lock one at a time', { timeout }, async (t) => {
   const { folder, start } = await aFolder(t);
   await assertExclusive(folder, [start(writer, 3), start(writer, 3), start(writer, 3)]);
 });
@@ -107,31 +107,33 @@ const noProcess = 2 ** 22 + 1;
 
 const stale: [string, string][] = [
   ['a dead process', `process ${noProcess} started 1 on ${hostname()}`],
-  ['a process whose number another one has now', `process ${process.pid} started 1 on ${hostname()}`],
+  ['a process whose PID was reused', `process ${process.pid} started 1 on ${hostname()}`],
 ];
 
 for (const [owner, target] of stale) {
-  test(`the lock of ${owner} is taken over, by one at a time`, { timeout }, async (t) => {
+  test(`the stale lock of ${owner} is taken over by one setup at a time`, { timeout }, async (t) => {
     const { folder, lock, start } = await aFolder(t);
     await symlink(target, lock);
     await assertExclusive(folder, [start(writer, 3), start(writer, 3), start(writer, 3)]);
   });
 }
 
-test('an empty lock file, which names nobody, is taken over', { timeout }, async (t) => {
+test('an empty lock file without an owner is taken over', { timeout }, async (t) => {
   const { folder, lock, start } = await aFolder(t);
   await writeFile(lock, '');
   await assertExclusive(folder, [start(writer)]);
 });
 
-test('a take-over that was killed half-way does not stop the next', { timeout }, async (t) => {
+test('a lock takeover that was killed midway does not block the next takeover', { timeout }, async (t) => {
   const { folder, lock, start } = await aFolder(t);
   await symlink(`process ${noProcess} started 1 on ${hostname()}`, lock);
   await symlink(`process ${noProcess} started 2 on ${hostname()}`, `${lock}.takeover`);
   await assertExclusive(folder, [start(writer)]);
 });
 
-test('a killed holder loses the lock; a living one is waited for and named', { timeout }, async (t) => {
+test('setup waits for a live lock holder and names it, then takes the lock once the holder is killed', {
+  timeout,
+}, async (t) => {
   const { folder, lock, start } = await aFolder(t);
   const first = start(holder);
   await first.says('held');
@@ -142,7 +144,7 @@ test('a killed holder loses the lock; a living one is waited for and named', { t
   await assertExclusive(folder, [second]);
 });
 
-test('the lock of another host is respected until it goes', { timeout }, async (t) => {
+test("setup waits for another host's lock until it is removed", { timeout }, async (t) => {
   const { folder, lock, start } = await aFolder(t);
   await symlink(`process ${noProcess} started 1 on another-host`, lock);
   const locker = start(writer);

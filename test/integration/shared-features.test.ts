@@ -64,13 +64,13 @@ const level = aLevel('a');
 packStoreContract("the coordinator's disk", onDisk);
 packStoreContract('a bucket', async (context) => (await inSimulatedBucket(context)).store);
 
-test('a full coordinator refuses a large pack with the reason, and then accepts a small one', async (context) => {
+test('the coordinator rejects a feature pack that exceeds its size limit, and then accepts a small pack', async (context) => {
   const [store, large] = [await onDisk(context, 5000), aLevel('b', 5e6)];
   assert.match((await store.write(large, aPack(large, 1))) ?? '', /size limit/);
   assert.equal(await store.write(level, aPack(level, 1)), null);
 });
 
-test('the coordinator refuses names that are not levels or packs', async (context) => {
+test('the coordinator rejects invalid feature cache names, such as paths with ".."', async (context) => {
   const [store, pack] = [await onDisk(context), aPack(level, 1)];
   for (const call of [
     () => store.list({ ...level, key: '..' }),
@@ -82,7 +82,7 @@ test('the coordinator refuses names that are not levels or packs', async (contex
     await assert.rejects(call, { code: 'BlobNotFound' });
 });
 
-test('the coordinator reads the index of a pack from the bucket only once', async (context) => {
+test('the coordinator reads the index of a feature pack from the bucket only once', async (context) => {
   const [{ bucket, store }, pack] = [await inSimulatedBucket(context), aPack(level, 1)];
   await store.write(level, pack);
   const first = await store.read(level, [indexRange(level, pack.name)]);
@@ -119,7 +119,7 @@ test('trainers write and read shared features through a proxy', async (context) 
   );
 });
 
-test("a transient error of the coordinator's disk reaches the trainer as one that it retries", async (context) => {
+test('a transient disk error on the coordinator reaches the trainer as a retryable error', async (context) => {
   const failing = () => Promise.reject(new ThawError('StorageFailed', 'ESTALE'));
   const [store, pack] = [await served(context, { read: failing, writePieces: failing } as never), aPack(level, 1)];
   await assert.rejects(store.write(level, pack), { code: 'StorageFailed' });

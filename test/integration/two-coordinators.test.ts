@@ -44,7 +44,7 @@ function aCoordinator(context: TestContext, env: NodeJS.ProcessEnv): Coordinator
   return { process: child, last: () => lines.at(-1), ready, status };
 }
 
-it('a coordinator that wakes when another one has taken over ends, and leaves the job to it', {
+it('a stalled coordinator that wakes after a takeover exits, and leaves the job to its successor', {
   skip: natsFile ? false : 'nats-server is missing: run ./thaw doctor',
 }, async (context) => {
   const folder = await temporaryFolder(context);

@@ -27,7 +27,7 @@ const facts: TextFacts = {
   dropout: {},
 };
 
-it("gives a text the same features at each position, after BERT's frozen dense layer too", {
+it("a text's features are bitwise identical at any batch position, including after BERT's frozen pooler", {
   skip: await skipWithoutTensorflow(),
 }, async () => {
   const graph = textGraph(facts, { sequenceLength: positions, isPooled: true });

@@ -29,9 +29,9 @@ const builtins = {
 } as const;
 
 for (const engine of ['tensorflow', 'wasm'] as const) {
-  describe(`features of a builtin on ${engine}`, { skip: engine === 'tensorflow' && skip }, () => {
+  describe(`features of a built-in model on ${engine}`, { skip: engine === 'tensorflow' && skip }, () => {
     for (const name of builtins[engine]) {
-      it(`${name}: depend on the sample alone, and are a vector while the backbone is frozen`, async () => {
+      it(`${name}: are independent of batch position, and are pooled to a vector if the backbone is frozen`, async () => {
         const { build, preprocessing } = architectureOf(name) as NonNullable<ReturnType<typeof architectureOf>>;
         const sizeMin = smallestImage(`builtin:${name}`) as number;
         const inputSize = { height: sizeMin, width: sizeMin };

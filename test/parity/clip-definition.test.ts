@@ -31,7 +31,7 @@ describe('3D layers match TensorFlow', { skip }, () => {
       }
     });
   }
-  it('Conv3D with a dilation in time, frozen', () => {
+  it('a frozen Conv3D with temporal dilation matches a convolution with a zero-filled kernel', () => {
     const dilated = frozenClipCases.find(({ name }) => name.includes('in time')) as LayerCase;
     const { input, weights } = caseValues(dilated);
     const kernel = weights.get('x/layer0/kernel')?.data as Float32Array;

@@ -14,7 +14,9 @@ const masks = [
   { layer: 'unused', rate: 0, shape: [2, 7] },
 ];
 
-it('the device draws the dropout masks of the host', { skip: await skipWithoutTensorflow() }, async () => {
+it('dropout masks generated on the device equal those generated on the host', {
+  skip: await skipWithoutTensorflow(),
+}, async () => {
   await tensorflowOn('device');
   const layers = masks.map(({ layer, rate }) => ({ path: layer, dropout: { rate } }) as Layer);
   const program = compileGraphs(tensorflowBackend())<{ epoch: number; sampleIds: readonly string[] }>(

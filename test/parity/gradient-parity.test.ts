@@ -26,7 +26,7 @@ before(async () => {
   for (const kind of ['wasm', 'cpu'] as const) await createEngine({ kind, threads: 1, gpus: 0 });
 });
 
-it('has a case for every layer kind', () => {
+it('the gradient parity cases cover every layer kind', () => {
   const covered = new Set([
     'InputLayer',
     ...[...layerCases, ...clipCases, ...tokenCases].flatMap(({ kinds }) => kinds),
@@ -35,7 +35,7 @@ it('has a case for every layer kind', () => {
 });
 
 for (const { engine, skip, compile } of engines) {
-  describe(`on ${engine} and in plain JavaScript`, { skip }, () => {
+  describe(`layers on ${engine} versus plain JavaScript`, { skip }, () => {
     for (const layerCase of [...layerCases, ...batchCases, ...clipCases, ...tokenCases]) {
       it(`${layerCase.name}: equal outputs and gradients`, async () => {
         assertClose(

@@ -57,7 +57,7 @@ describe('an inflated image model', { skip }, () => {
   }
 
   for (const name of ['resnet18', 'mobilenetV2'] as const) {
-    it(`${name}: frozen and trained layers give the same for frames that differ`, () => {
+    it(`${name}: frozen and trainable layers give the same output for a clip with differing frames`, () => {
       const graph = (networks[name] as Architecture['build'])({ height: 32, width: 32 });
       const clips = inflate(graph, soundWeights(graph), frames);
       const shape = [2, frames, 32, 32, 3];

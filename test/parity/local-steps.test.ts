@@ -64,15 +64,15 @@ function train(opened: Opened, rounds: number, members: readonly (readonly numbe
 }
 
 for (const path of ['host', 'device'] as const) {
-  describe(`the ${path} replica`, { skip }, () => {
-    it('gives one state however the shards are divided among members', async () => {
+  describe(`local steps on the ${path} replica`, { skip }, () => {
+    it('give the same state regardless of how shards are divided among trainers', async () => {
       const digests: string[] = [];
       for (const members of [[[0, 1, 2]], [[2], [1, 0]], [[0], [1], [2]]])
         digests.push(await using(path, everything, async (opened) => train(opened, 2, members).digest));
       assert.equal(new Set(digests).size, 1);
     });
 
-    it('leaves the state and the model as they were if a round is abandoned, and frees its tensors', async () => {
+    it('leave the state and the model unchanged if a round is abandoned, and free its tensors', async () => {
       const before = liveDeviceTensors();
       await using(path, everything, async (opened) => {
         const { model, state, step, batchAt, layout } = opened;
@@ -89,7 +89,7 @@ for (const path of ['host', 'device'] as const) {
       assert.equal(liveDeviceTensors(), before);
     });
 
-    it('reports NaN in a gradient', () =>
+    it('report NaN in a gradient', () =>
       using(path, { shards }, async (opened) => {
         const { replica } = localSteps(opened, 0, []);
         const features = new Float32Array(microBatch * 300).fill(Number.NaN, 5, 6);
@@ -100,14 +100,14 @@ for (const path of ['host', 'device'] as const) {
         assert.match(opened.layout.entries[first]?.name ?? '', /^backbone\/block1_/);
       }));
 
-    it('fails if a local step makes a tensor infinite', () =>
+    it('fail if a step makes a tensor infinite', () =>
       using(path, { shards }, async (opened) => {
         assert.throws(() => localSteps(opened, 0, [0], 1e300), { code: 'NonFinite' });
       }));
   });
 }
 
-describe('the device replica beside the host replica', { skip }, () => {
+describe('the device replica, compared with the host replica,', { skip }, () => {
   const cases: readonly Case[] = [
     ...optimizers.map((optimizer) => ({ optimizer })),
     ...optimizers.filter((one) => 'epsilon' in one).map((optimizer) => ({ optimizer, normalizesRounds: true })),

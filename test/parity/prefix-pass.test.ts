@@ -16,8 +16,10 @@ import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
 const selections = [['head/**'], ['head/**', 'last(1)'], ['head/**', 'last(2)'], ['head/**', 'last(5)']];
 
-describe('one pass over the pixels of a MobileNetV2', { skip: await skipWithoutTensorflow() }, () => {
-  it('is bitwise identical to a separate pass per stage, and to a pass between boundaries', async () => {
+describe('a single feature extraction pass for all stages of a MobileNetV2', {
+  skip: await skipWithoutTensorflow(),
+}, () => {
+  it("is bitwise identical to a separate pass per stage, and to a pass from another stage's features", async () => {
     const prepared = await digitsJob();
     const { graph, weights, job } = prepared;
     const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });

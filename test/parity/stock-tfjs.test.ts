@@ -126,7 +126,7 @@ function onesFor({ layers }: Graph): Weights {
 
 const inputs = fc.tuple(...[1, 1, 1].map((min) => fc.integer({ min, max: 9 })));
 
-test('shapes of random models are those that stock tfjs infers, and their weights load', async () => {
+test('layer shapes of random models match those that stock tfjs infers, and their weights load', async () => {
   await fc.assert(
     fc.asyncProperty(inputs, fc.array(layerKinds, { minLength: 1, maxLength: 6 }), async (input, steps) => {
       const graph = chainOf(input, steps);
@@ -158,7 +158,7 @@ const heads: readonly (readonly HeadLayer[])[] = [
 ];
 
 for (const head of heads) {
-  test(`stock tfjs computes what Thaw computes: ${JSON.stringify(head)}`, async () => {
+  test(`stock tfjs matches Thaw's outputs with the head ${JSON.stringify(head)}`, async () => {
     const graph = tinyGraph({ head: [...head, tinyOutput] });
     const weights = tinyWeights(graph);
     const model = await stockModel(graph, weights);
@@ -175,7 +175,7 @@ for (const head of heads) {
   });
 }
 
-test('stock tfjs computes what Thaw computes: an EfficientNetB0 with published input statistics', async () => {
+test("stock tfjs matches Thaw's outputs for an EfficientNetB0 with published input statistics", async () => {
   const graph = efficientnetB0({ height: 33, width: 33, published: true });
   const weights = new Map(initialWeights(graph.layers, 1));
   weights.set('backbone/normalization/mean', { shape: [3], data: Float32Array.of(0.485, 0.456, 0.406) });

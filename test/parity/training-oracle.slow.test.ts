@@ -60,14 +60,14 @@ interface Scenario {
 
 for (const engine of ['cpu', 'wasm', 'tensorflow'] as const) {
   describe(`a small model on ${engine}`, { skip: engine === 'tensorflow' && skip }, () => {
-    it('trains as the oracle does', async () => {
+    it('trains the same as the reference implementation', async () => {
       await trainsAsTheOracle(smallScenario(engine));
     });
   });
 }
 
 describe('a pretrained MobileNetV2', { skip }, () => {
-  it('trains its last two blocks and the head as the oracle does', async () => {
+  it('trains its last two blocks and the head the same as the reference implementation', async () => {
     await trainsAsTheOracle(await digitsScenario());
   });
 });

@@ -14,10 +14,10 @@ import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 const skip = await skipWithoutTensorflow();
 
 for (const path of ['host', 'device'] as const) {
-  describe(`the ${path} step`, { skip }, () => {
+  describe(`a training step on the ${path} path`, { skip }, () => {
     const everything = { batchNorm: 'train', emaDecay: 0.9, l2sp: 0.1, clipNorm: 0.5 } as const;
 
-    it('gives the model the values of the state, and continues from the state after release()', async () => {
+    it("syncs the model's weights with the training state, and continues from that state after release()", async () => {
       const { digest } = await using(path, everything, ({ train }) => train(4));
       await using(path, everything, async ({ train, step, model, state }) => {
         await train(2);
@@ -27,7 +27,7 @@ for (const path of ['host', 'device'] as const) {
       });
     });
 
-    it('holds no more device tensors after more steps, and none when it is closed', async () => {
+    it('does not leak device tensors across steps, and frees all of them when closed', async () => {
       const before = liveDeviceTensors();
       await using(path, everything, async ({ train }) => {
         await train(2);
@@ -38,7 +38,7 @@ for (const path of ['host', 'device'] as const) {
       assert.equal(liveDeviceTensors(), before);
     });
 
-    it('encodes a snapshot as the state was, while later steps change it', () =>
+    it('encodes a checkpoint of the state at capture time, even while later steps change the state', () =>
       using(path, { ...everything, isSplit: true }, async ({ train, exchange, step, state }) => {
         await train(1);
         step.apply(await exchange(), 0.01);
@@ -52,7 +52,7 @@ for (const path of ['host', 'device'] as const) {
         assert.notDeepEqual(encodeState(state), expected);
       }));
 
-    it('has a digest that depends on every part of the state, and not on how it got there', () =>
+    it('has a digest that depends on every part of the state, and is unchanged by release()', () =>
       using(path, { ...everything, isSplit: true }, async ({ train, step, state }) => {
         await train(2);
         const trained = step.digest();
@@ -68,7 +68,7 @@ for (const path of ['host', 'device'] as const) {
         assert.equal(new Set([trained, ...digests]).size, 6);
       }));
 
-    it('gives the model the averages', () =>
+    it('loads the EMA weights into the model on request', () =>
       using(path, everything, async ({ train, step, model, state }) => {
         await train(2);
         step.useAverages();
@@ -100,7 +100,7 @@ for (const path of ['host', 'device'] as const) {
   });
 }
 
-describe('the device step beside the host step', { skip }, () => {
+describe('a training step on the device, compared with the host,', { skip }, () => {
   const cases: readonly Case[] = [
     ...optimizers.map((optimizer) => ({ optimizer })),
     { l2: 0.01, l2sp: 0.1, emaDecay: 0.9, clipNorm: 0.05, isSplit: true },
@@ -120,7 +120,7 @@ describe('the device step beside the host step', { skip }, () => {
   }
 
   for (const bits of [32, 16] as const) {
-    it(`sends the host's ${bits}-bit integers piece by piece, and applies received ones like its own`, async () => {
+    it(`sends the same ${bits}-bit gradient sums in pieces, and applies received sums like local ones`, async () => {
       const options = { bits, isSplit: bits === 16 };
       const sums = await using('host', options, async ({ exchange }) => (await exchange()).sums.slice());
       const alone = await using('device', options, ({ train }) => train(1));
@@ -140,7 +140,7 @@ describe('the device step beside the host step', { skip }, () => {
   }
 
   for (const when of ['the device has no room', 'an allocation fails']) {
-    it(`moves a snapshot to the host if ${when}`, (context) =>
+    it(`moves a checkpoint to host memory if ${when}`, (context) =>
       using('device', {}, async ({ exchange, step, state, model }) => {
         const { caches } = model.device ?? assert.fail();
         step.apply(await exchange(), 0.01);
@@ -154,7 +154,7 @@ describe('the device step beside the host step', { skip }, () => {
       }));
   }
 
-  it('sends nothing of a discarded step', () =>
+  it('sends no gradients from a discarded step', () =>
     using('device', {}, async ({ exchange, layout }) => {
       const { local, computed, exponents } = await exchange();
       computed[0]?.dispose?.();

@@ -35,15 +35,15 @@ function aJob(change: (spec: Record<string, unknown>) => void = () => {}): Recor
   return { apiVersion: 'thaw.dev/v1alpha1', kind: 'FineTuneJob', metadata: { name: 'skin-lesions' }, spec };
 }
 
-test('the definition is structural, bounded, and its defaults are valid', () => {
+test('the job CRD has a structural, bounded schema with valid defaults', () => {
   assert.deepEqual(structuralProblems(schema), []);
 });
 
-test('the definition is small enough for a client-side apply', () => {
+test('the job CRD is small enough for a client-side apply', () => {
   assert.ok(Buffer.byteLength(text) < bytesMax, `${Buffer.byteLength(text)} bytes`);
 });
 
-test('kubectl scale and kubectl get find their fields', () => {
+test('the job CRD declares the scale subresource and the columns for kubectl get', () => {
   assert.equal(definition.metadata.name, 'finetunejobs.thaw.dev');
   assert.deepEqual(definition.spec.names.shortNames, ['ftj']);
   assert.deepEqual(version?.subresources, {
@@ -80,17 +80,17 @@ test('kubectl explain describes the status, and fields of a newer operator are p
 const refused: [string, (spec: Record<string, unknown>) => void, RegExp][] = [
   ['an unknown key', (spec) => Object.assign(spec, { modle: {} }), /modle is unknown/],
   [
-    'two keys of a choice',
+    'two keys in a one-of field',
     (spec) => Object.assign(spec.train as object, { optimizer: { sgd: {}, adam: {} } }),
     /found 2/,
   ],
-  ['no key of a choice', (spec) => Object.assign(spec.model as object, { head: [{}] }), /found 0/],
+  ['an empty one-of field', (spec) => Object.assign(spec.model as object, { head: [{}] }), /found 0/],
   [
-    'a rate of 0',
+    'a learning rate of 0',
     (spec) => Object.assign(spec.train as object, { optimizer: { sgd: { learningRate: 0 } } }),
     /out of b/,
   ],
-  ['a broken number', (spec) => Object.assign(spec.data as object, { shards: 1.5 }), /1\.5 .*integer/],
+  ['a fraction in an integer field', (spec) => Object.assign(spec.data as object, { shards: 1.5 }), /1\.5 .*integer/],
   ['a value outside its enum', (spec) => Object.assign(spec, { task: 'poetry' }), /not in the enum/],
   ['a source without a scheme', (spec) => Object.assign(spec.data as object, { source: 'data' }), /"data" .*match/],
   [
@@ -100,17 +100,19 @@ const refused: [string, (spec: Record<string, unknown>) => void, RegExp][] = [
   ],
 ];
 
-test('a valid job passes', () => {
+test('the job CRD accepts a valid job', () => {
   assert.deepEqual(valueProblems(schema, aJob()), []);
 });
 
 for (const [what, change, expected] of refused) {
-  test(`${what} is refused`, () => {
+  test(`the job CRD rejects ${what}`, () => {
     assert.match(valueProblems(schema, aJob(change)).join('\n'), expected);
   });
 }
 
-test('the examples are valid, for zod and for Kubernetes', { skip: !existsSync(examples) && 'no examples' }, () => {
+test('the example jobs are valid under both the zod schema and the CRD', {
+  skip: !existsSync(examples) && 'no examples',
+}, () => {
   const files = readdirSync(examples).filter((name) => name.endsWith('.yaml'));
   assert.ok(files.length > 0, 'no example has the ending .yaml');
   for (const file of files) {
@@ -131,17 +133,21 @@ const broken: [string, StructuralSchema | Record<string, unknown>, RegExp][] = [
   ['anyOf', { type: 'string', anyOf: [], maxLength: 1 }, /anyOf is forbidden/],
   ['$ref', { $ref: '#/x', type: 'object' }, /\$ref is forbidden/],
   ['a missing type', { properties: {} }, /the type is undefined/],
-  ['closed properties', { type: 'object', properties: {}, additionalProperties: false }, /both .*additionalProp/],
+  [
+    'both properties and additionalProperties',
+    { type: 'object', properties: {}, additionalProperties: false },
+    /both .*additionalProp/,
+  ],
   ['a numeric exclusive bound', { type: 'number', exclusiveMinimum: 0 }, /exclusiveMinimum must/],
   ['a default out of bounds', { type: 'integer', minimum: 1, default: 0 }, /default: 0 is out of bounds/],
-  ['an open text', { type: 'string' }, /string without a bound/],
+  ['an unbounded string type', { type: 'string' }, /string without a bound/],
   [
-    'a rule about nothing',
+    'a validation rule on an unknown field',
     { type: 'object', 'x-kubernetes-validations': [{ rule: 'self.a == 1', message: 'a' }] },
     /unknown field a/,
   ],
   [
-    'a rule that the default breaks',
+    'a validation rule that its default violates',
     {
       type: 'object',
       default: {},
@@ -153,14 +159,14 @@ const broken: [string, StructuralSchema | Record<string, unknown>, RegExp][] = [
 ];
 
 for (const [what, field, expected] of broken) {
-  test(`a schema with ${what} would not be structural`, () => {
+  test(`the structural schema check rejects a field with ${what}`, () => {
     const { status: _status, ...properties } = schema.properties ?? {};
     const changed = { ...schema, properties: { ...properties, odd: field as StructuralSchema } };
     assert.match(structuralProblems(changed).join('\n'), expected);
   });
 }
 
-test('an unsupported keyword is rejected by name instead of dropped', () => {
+test('an unsupported JSON Schema keyword causes an error that names it, instead of being dropped', () => {
   const odd = { type: 'string', contentEncoding: 'base64' } as JsonSchema;
   assert.throws(() => structural({ type: 'object', properties: { odd } }), /odd: found the keyword contentEncoding/);
 });

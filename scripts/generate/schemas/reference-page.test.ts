@@ -14,7 +14,7 @@ function fieldNames({ properties = {}, items }: JsonSchema, shallow: readonly st
   return items ? [...own, ...fieldNames(items, shallow)] : own;
 }
 
-test('every field of the schema has a row, or is named in the row of its object', () => {
+test("the reference page lists every schema field, in its own row or in its parent's row", () => {
   const rows = [...page.matchAll(/^\| \[?`([^`]+)`/gm)].map(([, name = '']) => name.split('.').at(-1) as string);
   const named = [...page.matchAll(/ Has ((?:`\w+`, )+)as /g)].flatMap(([, names = '']) => names.match(/\w+/g) ?? []);
   // Nested fields of the coordinator's pod and of Kubernetes lists are not listed.
@@ -22,12 +22,12 @@ test('every field of the schema has a row, or is named in the row of its object'
   assert.deepEqual([...rows, ...named].toSorted(), fieldNames(jobJsonSchema(), shallow).toSorted());
 });
 
-test('repeated content links to its first occurrence', () => {
+test('repeated content on the reference page links to its first occurrence', () => {
   assert.match(page, /^\| `adamw` .* Has `learningRate`, .*`sgd`\. Has `beta1`, `beta2`, `epsilon`, .*`adam`/m);
   assert.match(page, /^\| `metric` \| same as \[`metric`\]\(#spectrainschedulestagesadvanceon\) /m);
 });
 
-test('every link leads to a heading of the page', () => {
+test('every link on the reference page points to one of its headings', () => {
   const anchors = [...page.matchAll(/^## `(.+)`$/gm)].map(([, title = '']) =>
     title.toLowerCase().replaceAll(/[^a-z]/g, ''),
   );
@@ -36,7 +36,7 @@ test('every link leads to a heading of the page', () => {
   assert.deepEqual(links.toSorted(), anchors.filter((anchor) => links.includes(anchor)).toSorted());
 });
 
-test('every row has the four cells of the table', () => {
+test('every table row of the reference page has four cells', () => {
   for (const line of page.split('\n').filter((text) => text.startsWith('| '))) {
     assert.equal(line.replaceAll('\\|', '').split('|').length, 6, line);
   }
@@ -59,12 +59,12 @@ const cases: [string, unknown, boolean][] = [
 ];
 
 for (const [path, value, supported] of cases) {
-  test(`${path}: ${JSON.stringify(value)} is ${supported ? 'supported' : 'refused for now'}`, () => {
+  test(`the job value ${path}: ${JSON.stringify(value)} is ${supported ? 'supported' : 'refused for now'}`, () => {
     assert.equal(isSupported(path.split('.'), value), supported);
   });
 }
 
-test('values that are refused are left out, and no others', () => {
+test('the reference page lists exactly the supported values of a field', () => {
   assert.match(page, /^\| `task` \| `imageClassification`[^*]*\| \*\*required/m);
   assert.match(page, /^\| `format` \| `imageFolder`, `csv`, `jsonl`, `webdataset` \| /m);
   assert.match(page, /^\| `schedule.preset` \| .*`auto` \| /m);

@@ -7,27 +7,35 @@ const [whole, text] = [{ type: 'integer' }, { type: 'string' }] as const;
 
 const translated: readonly (readonly [what: string, field: JsonSchema, expected: StructuralSchema])[] = [
   [
-    'exclusive bounds become flags',
+    'exclusive bounds become boolean flags',
     { type: 'number', exclusiveMinimum: 0, exclusiveMaximum: 1 },
     { type: 'number', minimum: 0, maximum: 1, exclusiveMinimum: true, exclusiveMaximum: true },
   ],
   [
-    'a small integer has 32 bits',
+    'an integer below 2^31 has the format int32',
     { ...whole, maximum: 2 ** 31 - 1 },
     { ...whole, format: 'int32', maximum: 2 ** 31 - 1 },
   ],
-  ['a larger one has 64 bits', { ...whole, maximum: 2 ** 31 }, { ...whole, format: 'int64', maximum: 2 ** 31 }],
-  ['a constant is the only value', { ...text, const: 'a' }, { ...text, enum: ['a'] }],
   [
-    'lists and texts get a bound',
+    'an integer that can reach 2^31 has the format int64',
+    { ...whole, maximum: 2 ** 31 },
+    { ...whole, format: 'int64', maximum: 2 ** 31 },
+  ],
+  ['a constant becomes an enum with one value', { ...text, const: 'a' }, { ...text, enum: ['a'] }],
+  [
+    'arrays and strings get a maximum length',
     { type: 'array', items: text },
     { type: 'array', items: { ...text, maxLength: 4096 }, maxItems: 256 },
   ],
-  ['a quantity is marked', { anyOf: [whole, text] }, { anyOf: [whole, text], 'x-kubernetes-int-or-string': true }],
+  [
+    'a quantity is marked as int-or-string',
+    { anyOf: [whole, text] },
+    { anyOf: [whole, text], 'x-kubernetes-int-or-string': true },
+  ],
 ];
 
 for (const [what, field, expected] of translated) {
-  test(`for Kubernetes ${what}`, () => assert.deepEqual(structural(field), expected));
+  test(`in the Kubernetes schema, ${what}`, () => assert.deepEqual(structural(field), expected));
 }
 
 test('an array without items and a union other than a quantity are rejected with their path', () => {

@@ -14,7 +14,7 @@ const definition = parse(sweepResourceYaml()) as ReturnType<typeof resourceDefin
 const schema = definition.spec.versions[0]?.schema.openAPIV3Schema as StructuralSchema;
 const example = parse(await readFile(path.join(repositoryRoot, 'examples', 'digits-sweep.yaml'), 'utf8'));
 
-test('the definition of a sweep is one that Kubernetes takes', () => {
+test('the sweep CRD has a valid structural schema', () => {
   assert.deepEqual(structuralProblems(schema), []);
 });
 
@@ -25,7 +25,7 @@ test('the CRD accepts a local sweep file and rejects invalid ones', () => {
   assert.match(valueProblems(schema, { ...example, spec: { job: {} } }).join('\n'), /parameters is missing/);
 });
 
-test('the definition is of the kind that files name, and keeps what a newer operator writes into the status', () => {
+test('the sweep CRD has the same kind as sweep files, and preserves unknown status fields', () => {
   assert.equal(definition.spec.names.kind, example.kind);
   assert.equal(schema.properties?.status?.['x-kubernetes-preserve-unknown-fields'], true);
 });

@@ -17,5 +17,5 @@ const cases: readonly (readonly [field: JsonSchema, text: string])[] = [
 ];
 
 for (const [field, text] of cases) {
-  test(`a field is described as ${text}`, () => assert.equal(typeText(field, []), text));
+  test(`a field's schema type is rendered as "${text}"`, () => assert.equal(typeText(field, []), text));
 }

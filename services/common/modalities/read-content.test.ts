@@ -13,7 +13,7 @@ test('reads the same bytes from memory, a file and a byte range, and none past t
   }
 });
 
-test('a file is closed when the work on it is done', async (context) => {
+test('withReader closes the file when its callback finishes', async (context) => {
   const folder = await folderWith(context, { own: 'sample' });
   const kept = await withReader(path.join(folder, 'own'), async (read) => read);
   await assert.rejects(kept(0, 1), { code: 'EBADF' });

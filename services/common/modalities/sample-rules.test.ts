@@ -33,7 +33,7 @@ test("parses video streams, the duration and the first error from ffmpeg's log",
   assert.throws(() => headerOf('[info] nothing'), /no video stream/);
 });
 
-test('separates the logged timestamps of several videos in one run', () => {
+test('the timestamps that one ffmpeg run logs for several videos are separated by video', () => {
   const said = ['1.5', '10000000.25', '-0.04', '20000003'].map((time) => `[Eval @ 0x5f] [info] ${time}`).join('\n');
   assert.deepEqual(
     [0, 1, 2, 3].map((video) => loggedTimestamps(said, video)),
@@ -51,7 +51,7 @@ test('video frames are resized like images', () => {
   assert.deepEqual(resizeFilters({ ...size, resize: 'crop', cropFraction: 0.5 }), [cropped, 'crop=8:6']);
 });
 
-test("a number of a TIFF is read in the file's own byte order", () => {
+test("TIFF tag values are read in the file's byte order", () => {
   const file = (isLittle: boolean): Uint8Array => {
     const bytes = new Uint8Array(8 + 2 + 2 * 12);
     const view = new DataView(bytes.buffer);
@@ -157,12 +157,12 @@ test('a thumbnail has a longer side of 192 pixels, and is never larger than its 
   assert.deepEqual([large.width, large.height, small.width, small.height], [192, 96, 30, 40]);
 });
 
-test('neighboring classes have colors of their own', () => {
+test('the first 20 classes have distinct colors', () => {
   assert.match(colorOf(1), /^#[0-9a-f]{6}$/);
   assert.equal(new Set(Array.from({ length: 20 }, (_, label) => colorOf(label))).size, 20);
 });
 
-test('stored settings are read without the description of the resampling', () => {
+test('the interpolation and antialias fields are dropped when stored settings are read', () => {
   assert.deepEqual(withoutResampling({ width: 3, interpolation: 'bicubic', antialias: true }), { width: 3 });
   assert.equal(withoutResampling(null), null);
   assert.equal(withoutResampling('width'), 'width');

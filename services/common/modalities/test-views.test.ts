@@ -12,7 +12,7 @@ const side = 16;
 const ofImages = { height: side, width: side, resize: 'crop', ...pixelPresets.unit } as const;
 const ofClips = { ...ofImages, frames: 2, framesPerSecond: 5 };
 
-test('views are evenly spaced, and the center view is the ordinary sample', () => {
+test('test views are evenly spaced, and the center view is the unmodified sample', () => {
   assert.deepEqual(framingsOf(), [undefined]);
   assert.deepEqual(framingsOf({ clips: 1, crops: 3 }), [{ crop: 0 }, undefined, { crop: 1 }]);
   assert.deepEqual(
@@ -27,13 +27,13 @@ test('views are evenly spaced, and the center view is the ordinary sample', () =
   ]);
 });
 
-test('predictions are averaged elementwise, and the description names clips, crops or both', () => {
+test('predictions are averaged elementwise over test views, which are described as clips, crops or both', () => {
   assert.deepEqual(meanOutputs([Float32Array.of(1, 0), Float32Array.of(0.5, 0.5)]), Float32Array.of(0.75, 0.25));
   const texts = [testViewsText({ clips: 5, crops: 3 }), testViewsText({ clips: 1, crops: 3 })];
   assert.deepEqual(texts, ['15 views (5 clips x 3 crops)', '3 crops']);
 });
 
-test('a sample has one view unless a job asks for up to 32 clips in up to 3 crops', () => {
+test('a sample has one test view by default, and at most 32 clips times 3 crops', () => {
   assert.deepEqual([viewCount(), viewCount({ clips: 2, crops: 3 })], [1, 6]);
   assert.deepEqual(testViewsSchema.parse({}), { clips: 1, crops: 1 });
   const isTaken = (views: object): boolean => testViewsSchema.safeParse(views).success;
@@ -46,7 +46,7 @@ test('temporal-only views have no crop', () => {
   assert.equal(testViewsText({ clips: 2, crops: 1 }), '2 clips');
 });
 
-test('clips span the video or its time range', async (context) => {
+test('the clips of test views span the video or its time range', async (context) => {
   const bytes = await smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
   const reader = await clipModality.open({ settings: ofClips, augment: [] });
   const firstFrames = (timeRange?: { readonly start: number; readonly end: number }) =>
@@ -78,7 +78,7 @@ for (const [shape, turn] of [
   ['a wide', 'null'],
   ['an upright', 'transpose=cclock_flip'],
 ]) {
-  test(`crops of ${shape} video go along its longer side`, async (context) => {
+  test(`test crops of ${shape} video are spread along its longer side`, async (context) => {
     const video = { name: 'a.mp4', size: '96x32', filter: `${stripes},${turn}` };
     const bytes = await smallVideo(await temporaryFolder(context), video);
     for (const cropFraction of [1, 0.8]) {

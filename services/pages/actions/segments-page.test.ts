@@ -7,7 +7,7 @@ const video = (name: string, path: string | null = name) => ({ name, path, secon
 const jump = (start: number, end: number) => ({ class: 'jump', score: 0.5, start, end });
 const all = (page: string, pattern: RegExp) => [...page.matchAll(pattern)].map(([, found]) => found);
 
-it('has a section and link per video with predicted or ground-truth segments, and lists the others', () => {
+it('the segments page has a section and link per video with segments, and lists the other videos', () => {
   const page = segmentsPage('sports', [
     { video: video('a.mp4'), moments: [] },
     { video: video('b.mp4'), moments: [jump(1, 2), jump(3, 9)] },
@@ -29,13 +29,13 @@ it('sorts segments by start, then by end', () => {
   assert.doesNotMatch(page, /<nav|id="empty"|No actions|<summary>/);
 });
 
-it('asks for the file of a video that came by a pipe', () => {
+it('the segments page asks for the video file if the video was read from stdin', () => {
   const page = (path: string | null) => segmentsPage('sports', [{ video: video('-', path), moments: [jump(1, 2)] }]);
   assert.match(page(null), /preload="none" aria-label="-".*class="unplayed"><p>[^<]*stdin/s);
   assert.match(page('a.mp4'), / src="a\.mp4".*class="unplayed" hidden>/s);
 });
 
-it('gives its script a track for each class and a table that can be sorted, and lets videos be played', () => {
+it('the segments page has a timeline track per class, a sortable table and a video player', () => {
   const moments = [
     { ...jump(1, 2), class: 'lap 10' },
     { ...jump(3, 5.6), class: 'lap 9' },

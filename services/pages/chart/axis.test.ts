@@ -5,7 +5,7 @@ import { axisOf, integerTicks, scaleOf } from './axis.ts';
 
 const value = fc.double({ min: -1e6, max: 1e6, noNaN: true }).map((x) => (Math.abs(x) < 1e-6 ? 0 : x));
 
-it('covers its values with a few round ticks', () => {
+it('an axis covers its values with a limited number of round ticks', () => {
   fc.assert(
     fc.property(fc.array(value, { maxLength: 8 }), fc.integer({ min: 3, max: 9 }), (values, ticksMax) => {
       const { low, high, ticks } = axisOf(values, ticksMax);
@@ -32,11 +32,11 @@ const axes: readonly (readonly [values: readonly number[], ticks: readonly numbe
   [[Number.NaN, Number.POSITIVE_INFINITY, 2, 4], [2, 2.5, 3, 3.5, 4]],
 ]; // biome-ignore format: a table
 
-it('takes the ticks that one would draw by hand', () => {
+it('an axis has the expected round ticks for typical, constant and non-finite values', () => {
   for (const [values, ticks] of axes) assert.deepEqual(axisOf(values, 6).ticks, ticks);
 });
 
-it('counts epochs in whole ticks, from the first one', () => {
+it('an epoch axis has integer ticks that start at the first epoch', () => {
   assert.deepEqual(integerTicks(1, 20, 8), [1, 5, 10, 15, 20]);
   assert.deepEqual(integerTicks(1, 5, 8), [1, 2, 3, 4, 5]);
   assert.deepEqual(integerTicks(3, 3, 8), [3]);
@@ -56,7 +56,7 @@ it('counts epochs in whole ticks, from the first one', () => {
   );
 });
 
-it('puts a range without width in the middle', () => {
+it('a scale maps a zero-width domain to the middle of its range', () => {
   assert.equal(scaleOf([2, 2], [0, 10])(2), 5);
   assert.equal(scaleOf([0, 4], [100, 0])(1), 75);
 });

@@ -28,7 +28,7 @@ const aboutOf = ({ text }: Markup): string =>
   `${/<figcaption>([^<]*)/.exec(text)?.[1]}: ${/<desc[^>]*>([^<]*)/.exec(text)?.[1]}`;
 const frame = { id: 'a', title: 'a', description: 'b' };
 
-test('a line goes up where values rise, and its best points stand out', () => {
+test('a line chart draws larger values higher, and highlights the best points', () => {
   const points = [
     { x: 1, y: 1 },
     { x: 2, y: 3 },
@@ -59,7 +59,7 @@ test('a line goes up where values rise, and its best points stand out', () => {
   assert.deepEqual(shapes(chart, 'line class="mark"', 'x1')[0], [best[0]]);
 });
 
-test('a narrow stage shows the beginning of its name, its number, or nothing', () => {
+test('a narrow stage band is labeled with a truncated name, the stage number, or nothing', () => {
   // An epoch is a pixel wide, a letter 6.4, and the margins are 4.
   const lastEpochs = Object.entries({ head: 30, block: 60, third: 89, fourth: 106, fifth: 122, all: 338 });
   const bands = lastEpochs.map(([name, to], i) => ({ name, from: (lastEpochs[i - 1]?.[1] ?? 0) + 1, to }));
@@ -67,7 +67,7 @@ test('a narrow stage shows the beginning of its name, its number, or nothing', (
   assert.deepEqual(textsOf(chart, 'band-name'), ['head', 'blo…', '3', '4', '', 'all']);
 });
 
-test('a line goes through its points, which have dots up to sixty of them', () => {
+test('a line passes through its points, and draws a dot for each if there are at most 60', () => {
   const chart = (length: number, isFaint = false) => {
     const points = Array.from({ length }, (_, x) => ({ x, y: x }));
     const series = [{ name: 'loss', style: 1, points, highlights: [1], isFaint }] as const;
@@ -81,7 +81,7 @@ test('a line goes through its points, which have dots up to sixty of them', () =
   );
 });
 
-test('bars share one scale, and parts follow each other', () => {
+test('stacked bars share one scale, and their segments are adjacent', () => {
   const rows = [
     { name: 'a', values: [1, 3], total: '4 s' },
     { name: 'b', values: [0, 2], total: '2 s' },
@@ -113,7 +113,7 @@ test('bars share one scale, and parts follow each other', () => {
   assert.deepEqual([textsOf(long, 'row-name')[1], shapes(long, 'rect')], ['x'.repeat(44), []]);
 });
 
-test('a perfectly calibrated model is on the diagonal', () => {
+test('a perfectly calibrated model lies on the diagonal of the reliability diagram', () => {
   const cells = [
     { count: 0, correct: 0, confidence: 0 },
     { count: 4, correct: 3, confidence: 0.75 },
@@ -176,7 +176,7 @@ test('runs are plotted on a categorical or logarithmic axis', () => {
   assert.deepEqual(titles, ['1', '2']);
 });
 
-test('columns have as much of their names as there is room for, and an axis has its outermost values', () => {
+test('a dot chart truncates long category names, and labels a numeric axis with its minimum and maximum', () => {
   const dots = [
     { x: 0.12345, y: 0, title: '', isBest: false },
     { x: 2, y: 1, title: '', isBest: false },
@@ -202,7 +202,7 @@ function anEpoch(epoch: number, stage: number, given: object = {}): EpochMetrics
   } as unknown as EpochMetrics;
 }
 
-test('epochs are counted from one, on the background of their stages', () => {
+test('epoch charts number epochs from 1, and show stages as background bands', () => {
   const epochs = [anEpoch(0, 0), anEpoch(1, 0), anEpoch(2, 1, { retention: { accuracy: 0.75 } })];
   const run = {
     epochs,
@@ -235,7 +235,7 @@ test('epochs are counted from one, on the background of their stages', () => {
   assert.match(kept, /previous task: from 87\.5 % in epoch 0 to 75 % in epoch 3\./);
 });
 
-test('the second chart shows the main metric of the newest validation, and training where that has it', () => {
+test('the second chart shows the latest main validation metric, with its training curve if available', () => {
   const between = (...given: object[]) =>
     epochCharts({ epochs: given.map((one, epoch) => anEpoch(epoch, 0, one)), stages: [], chosenEpoch: null })
       .charts.slice(1, -1)
@@ -274,7 +274,7 @@ test('stage names are above the plot, and axis labels to its left and below it',
   assert.deepEqual(chart.text.match(/(?<=<circle class=")[^"]*/g), ['dot line-1', 'best line-1']);
 });
 
-test('dots keep a twentieth of their range from both ends, and the best one stands out', () => {
+test('a dot chart pads its x range by 5% at each end, and highlights the best dot', () => {
   const chart = (...xs: number[]) => {
     const dots = xs.map((x) => ({ x, y: x, title: '', isBest: x === 30 }));
     return dotChart({ ...frame, dots, columns: null, yText: String });
@@ -291,7 +291,7 @@ test('dots keep a twentieth of their range from both ends, and the best one stan
   assert.deepEqual(shapes(chart(10), 'circle', 'cx'), [[222]]);
 });
 
-test('a matrix cell shows its share of the row, and long column labels are rotated', () => {
+test('a confusion matrix cell shows its share of the row, and long column labels are rotated', () => {
   const table = (...names: string[]) =>
     heatTable({
       caption: '',
@@ -313,7 +313,7 @@ test('a matrix cell shows its share of the row, and long column labels are rotat
   );
 });
 
-test('a running job has no marker, and no band for a stage that has not started', () => {
+test("a running job's charts have no chosen-epoch marker, and no band for a stage that has not started", () => {
   const run = {
     epochs: [anEpoch(0, 0)],
     stages: ['head', 'all'].map((name) => ({ name, bestEpoch: null })),

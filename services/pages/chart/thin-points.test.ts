@@ -5,7 +5,7 @@ import { thinPoints } from './thin-points.ts';
 
 const lines = fc.array(fc.double({ min: -1e3, max: 1e3, noNaN: true }), { minLength: 1, maxLength: 400 });
 
-it('keeps the ends, the lowest and the highest, the order, and the limit', () => {
+it('downsampling a line keeps its endpoints, extremes and order, within the point limit', () => {
   fc.assert(
     fc.property(lines, fc.integer({ min: 4, max: 60 }), (values, pointsMax) => {
       const points = values.map((y, x) => ({ x, y }));
@@ -24,7 +24,7 @@ it('keeps the ends, the lowest and the highest, the order, and the limit', () =>
   );
 });
 
-it('keeps the first lowest and the first highest point of each run', () => {
+it('downsampling keeps the first minimum and the first maximum of each bucket', () => {
   const points = [0, ...[5, 9, 1], ...[2, 8, 2, 8], 0].map((y, x) => ({ x, y }));
   assert.deepEqual(
     thinPoints(points, 6).map(({ x }) => x),

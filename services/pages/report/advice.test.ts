@@ -38,13 +38,13 @@ test('overfitting suggests augmentation, or more data if already augmented', () 
   assert.equal(varied?.set, undefined);
 });
 
-test('a gap of two samples in nine is reported as noise', () => {
+test('a train-validation gap on only nine validation samples is reported as noise', () => {
   const { stages, samples } = trained([[0.9, 1, 0.7], [0.95, 1, 0.78]]); // biome-ignore format: a table
   for (const { validation } of stages[0]?.history ?? []) Object.assign(validation ?? {}, { count: 9 });
   assert.match(adviceFor(job('**'), { stages, samples })?.reason ?? '', /^only 9 validation samples/);
 });
 
-test('a stage that is still improving gets more epochs', () => {
+test('more epochs are suggested for a stage that is still improving', () => {
   const rising = trained([[0.5, 2, 0.5], [0.6, 1.5, 0.6], [0.7, 1, 0.7]]); // biome-ignore format: a table
   assert.deepEqual(adviceFor(job('**'), rising)?.set, ['epochs=6']);
   const settled = trained([[0.5, 2, 0.5], [0.7, 1.001, 0.7], [0.7, 1, 0.7]]); // biome-ignore format: a table
@@ -60,7 +60,7 @@ test('suggests unfreezing the last blocks after the head, unless the model is pe
   assert.deepEqual(adviceFor(job('head/**'), tested)?.set, ['train.schedule={preset: last-blocks}']);
 });
 
-test('suggests full fine-tuning for few texts', () => {
+test('full fine-tuning is suggested for a small text dataset', () => {
   const settled = trained([[0.8, 0.5, 0.8], [0.8, 0.5, 0.8]]); // biome-ignore format: a table
   const texts = { ...job('head/**'), task: 'textClassification' } as ResolvedJob;
   const after = (train: number) => adviceFor(texts, { ...settled, samples: { train, validation: 10, test: 10 } })?.set;
@@ -68,7 +68,7 @@ test('suggests full fine-tuning for few texts', () => {
   assert.deepEqual(after(8000), ['train.schedule={preset: last-blocks}']);
 });
 
-test('that ten of ten are right may be chance', () => {
+test('perfect accuracy on only 20 held-out samples is reported as possibly due to chance', () => {
   const perfect = trained([[1, 0.01, 1], [1, 0.01, 1]]); // biome-ignore format: a table
   const after = (heldOut: number) =>
     adviceFor(job('head/**'), { ...perfect, samples: { train: 80, validation: heldOut, test: heldOut } });
@@ -83,7 +83,7 @@ test('suspected label errors take priority over overfitting', () => {
   assert.match(adviceFor(job('**'), { ...byHeart, test })?.reason ?? '', /^6 of 8 .* "4" and "9"/);
 });
 
-test('where nothing else would help, the two classes are named that are mixed up most', () => {
+test('if no other advice applies, the two most confused classes are named', () => {
   const { stages, samples } = trained([[0.8, 0.5, 0.8], [0.8, 0.5, 0.8]]); // biome-ignore format: a table
   const pair = (truth: string, prediction: string, count: number) => ({ truth, prediction, count, share: 0.1 });
   const confusedPairs = [pair('cat', 'dog', 5), pair('owl', 'cat', 4), pair('dog', 'cat', 3)];
@@ -135,14 +135,14 @@ const ofTexts = { ...ofHead, task: 'textClassification' } as const;
 const inSteps = withStages({ select: ['**'], length: { kind: 'steps', steps: 9 } });
 
 for (const [what, given, figures, reason] of [
-  ['a gap beyond chance', ofAll, stagesOf(overfit), /overfitting.* 15 points/],
-  ['a gap when nine of ten are learned', ofAll, level(0.9, { accuracy: 0.6 }), /overfitting.* 30 points/],
-  ['a gap when fewer are', ofAll, level(0.89, { accuracy: 0.6 }), null],
-  ['a gap of less than ten points', ofAll, level(1, { accuracy: 0.91 }), null],
-  ['a gap with texts, which cannot be flipped', ofTexts, stagesOf(overfit), /more training data/],
+  ['a significant train-validation gap', ofAll, stagesOf(overfit), /overfitting.* 15 points/],
+  ['a train-validation gap at 90% training accuracy', ofAll, level(0.9, { accuracy: 0.6 }), /overfitting.* 30 points/],
+  ['a train-validation gap below 90% training accuracy', ofAll, level(0.89, { accuracy: 0.6 }), null],
+  ['a train-validation gap of less than ten points', ofAll, level(1, { accuracy: 0.91 }), null],
+  ['a train-validation gap on texts, which cannot be augmented', ofTexts, stagesOf(overfit), /more training data/],
   ['a stage without validation', ofHead, stagesOf(unjudged), null],
-  ['a stage that was undone', ofHead, stagesOf(undone), null],
-  ['the stage before one that was undone', withStages({}, {}), stagesOf(overfit, undone), /rolled back.*previous task/],
+  ['a single stage that was rolled back', ofHead, stagesOf(undone), null],
+  ['a second stage that was rolled back', withStages({}, {}), stagesOf(overfit, undone), /rolled back.*previous task/],
   ['a small loss that falls by a tenth', ofAll, falling(0.1, 0.09), /still falling/],
   ['a large loss that falls by a hundredth', ofAll, falling(10, 9.9), null],
   ['a stage whose length is in steps', inSteps, falling(2, 1), null],
@@ -159,22 +159,27 @@ for (const [what, given, figures, reason] of [
     ),
     null,
   ],
-  ['a head with an error, of which less is better', ofHead, level(0, { perplexity: 20 }), /^only the head/],
-  ['a head that is wrong once in two hundred', ofHead, level(0.995), /^only the head/],
-  ['a head on long videos', { ...ofHead, task: 'actionDetection' }, level(0.8), null],
-  ['a head in the second of two stages', withStages({}, {}), stagesOf(overfit, ...level(0.8).stages), null],
-  ['a head with a part of the backbone', withStages({ select: ['head/**', 'backbone/head/**'] }), level(0.8), null],
-  ['a head on a thousand texts', ofTexts, { ...level(0.8), samples: { train: 1000 } }, /all layers$/],
+  ['head-only training with a lower-is-better metric', ofHead, level(0, { perplexity: 20 }), /^only the head/],
+  ['head-only training at 99.5% accuracy', ofHead, level(0.995), /^only the head/],
+  ['head-only training for action detection', { ...ofHead, task: 'actionDetection' }, level(0.8), null],
+  ['head-only training in the second of two stages', withStages({}, {}), stagesOf(overfit, ...level(0.8).stages), null],
+  [
+    'training the head with a part of the backbone',
+    withStages({ select: ['head/**', 'backbone/head/**'] }),
+    level(0.8),
+    null,
+  ],
+  ['head-only training on 1,000 texts', ofTexts, { ...level(0.8), samples: { train: 1000 } }, /all layers$/],
   ['29 samples for validation', ofAll, level(0.8, { accuracy: 0.995, count: 29 }), /^only 29 validation/],
   ['30 samples for validation', ofAll, level(0.8, { accuracy: 0.8, count: 30 }), null],
-  ['few samples for validation that are all right', ofAll, level(1, { accuracy: 1, count: 9 }), null],
+  ['nine validation samples that are all predicted correctly', ofAll, level(1, { accuracy: 1, count: 9 }), null],
 ] as const) {
-  test(`there is ${reason ? '' : 'no '}advice for ${what}`, () => {
+  test(`the report gives ${reason ? '' : 'no '}advice for ${what}`, () => {
     assert.match(adviceFor(given, figures)?.reason ?? '', reason ?? /^$/);
   });
 }
 
-test('the fewer classes there are, the more of the mistakes two of them need to be suspected of wrong labels', () => {
+test('with fewer classes, a confused pair needs a larger share of the errors to suggest wrong labels', () => {
   const isNamed = (figures: ReturnType<typeof level>, classes: number, count: number, total: number) => {
     const others = Array.from({ length: total - count }, (_, i) => ({
       truth: `${i}`,
@@ -200,7 +205,7 @@ function sloped(from: number, to: number, { accuracy = 0.5, steps = 500 } = {}):
   return { ...(trained(epochs).stages[0] as StageReport), steps };
 }
 
-test('a result at the baseline is explained by its curves', () => {
+test('a model no better than the baseline gets a diagnosis from its training curves', () => {
   const concerns = [{ kind: 'noBetterThanBaseline', reason: '' }] as const;
   for (const [stage, cause, set] of [
     [sloped(1, 2), /diverged/, undefined],
@@ -215,11 +220,11 @@ test('a result at the baseline is explained by its curves', () => {
   }
 });
 
-test('a head that has not converged needs more epochs rather than more samples', () => {
+test('the advice for an unconverged head is more epochs rather than more samples', () => {
   assert.deepEqual(adviceFor(ofHead, stagesOf(sloped(3, 2, { accuracy: 0.92 })))?.set, ['epochs=30']);
 });
 
-test('a rolled-back stage needs augmentation if it overfitted, and otherwise a lower learning rate', () => {
+test('the advice for a rolled-back stage is augmentation if it overfitted, otherwise a lower learning rate', () => {
   const after = (loss: number) =>
     adviceFor(withStages({}, {}), stagesOf(sloped(1, 1), { ...sloped(1, loss), rolledBack: { toEpoch: 10 } }));
   assert.match(after(0.5)?.set?.join() ?? '', /^data.augment/);

@@ -20,7 +20,7 @@ function paragraph(card: string, beginning: string): string[] {
   return (card.split('\n\n').find((text) => text.startsWith(beginning)) ?? '').trimEnd().split('\n');
 }
 
-it('counts the stages that are in the result, and marks the one that was undone', () => {
+it('the model card counts only retained stages, and marks a rolled-back stage', () => {
   const { job, report } = someData();
   assert.match(modelCard(job, report, { origin: 'made up' }), /fine-tuned in 2 stages by Thaw/);
   const [head, block] = report.stages;
@@ -31,13 +31,13 @@ it('counts the stages that are in the result, and marks the one that was undone'
   assert.match(card, /^\| block \(rolled back\) \|/m);
 });
 
-it('keeps the name of a class in its cell', () => {
+it('the model card escapes pipes and newlines in class names inside tables', () => {
   const { job, report } = someData({ test: someTest(['a|b', 'c\nd']) });
   const card = modelCard(job, report, { origin: 'made up' });
   assert.equal(card.match(/^\| (a\\\|b|c d) \| 90\.0 %/gm)?.length, 2, card);
 });
 
-it('reports what each class was trained on, and has no metrics of one that the test set lacks', () => {
+it('the model card lists training samples per class, and no metrics for a class without test samples', () => {
   const { job, report } = someData({ test: someTest(['a', 'b']) });
   const [a, b] = report.test.perClass ?? [];
   assert.ok(a && b);
@@ -51,7 +51,7 @@ it('reports what each class was trained on, and has no metrics of one that the t
   assert.match(card, /^\| AUC \| – \|$/m);
 });
 
-it('names TensorFlow.js for images and not for clips, for which it has no layers', () => {
+it('the model card has TensorFlow.js code for image models but not for video models', () => {
   const { job, report } = someData();
   assert.match(modelCard(job, report, { origin: 'made up' }), /tf\.loadLayersModel/);
   const preprocessing = { ...job.model.preprocessing, frames: 16, framesPerSecond: 12.5 };
@@ -59,7 +59,7 @@ it('names TensorFlow.js for images and not for clips, for which it has no layers
   assert.doesNotMatch(modelCard(ofClips, report, { origin: 'made up' }), /tf\.loadLayersModel/);
 });
 
-it('describes the sampling of clips, and the frames of all segments together', () => {
+it('the model card describes clip sampling, and the total frame count across segments', () => {
   const { job, report } = someData();
   const card = (sampling: object): string => {
     const model = { ...job.model, preprocessing: { ...job.model.preprocessing, frames: 8, ...sampling } };
@@ -70,7 +70,7 @@ it('describes the sampling of clips, and the frames of all segments together', (
   assert.doesNotMatch(card({ framesPerSecond: 4 }), /segments/);
 });
 
-it('has code for the formats that can hold the model, and no empty section for one that none can', () => {
+it('the model card has example code only for exportable formats, and omits the section if there are none', () => {
   const { job, report } = someData();
   const card = (possible: readonly Format[]): string => modelCard(job, report, { origin: 'made up', possible });
   assert.match(card(['keras']), /^## Use in other frameworks$[\s\S]+^Keras, after `thaw model export/m);
@@ -88,7 +88,7 @@ for (const [format, words] of [
   ['timm', 'timm.create_model'],
   ['transformers', 'AutoModelForImageClassification'],
 ] as const) {
-  it(`reports how to open ${format} where it was written`, () => {
+  it(`the model card explains how to load ${format} only if that format was exported`, () => {
     const { job, report } = usual;
     const card = (formats: Format[]) =>
       modelCard({ ...job, output: { ...job.output, formats } }, report, { origin: '', possible: [] });
@@ -96,7 +96,7 @@ for (const [format, words] of [
   });
 }
 
-it("reports how the output of adapters in PEFT comes to the labels' scale, where it has to", () => {
+it("the model card explains how to rescale a PEFT adapter's output if the head has a rescaling layer", () => {
   const { job, report } = usual;
   const card = (head: typeof job.model.head) =>
     modelCard({ ...job, model: { ...job.model, head } }, report, { origin: '', isForPeft: true });
@@ -105,7 +105,7 @@ it("reports how the output of adapters in PEFT comes to the labels' scale, where
   assert.doesNotMatch(card(job.model.head), /Multiply/);
 });
 
-it('describes views, adapters and the temperature, and which exports apply it', () => {
+it('the model card describes test views, adapters, the calibration temperature and the exports using it', () => {
   const calibrated = { temperature: 1.5, samples: 20, errorBefore: 0.25, errorAfter: 0.125 } as never;
   const { job, report } = someData({ test: { calibrated }, report: { testViews: { clips: 1, crops: 3 } } });
   const card = (formats: Format[]) =>
@@ -115,7 +115,7 @@ it('describes views, adapters and the temperature, and which exports apply it', 
   assert.match(card(['onnx', 'h5', 'savedModel']), /predict` .* onnx and savedModel /);
 });
 
-it('names no way to open the model but those that it has', () => {
+it('the model card lists only the loading methods that apply to the model', () => {
   assert.deepEqual(paragraph(cardOf({ output: { ...usual.job.output, formats: ['h5'] } }), '- Keras'), [
     '- Keras 2 and 3: `keras.models.load_model("model/model.h5")`.',
     '- `thaw predict THIS-FOLDER FILE…`',
@@ -128,7 +128,7 @@ it('names no way to open the model but those that it has', () => {
   );
 });
 
-it('has the metrics of the test, with those before training, and of each class', () => {
+it('the model card has test metrics, their values before training, and per-class metrics', () => {
   const perClass = [
     { class: 'a', precision: 0.5, recall: 0.25, f1: 1 / 3, support: 8 },
     { class: 'b', precision: 1, recall: 0.75, f1: 6 / 7, support: 32 },
@@ -146,7 +146,7 @@ it('has the metrics of the test, with those before training, and of each class',
   ]);
 });
 
-it('reports how each stage was trained, on what, and by which engine', () => {
+it("the model card reports each stage's training settings, the data and the engine", () => {
   const [head = assert.fail('no stage')] = usual.report.stages;
   const stages = [head, { ...head, validation: { loss: 1, count: 1 } }, { ...head, validation: null }];
   assert.deepEqual(paragraph(cardOf({}, { stages }), '| stage').slice(2), [
@@ -177,7 +177,7 @@ it('example code uses the activation of the loss for classifiers, and decodes th
   assert.doesNotMatch(detector, /Use in other frameworks/);
 });
 
-it('shows generations before and after training, and extra tables', () => {
+it('the model card shows generated text before and after training, and extra tables', () => {
   const completions = [{ prompt: 'Who?', before: 'the', after: 'Ada' }];
   const tables = [{ title: 'By size', columns: ['size', 'AP'], rows: [['small', 5]] }];
   const card = cardOf({}, { task: 'chat', completions, test: { ...usual.report.test, tables } });

@@ -30,7 +30,9 @@ before(async () => {
     results.set(name, await writeSyntheticOutput(path.join(folder, name), syntheticDecoders[name], ['gguf']));
 });
 
-it('the package gguf reads every file', { skip: typeof python === 'string' && python }, async () => {
+it('the Python gguf package reads every exported GGUF file', {
+  skip: typeof python === 'string' && python,
+}, async () => {
   assert.ok(typeof python !== 'string');
   const said = await python.run(path.join(import.meta.dirname, 'gguf_file.py'), names.map(fileOf));
   const files = said.trim().split('\n').map((line) => JSON.parse(line)); // biome-ignore format: one line of thought
@@ -78,7 +80,7 @@ describe('llama.cpp', { skip, concurrency: 4 }, () => {
 });
 
 // Each of these changes a file of its own.
-describe('a file that was changed', { skip, concurrency: 4 }, () => {
+describe('the export check on a tampered GGUF file', { skip, concurrency: 4 }, () => {
   const floats = (...values: number[]): Buffer => Buffer.from(Float32Array.from(values).buffer);
   const base = (value: number): Buffer => Buffer.concat([Buffer.from('freq_base\x06\0\0\0'), floats(value)]);
   for (const [fault, name, change] of [
@@ -86,13 +88,13 @@ describe('a file that was changed', { skip, concurrency: 4 }, () => {
     ['tokenizer', 'Llama that merges all words', ['smaug-bpe', 'llama-bpe']],
     ['weights', 'Qwen3', [base(1000), base(1100)]],
   ] as const) {
-    it(`is found to have a wrong ${fault}`, async () => {
+    it(`identifies the fault in the ${fault}`, async () => {
       const check = await withReplaced(fileOf(name), change, () => checked(name, 1));
       assert.equal(check.outcome === 'differs' && check.differences[0]?.fault, fault, JSON.stringify(check));
     });
   }
 
-  it('reports why it cannot open a file', async () => {
+  it('reports why llama.cpp cannot open the file', async () => {
     const check = await withReplaced(fileOf('Qwen2'), ['1.ffn_up.weight', '1.ffn_op.weight'], () => checked('Qwen2'));
     assert.match(check.outcome === 'failed' ? check.reason : '', /missing tensor 'blk\.1\.ffn_up\.weight'/);
   });

@@ -49,7 +49,7 @@ function programOf(all: readonly (typeof cases)[number][]): Program {
   };
 }
 
-it('has every kind of layer', () => {
+it('the export test cases cover every layer kind', () => {
   const kinds = new Set(cases.flatMap(({ graph }) => graph.layers.map(({ kind }) => kind)));
   assert.deepEqual(Object.keys(layerKinds).filter((kind) => !kinds.has(kind)), []); // biome-ignore format: one line
 });

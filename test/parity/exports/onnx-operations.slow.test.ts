@@ -18,7 +18,9 @@ interface Written {
   readonly cases: readonly { readonly name: string; readonly file: string; readonly expected: readonly number[] }[];
 }
 
-test('ONNX operators', { skip: typeof python === 'string' && python }, async (context) => {
+test('every imported ONNX operator matches onnxruntime', {
+  skip: typeof python === 'string' && python,
+}, async (context) => {
   if (typeof python === 'string') return;
   const baseDirectory = await temporaryFolder(context);
   const script = path.join(import.meta.dirname, 'onnx_operations.py');

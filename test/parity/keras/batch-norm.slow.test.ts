@@ -120,7 +120,7 @@ before(async () => {
 });
 
 for (const kind of ['cpu', 'tensorflow'] as const) {
-  describe(`batchNorm as in Keras, on ${kind}`, {
+  describe(`batchNorm modes match Keras on ${kind}`, {
     skip: skip || (kind === 'tensorflow' && (await skipWithoutTensorflow())),
   }, () => {
     for (const one of table) {

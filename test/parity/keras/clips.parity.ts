@@ -49,7 +49,7 @@ const python = await kerasPython();
 if (typeof python === 'string') throw new Error(python);
 const folder = await temporaryFolder({ after });
 
-it(`the video example has Keras' loss in each of ${steps} steps, to ${lossTolerance}`, async (context) => {
+it(`the video example matches Keras' loss in each of ${steps} steps, within ${lossTolerance}`, async (context) => {
   await writeFile(path.join(folder, 'clips.csv'), await balancedCsv('example:camera-moves', trainSamples));
   await writeFile(path.join(folder, 'job.yaml'), jobText);
   const cache = cacheDirectory(process.env);

@@ -61,7 +61,7 @@ for (const { example, hidden } of [
       await python.run(path.join(import.meta.dirname, 'listings.py'), [path.join(folder, 'request.json'), folder]);
     });
 
-    it(`have the same loss in each of ${steps} steps, to ${lossTolerance}`, async (context) => {
+    it(`have the same loss in each of ${steps} steps, within ${lossTolerance}`, async (context) => {
       const keras = JSON.parse(await readFile(path.join(folder, 'losses.json'), 'utf8')) as number[];
       assert.equal(losses.length, steps);
       assert.equal(keras.length, steps);

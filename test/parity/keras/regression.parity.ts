@@ -92,7 +92,7 @@ async function writeForKeras(): Promise<void> {
   await writeKerasArchive(path.join(folder, 'start.keras'), { graph, weights, metadata: {} as never }, new Date(0));
 }
 
-it(`has Keras' loss in each of ${steps} steps, to ${lossTolerance}`, async (context) => {
+it(`regression training matches Keras' loss in each of ${steps} steps, within ${lossTolerance}`, async (context) => {
   const losses = await trainedLosses(folder);
   const apart = losses.map((loss, step) => Math.abs(loss / (keras.losses[step] as number) - 1));
   context.diagnostic(`loss ${losses[0]} to ${losses.at(-1)}; at most ${Math.max(...apart).toExponential(1)} apart`);

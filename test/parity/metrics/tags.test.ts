@@ -59,7 +59,7 @@ it('mean average precision and F1 match scikit-learn, for one trainer and for th
   }
 });
 
-it('a threshold gives its label the best F1 that any could, where enough samples have the label', () => {
+it("a label's tuned threshold achieves the best possible F1, given enough positive and negative samples", () => {
   let compared = 0;
   for (const [set, one] of drawn.entries()) {
     const network = { outputs: one.thresholds.length, scale: unscaled };

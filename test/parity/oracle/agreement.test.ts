@@ -47,7 +47,7 @@ function onTheKink(): {
   return { options: { weights, trainable }, unit: { shard: 0, layer, index, distance } };
 }
 
-test('a unit on its kink may fall on either side, and no other difference is tolerated', () => {
+test("the gradient comparison tolerates either side of a ReLU's kink at zero, but no other difference", () => {
   const { options, unit } = onTheKink();
   const plain = oracleGradients(network, [shard], options).gradients;
   const { gradients: found } = oracleGradients(network, [shard], { ...options, rectifierInput: mirrored([unit]) });

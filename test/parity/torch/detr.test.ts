@@ -10,7 +10,7 @@ import { assertSameDetr, tinyCase, trainDetr } from './detr-training.ts';
 
 const skip = await skipWithoutTensorflow();
 
-it('DETR has the outputs and the training losses of transformers', { skip }, async (context) => {
+it("DETR's outputs and training losses match the transformers library", { skip }, async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyDetr(folder);
   const golden = JSON.parse(await readFile(path.join(import.meta.dirname, 'detr.golden.json'), 'utf8'));

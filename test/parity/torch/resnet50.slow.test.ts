@@ -45,7 +45,7 @@ describe("builtin:resnet50 with torchvision's weights", { skip }, () => {
     });
 
   for (const { height, width, outputs } of golden.cases) {
-    it(`computes the same at every block for ${height} x ${width}`, async () => {
+    it(`matches torchvision's output at every block for ${height} x ${width}`, async () => {
       const { graph, weights } = await open(height, width);
       const found = run({ graph, weights }, Object.keys(outputs).map(thawLayer));
       for (const [name, sampled] of Object.entries(outputs)) {

@@ -22,13 +22,13 @@ const recorded = await recordedModels();
 
 describe('timm and transformers image models', { skip: await skipWithoutTensorflow() }, () => {
   for (const [name, logits] of [...recorded].filter(([one]) => compared.has(one) || !timmArchitectures.has(one))) {
-    it(`${name} computes the same`, () => {
+    it(`${name} matches the original library's logits`, () => {
       const distance = distanceFrom(name, logits);
       assert.ok(distance <= tolerance, `${distance.toExponential(1)} apart`);
     });
   }
 
-  it('were all recorded', () => {
+  it('all have recorded reference logits', () => {
     assert.deepEqual([...timmArchitectures.keys(), ...compared].filter((name) => !recorded.has(name)), []); // biome-ignore format: one line
   });
 });

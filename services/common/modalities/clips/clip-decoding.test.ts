@@ -7,7 +7,7 @@ import { ClipDecoding } from './clip-decoding.ts';
 import { type BatchedSpan, nextClipBatch } from './decode-batch.ts';
 import { decodeClip } from './decode-clip.ts';
 
-test('only files up to 2 MiB or 256 KiB per second share a run with other videos', async (context) => {
+test('only videos up to 2 MiB or 256 KiB per second are batched with others in one ffmpeg run', async (context) => {
   const decoding = new ClipDecoding(new DecodingShells(decodingLimits, 1));
   context.mock.method(decoding.clips, 'submit', ({ isLarge }: BatchedSpan) =>
     Promise.reject(new Error(isLarge ? 'alone' : 'together')),
@@ -26,7 +26,7 @@ test('only files up to 2 MiB or 256 KiB per second share a run with other videos
   }
 });
 
-test('a run takes all spans of its videos, and a large video has a run of its own', () => {
+test('a decoding batch includes all clips of its videos, and a large video is decoded alone', () => {
   const wanted = { height: 8, width: 8, resize: 'squash' } as const;
   const batchOf = (names: string, shells: number): string => {
     const waiting = [...names].map((video) => ({

@@ -36,10 +36,10 @@ for (const [what, sample, place, frames] of [
   ['the middle of its file', { fileSeconds: 10 }, [3.5, 6], '123456'],
   ['the middle of its time range', { timeRange: { start: 2, end: 9 }, fileSeconds: 20 }, [4, 6], '123456'],
   ['the offset of a test view', { timeRange: { start: 2, end: 9 }, framing: { moment: 0.25 } }, [3, 6], '123456'],
-  ['a short time range in a loop', { timeRange: { start: 2, end: 3.6 } }, [2, 4], '123412'],
-  ['a half-length time range twice', { timeRange: { start: 2, end: 3.5 } }, [2, 3], '123123'],
+  ['a short time range, which is looped', { timeRange: { start: 2, end: 3.6 } }, [2, 4], '123412'],
+  ['a half-length time range, which is played twice', { timeRange: { start: 2, end: 3.5 } }, [2, 3], '123123'],
 ] as const) {
-  test(`a clip shows ${what}`, async (context) => {
+  test(`a clip is sampled from ${what}`, async (context) => {
     const asked = decodedGrey(context);
     const row = await (await clipModality.open({ settings, augment: [] })).read({ bytes, ...sample }, null);
     const shown = row.filter((_, i) => i % 3 === 0).map((level) => level / 40);
@@ -47,7 +47,7 @@ for (const [what, sample, place, frames] of [
   });
 }
 
-test('a clip with fewer than half of its frames is retried individually, on other streams', async (context) => {
+test('a clip that a batch decodes with fewer than half of its frames is retried individually', async (context) => {
   decodedGrey(context);
   const reader = await clipModality.open({ settings, augment: [] });
   await assert.rejects(reader.read({ bytes, timeRange: { start: 2, end: 3 } }, null), { message: 'decoded alone' });

@@ -119,12 +119,12 @@ test('a thumbnail shows four frames, and resized copies are near-duplicates', as
   assert.ok(one && other && (prints.likeness(one, other) ?? 0) > 0.99);
 });
 
-test('warns of clips that cannot be read', async () => {
+test('an unreadable clip causes a warning', async () => {
   const samples = [{ id: 'a.mp4', read: async () => new Uint8Array() }];
   assert.match((await clipModality.warnings('train', samples)).join('\n'), /^1 of 1 train clip .*: a\.mp4: .*empty$/);
 });
 
-test('a clip is too short for the frames that the job wants', async (context) => {
+test('a clip with too few frames for the job causes a warning', async (context) => {
   const video = await smallVideo(await temporaryFolder(context), { name: 'a.mp4', seconds: 1 });
   const samples = [{ id: 'a.mp4', read: async () => video }];
   assert.match(

@@ -51,7 +51,7 @@ function expectedFrames(times: readonly number[], { start, end }: Required<TimeR
   });
 }
 
-test('reads a file by its path as it reads its bytes, and leaves it as it is', async (context) => {
+test('a video decodes identically from its path and from its bytes, and the file is not modified', async (context) => {
   const folder = await temporaryFolder(context);
   const files = [
     await writeVideo(folder, { name: 'a video.mp4' }),
@@ -67,7 +67,7 @@ test('reads a file by its path as it reads its bytes, and leaves it as it is', a
   assert.deepEqual(await Promise.all(files.map((file) => readFile(file))), [before, other]);
 });
 
-test('reads a video that is a piece of a larger file as it reads it alone', async (context) => {
+test('a video inside an archive decodes identically to the standalone file', async (context) => {
   const folder = await temporaryFolder(context);
   // The second video starts late in its file, where frames before the requested ones are skipped.
   const videos = await Promise.all(
@@ -94,7 +94,7 @@ const everyFrame = (rate: number, seconds = 2): number[] =>
 const videos: readonly (readonly [what: string, video: SmallVideo, times: readonly number[]])[] = [
   ['h264 in mp4', { name: 'a.mp4' }, everyFrame(25)],
   [
-    'h264 with one keyframe and frames out of order',
+    'h264 with one keyframe and B-frames',
     { name: 'a.mkv', encoder: ['-c:v', 'libx264', '-crf', '1', '-g', '999', '-bf', '3'] },
     everyFrame(25),
   ],
@@ -126,14 +126,14 @@ const videos: readonly (readonly [what: string, video: SmallVideo, times: readon
   ],
   ['mpeg2 in a transport stream', { name: 'a.ts', encoder: ['-c:v', 'mpeg2video', '-q:v', '2'] }, everyFrame(25)],
   [
-    'a changing rate',
+    'variable frame rate',
     { name: 'a.mp4', filter: "select='lt(n,20)+not(mod(n,4))'" },
     everyFrame(25).filter((_, n) => n < 20 || n % 4 === 0),
   ],
 ];
 
 for (const [what, video, times] of videos) {
-  test(`takes frames by their time: ${what}`, async (context) => {
+  test(`frames are selected by timestamp: ${what}`, async (context) => {
     const bytes = await smallVideo(await temporaryFolder(context), video);
     for (const timeRange of [
       { start: 0.7, end: 1.9 },
@@ -148,7 +148,7 @@ async function aVideo(context: TestContext): Promise<Buffer> {
   return smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
 }
 
-test('takes the middle of a video, and the same bytes each time', async (context) => {
+test('a clip defaults to the middle of the video, and decoding is deterministic', async (context) => {
   const video = await aVideo(context);
   const [one, other] = await Promise.all([decodeClip(video, {}, wanted), decodeClip(video, {}, wanted)]);
   assert.deepEqual(one, other);
@@ -202,16 +202,16 @@ const broken: readonly (readonly [what: string, broken: (video: Buffer) => Uint8
   ['is empty', () => new Uint8Array(), /^the file is empty$/],
   ['is not a video', () => Buffer.from('path,label\n'.repeat(99)), /not a video.* \(Invalid data/],
   ['is a web page', () => Buffer.from('<!DOCTYPE html><html><body>404</body></html>'), /web page.*; /],
-  ['has sound alone', () => soundAlone(), /no video stream$/],
-  ['lacks its end, where the index is', (video) => video.subarray(0, video.length / 2), /truncated.* \(moov/],
+  ['has only audio', () => soundAlone(), /no video stream$/],
+  ['is truncated before its index', (video) => video.subarray(0, video.length / 2), /truncated.* \(moov/],
   [
-    'is damaged in its middle',
+    'is corrupt in the middle',
     (video) => Buffer.from(video).fill(0xff, video.length >> 2, video.length >> 1),
     /corrupt near 0:00.* \(/,
   ],
 ];
 for (const [what, made, reason] of broken) {
-  test(`rejects a file that ${what}`, async (context) => {
+  test(`decoding rejects a file that ${what}`, async (context) => {
     const bytes = made(await aVideo(context));
     await assert.rejects(decodeClip(bytes, {}, wanted), (thrown: Error) => {
       assert.match(thrown.message, reason);
@@ -251,7 +251,7 @@ test('rejects a truncated download whose header is intact', async (context) => {
   await assert.rejects(decodeClip(video.subarray(0, video.length * 0.6), {}, wanted), BadSample);
 });
 
-test("takes the middle frames if the header does not give the video stream's duration", async (context) => {
+test("the middle frames are sampled even if the header lacks the video stream's duration", async (context) => {
   const folder = await temporaryFolder(context);
   const film = await writeVideo(folder, { name: 'film.mkv', encoder: ['-c:v', 'libx264', '-crf', '1', '-bf', '0'] });
   const made = async (name: string, options: readonly string[]): Promise<Buffer> => {
@@ -289,7 +289,7 @@ test('skips cover art and still images that precede the video stream', async (co
   }
 });
 
-test("holds a screen recording's frame until the next one", async (context) => {
+test('a frame of a variable-rate screen recording is repeated until the next frame', async (context) => {
   const filter = "select='not(n)+eq(n,30)+eq(n,49)'";
   const video = await smallVideo(await temporaryFolder(context), { name: 'a.mp4', filter });
   const shown = await framesOf(video, { start: 0.6, end: 1.4 });
@@ -309,7 +309,7 @@ for (const [what, limits, reason] of [
   ['the CPU', { cpuSeconds: 1 }, /\b1 s of CPU/],
   ['memory', { memoryBytes: 400e6 }, /buffer|frame|memory/],
 ] as const) {
-  test(`rejects a video that takes too much of ${what}, and decodes the next one`, async (context) => {
+  test(`a video that exceeds a decoding limit (${what}) is rejected as a bad sample`, async (context) => {
     const folder = await temporaryFolder(context);
     const encoder = ['-c:v', 'libx264', '-preset', 'ultrafast', '-threads', '1'];
     // Upscaling a gray frame is much faster than generating each pixel.

@@ -64,7 +64,7 @@ for (const [what, name, codec, frame, clip, verdicts] of [
   ['in a frame that an earlier B-frame refers to', 'a.mp4', h264(3), 41, center, '...xx...'],
   ['in Matroska', 'a.mkv', h264(0), 30, center, '...xx...'],
 ] as const) {
-  test(`damage ${what} spoils only the clips that need the frame`, async (context) => {
+  test(`corruption ${what} invalidates only the clips that depend on that frame`, async (context) => {
     const { whole, packets } = await encode(context, name, codec);
     const start = packetAt(packets, frame).position + (name === 'a.mkv' ? 4 : 0);
     // An impossible length for the first NAL unit.
@@ -73,7 +73,7 @@ for (const [what, name, codec, frame, clip, verdicts] of [
   });
 }
 
-test('a lost MPEG-TS packet is damage, even if the decoder does not notice it', async (context) => {
+test('a lost MPEG-TS packet counts as corruption, even if the decoder does not notice it', async (context) => {
   const codec = '-c:v libx265 -preset ultrafast -x265-params log-level=none:bframes=0:open-gop=0:scenecut=0:qp=10';
   const { whole, packets } = await encode(context, 'a.ts', codec);
   const lost = packetAt(packets, 34).position + 188;
@@ -81,7 +81,7 @@ test('a lost MPEG-TS packet is damage, even if the decoder does not notice it', 
   assert.equal(await verdictsOf(damaged, whole, center), '...xx...');
 });
 
-test('frames that the Matroska demuxer skips are damage, not a pause', async (context) => {
+test('frames that the Matroska demuxer skips count as corruption, not as a pause', async (context) => {
   const { whole, packets } = await encode(context, 'a.mkv', `${h264(0)} -cluster_time_limit 999`);
   const { position } = packetAt(packets, 55);
   // The demuxer resumes at the next cluster, which starts with the next keyframe.
@@ -89,7 +89,7 @@ test('frames that the Matroska demuxer skips are damage, not a pause', async (co
   assert.equal(await verdictsOf(damaged, whole, center), '.....xxx');
 });
 
-test('a slice that the HEVC decoder skips is damage', async (context) => {
+test('a slice that the HEVC decoder skips counts as corruption', async (context) => {
   const codec = '-c:v libx265 -preset ultrafast -x265-params log-level=none:bframes=0:open-gop=0:scenecut=0';
   const { whole, packets } = await encode(context, 'a.mp4', codec);
   const { position } = packetAt(packets, 30);
@@ -98,7 +98,7 @@ test('a slice that the HEVC decoder skips is damage', async (context) => {
   assert.equal(await verdictsOf(damaged, whole, center), '...xx...');
 });
 
-test('on request, damage is concealed and only the clips that need the frame change', async (context) => {
+test('with error concealment, a corrupt frame changes only the clips that depend on it', async (context) => {
   const { whole, packets } = await encode(context, 'a.mp4', h264(0));
   const { position } = packetAt(packets, 30);
   const damaged = Buffer.from(whole).fill(0x7f, position, position + 4);

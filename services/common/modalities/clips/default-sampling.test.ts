@@ -27,7 +27,7 @@ test('longer videos get more segments, up to four', () => {
   }
 });
 
-test("the job's fields take precedence, and determine the other defaults", () => {
+test("the job's sampling fields take precedence, and determine the other defaults", () => {
   for (const [name, input, expected] of [
     ['vjepa2', { sampling: 'uniform' }, 'uniform 1'],
     ['vjepa2', { segments: 7 }, 'dense 7'],
@@ -42,7 +42,7 @@ test("the job's fields take precedence, and determine the other defaults", () =>
   }
 });
 
-test('durations matter unless the job sets the segments or the model is trained', () => {
+test('video durations are needed unless the job sets the segments or the model has trained settings', () => {
   const trained = { stated: { frames: 8, framesPerSecond: 4 }, seconds: 60 };
   assert.deepEqual(defaultSampling({}, trained), {});
   assert.deepEqual(
@@ -55,7 +55,7 @@ const center = { frames: 8, framesPerSecond: 4 };
 const dense = (segments: number) => samplingOf({ ...center, segments });
 const uniform = (segments: number) => samplingOf({ frames: 8, sampling: 'uniform', segments });
 
-test('the warning names the longest gap, and the fewest segments that close it', () => {
+test('the coverage warning gives the longest unsampled gap and the fewest segments that close it', () => {
   for (const [clip, facts, expected] of [
     [center, { seconds: 4 }, null],
     [center, { seconds: 10 }, /up to 4 s; .*segments: 3$/],
@@ -73,7 +73,7 @@ test('the warning names the longest gap, and the fewest segments that close it',
   }
 });
 
-test('following the advice removes the warning', () => {
+test('applying the suggested segment count removes the coverage warning', () => {
   for (const model of Object.values<SamplingFacts>(models)) {
     for (const seconds of [3, 8, 20, 100, 200, 500, 2000]) {
       const warningWith = (input: StatedSampling): string | null => {

@@ -40,7 +40,7 @@ function aFilm(isLong: boolean, { codecs = ['avc1'], handler = 'vide', edits = [
 }
 
 for (const isLong of [false, true]) {
-  test(`lists the frames of a ${isLong ? 'long' : 'short'} track`, () => {
+  test(`the MP4 index lists each frame's offset, size, time and keyframe flag in a ${isLong ? 'long' : 'short'} track`, () => {
     const track = videoTrack(aFilm(isLong));
     assert.equal(track?.lengthBytes, 2);
     assert.deepEqual(
@@ -63,7 +63,7 @@ for (const isLong of [false, true]) {
   });
 }
 
-test('an edit list delays and cuts the track, and frames are not listed if it has several parts', () => {
+test('an MP4 edit list delays and trims the track, and a multi-part edit list yields no frame list', () => {
   const edited = (...edits: number[][]): Buffer =>
     Buffer.concat([box('mvhd', words(0, 0, 0, 100)), aFilm(false, { edits }), aFilm(false, { handler: 'soun' })]);
   const [delay, fromOneSecond] = [
@@ -94,7 +94,7 @@ test('the duration is unknown for a fragmented file, or without exactly one vide
   );
 });
 
-test('finds the index after a box with a 64-bit size, and rejects an invalid size', async () => {
+test('the moov box is found after a box with a 64-bit size, and an invalid size is rejected', async () => {
   const large = Buffer.concat([words(1), Buffer.from('mdat'), words(0, 20, 7)]);
   const film = aFilm(false);
   assert.deepEqual(await withReader(Buffer.concat([box('ftyp'), large, box('moov', film)]), findMoovBox), film);
@@ -102,7 +102,7 @@ test('finds the index after a box with a 64-bit size, and rejects an invalid siz
   await assert.rejects(withReader(words(7, 0, 0, 0), findMoovBox), new RangeError('found a box of 7 bytes'));
 });
 
-test('the index ends with its box, and a huge one is not read', async () => {
+test('reading the MP4 index stops at the end of the moov box, and a box over 16 MiB is skipped', async () => {
   const film = aFilm(false);
   assert.deepEqual(
     await withReader(Buffer.concat([box('moov', film), box('mdat', words(1, 2, 3))]), findMoovBox),

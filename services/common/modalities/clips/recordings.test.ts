@@ -69,7 +69,7 @@ for (const [what, codec, name, options] of [
   ['raw Motion JPEG', '-c:v mjpeg', 'a.mjpeg', '-map 0'],
   ['raw MPEG-2', mpeg2, 'a.m2v', '-map 0'],
 ] as const) {
-  test(`reads ${what}`, async (context) => {
+  test(`${what} decodes to the same frames as a plain file`, async (context) => {
     const folder = await temporaryFolder(context);
     const plain = await write(folder, codec === vp8 ? 'plain.mkv' : 'plain.mp4', `${source()} ${codec}`);
     assert.ok(clipModality.extensions.has(path.extname(name)));
@@ -78,14 +78,14 @@ for (const [what, codec, name, options] of [
 }
 
 for (const [what, codec, extension, offsets] of [
-  ['MPEG-TS segments whose timestamps run on', h264, 'ts', [10, 12, 14]],
+  ['MPEG-TS segments with continuous timestamps', h264, 'ts', [10, 12, 14]],
   ['MPEG-TS segments whose timestamps restart', h264, 'ts', [0, 0, 0]],
   ['MPEG-TS segments whose timestamps jump', h264, 'ts', [5000, 9000, 20]],
   ['camcorder files', h264, 'm2ts', [0, 0, 0]],
   ['DVD files', mpeg2, 'vob', [0, 0, 500]],
   ['browser recordings', vp8, 'webm', [0, 0, 0]],
 ] as const) {
-  test(`reads joined ${what}`, async (context) => {
+  test(`concatenated ${what} decode to the same frames as a plain file`, async (context) => {
     const folder = await temporaryFolder(context);
     const plain = await write(folder, codec === vp8 ? 'plain.mkv' : 'plain.mp4', `${source()} ${codec}`);
     const cut = `-f segment -segment_times 1.99,3.99 -reset_timestamps 1 -avoid_negative_ts disabled`;
@@ -128,7 +128,7 @@ for (const [codec, extension] of [
   [`${h264} -bf 0`, 'mp4'],
   [`${h264} -bf 0`, 'ts'],
 ] as const) {
-  test(`after a change of resolution, frames are on time and cropped for their own size: ${extension}`, async (context) => {
+  test(`after a resolution change, frames keep their timing and are cropped for their own size: ${extension}`, async (context) => {
     const { steady, changing } = await changingVideo(await temporaryFolder(context), codec, extension);
     const found = await clipsOf(changing);
     const references = await Promise.all(steady.map((file) => clipsOf(file)));

@@ -35,7 +35,7 @@ test('each segment has evenly spaced frames inside its part of the range, at any
   );
 });
 
-test('without an offset, the sample times are symmetric in the range, which defaults to the video', () => {
+test('without an offset, frame times are symmetric within the time range (by default the whole video)', () => {
   fc.assert(
     fc.property(samplings, ranges, (clip, { start, end }) => {
       const times = spansOf({ start }, end, clip).flatMap(sampleTimes);
@@ -51,7 +51,7 @@ for (const [clip, numbers, times] of [
   [{ frames: 2, sampling: 'dense', segments: 2, framesPerSecond: 4 }, [2, 0.5, 2], [1.875, 2.125, 5.875, 6.125]],
   [{ frames: 2, framesPerSecond: 4 }, [2, 4], [3.875, 4.125]],
 ] as const) {
-  test(`the description has the numbers that determine the sample times: ${JSON.stringify(clip)}`, () => {
+  test(`the sampling description includes every number that determines the frame times: ${JSON.stringify(clip)}`, () => {
     assert.deepEqual(
       samplingSentences(clip)
         .match(/\d+(\.\d+)?/g)

@@ -28,29 +28,29 @@ const hevc = '-c:v libx265 -preset ultrafast -x265-params log-level=none:keyint=
 
 /** The file name and its ffmpeg options. The extension selects the container. */
 const kinds: readonly (readonly [what: string, name: string, options: string])[] = [
-  ['a phone: H.264 and sound', 'a.mp4', `${h264(30)} -c:a aac`],
-  ['one key frame in all of it', 'a.m4v', `${h264(999)} -c:a aac`],
-  ['HEVC with open groups', 'a.mov', `${hevc} -tag:v hvc1 -c:a aac`],
-  ['in fragments', 'a.mp4', `${h264(50)} -c:a aac -movflags frag_keyframe+empty_moov`],
+  ['H.264 with audio, as from a phone', 'a.mp4', `${h264(30)} -c:a aac`],
+  ['a single keyframe', 'a.m4v', `${h264(999)} -c:a aac`],
+  ['HEVC with open GOPs', 'a.mov', `${hevc} -tag:v hvc1 -c:a aac`],
+  ['fragmented', 'a.mp4', `${h264(50)} -c:a aac -movflags frag_keyframe+empty_moov`],
   [
-    'a changing rate',
+    'variable frame rate',
     'a.mp4',
     `-vf select='lt(mod(n,50),30)+not(mod(n,4))' -fps_mode passthrough ${h264(50)} -c:a aac`,
   ],
   ['open GOPs, low frame rate', 'a.mkv', `-r 5 ${h264(20, ':open_gop=1:bframes=4')} -c:a aac`],
   ['VP9', 'a.webm', '-c:v libvpx-vp9 -cpu-used 8 -g 64 -c:a libopus'],
   ['MPEG-4 and MP3', 'a.avi', '-c:v mpeg4 -bf 2 -g 80 -c:a mp3'],
-  ['a stream of H.264', 'a.ts', `${h264(50)} -c:a aac`],
-  ['a stream of HEVC with open groups', 'a.ts', `${hevc} -c:a aac`],
-  ['a camcorder: open groups', 'a.mts', `${h264(40, ':open_gop=1')} -c:a ac3`],
-  ['key frames that come bit by bit', 'a.ts', `${h264(50, ':intra-refresh=1')} -c:a aac`],
+  ['H.264 in a transport stream', 'a.ts', `${h264(50)} -c:a aac`],
+  ['HEVC with open GOPs in a transport stream', 'a.ts', `${hevc} -c:a aac`],
+  ['open GOPs, as from a camcorder', 'a.mts', `${h264(40, ':open_gop=1')} -c:a ac3`],
+  ['periodic intra refresh', 'a.ts', `${h264(50, ':intra-refresh=1')} -c:a aac`],
   ['a television recording: MPEG-2', 'a.mpg', '-c:v mpeg2video -bf 2 -g 15 -c:a mp2'],
-  ['old web videos', 'a.flv', `${h264(50)} -c:a aac`],
+  ['Flash video', 'a.flv', `${h264(50)} -c:a aac`],
   ['Windows Media', 'a.wmv', '-c:v wmv2 -g 100 -c:a wmav2'],
 ];
 
 for (const [what, name, options] of kinds) {
-  test(`matches decoding from the first frame: ${path.extname(name)}, ${what}`, async (context) => {
+  test(`seeking gives the same frames as decoding from the start: ${path.extname(name)}, ${what}`, async (context) => {
     const file = await encode(context, name, options);
     const reference = await allFrames(file);
     for (const start of [0.33, 4.37, 7.78]) {
@@ -102,10 +102,10 @@ for (const [what, options, copyOptions, decodedMax] of [
   ['B-frames and audio', `${h264(999, ':bframes=3:b-adapt=0')} -c:a aac`, '', 120],
   ['short GOPs', `${h264(10, ':bframes=0')} -an`, '', 40],
   ['open GOPs', `${h264(30, ':open_gop=1:bframes=3:b-adapt=0')} -c:a aac`, '', 120],
-  ['an edit list that cuts', `${h264(30)} -c:a aac`, '-ss 0.5', 70],
-  ['an edit list that delays', `${h264(30)} -an`, '-itsoffset 0.3', 70],
+  ['an edit list that trims the start', `${h264(30)} -c:a aac`, '-ss 0.5', 70],
+  ['an edit list that delays the start', `${h264(30)} -an`, '-itsoffset 0.3', 70],
 ] as const) {
-  test(`drops packets without changing the clip: ${what}`, async (context) => {
+  test(`dropping unneeded packets saves decoding without changing the clip: ${what}`, async (context) => {
     const original = await encode(context, 'a.mp4', options);
     const file = copyOptions ? `${original}.mp4` : original;
     if (copyOptions) await ffmpeg([...copyOptions.split(' '), '-i', original, '-c', 'copy', file]);
@@ -125,7 +125,7 @@ for (const [what, name, options, length, range] of [
   ['a Matroska file whose audio outlasts the video', 'a.mkv', '-c:a aac', { video: 2, audio: 6 }, {}],
   ['a file without a duration in its header', 'a.mkv', '-an -live 1', { video: 2 }, {}],
 ] as const) {
-  test(`samples all of ${what}`, async (context) => {
+  test(`sampled frames span the available duration of ${what}`, async (context) => {
     const file = await encode(context, name, `${h264(30)} ${options}`, length);
     const reference = await allFrames(file);
     for (const clip of [uniform, { ...dense, segments: 4 }]) {
@@ -148,7 +148,7 @@ test('a time range after the end of the video is a bad sample', async (context) 
 });
 
 for (const name of ['a.mp4', 'a.mkv']) {
-  test(`the cost of a long video is bounded by the number of sampled frames: ${name}`, async (context) => {
+  test(`the decoding cost of a long video is bounded by the number of sampled frames: ${name}`, async (context) => {
     const file = await encode(context, name, `-r 5 ${h264(10)} -an`, { video: 240 });
     const reference = await allFrames(file);
     const duration = (await clipDecoding.videoSeconds(file)) as number;
@@ -205,7 +205,7 @@ function numbersOf(clip: Uint8Array, reference: readonly ShownFrame[]): number[]
   return frames.map((frame) => reference.findIndex(({ pixels }) => pixels === frame));
 }
 
-test('a seek must land at or before the start, and a frame is held over gaps above half a second', () => {
+test("a seek must land at or before the clip's start, and a frame is repeated across gaps over 0.5 s", () => {
   const place = { stream: 0, first: 2, frames: 8, framesPerSecond: 12.5, isTrimmed: true } as const;
   for (const [told, reached, still] of [
     [[], false, false],

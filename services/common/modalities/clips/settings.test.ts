@@ -15,7 +15,7 @@ const model = (shape: readonly number[], stated: object = {}) => {
 };
 const said = <Input extends ClipInput>(input: Input) => ({ source: 'file:a', input, augment: [] });
 
-test("the frame count comes from the job, then the model's input shape, then its source", () => {
+test("the frame count comes from the job, else the model's input shape, else the model's metadata", () => {
   const stated = { frames: 10, framesPerSecond: 4 };
   for (const [input, facts, expected] of [
     [{}, model(ofImages), [16, 12.5]],
@@ -72,7 +72,7 @@ test('recognizes common video extensions', () => {
   }
 });
 
-test('windows of a long video last one clip, and their settings do not depend on their number', () => {
+test('each window of a long video is one clip long, with settings independent of the window count', () => {
   const settled = (input: object) =>
     videoModality.resolve(said({ framesPerSecond: 2.5, ...input }), model(ofClips)).settings;
   const ofClip = clipModality.resolve(said({ framesPerSecond: 2.5 }), model(ofClips)).settings;
@@ -105,7 +105,7 @@ test('the cache key includes the rules and decoder versions', async () => {
   assert.ok(key.includes(clipRules) && key.includes(ffmpegVersion), key);
 });
 
-test("stored settings need an integer frame count and a positive rate, and an image source's have no frames", () => {
+test('stored clip settings need an integer frame count and a positive frame rate', () => {
   const { settings } = clipModality.resolve(said({ frames: 1, framesPerSecond: 0.5 }), model(ofImages));
   assert.deepEqual(clipModality.stored.parse(settings), settings);
   for (const wrong of [{ frames: 0 }, { frames: 1.5 }, { frames: undefined }, { framesPerSecond: 0 }]) {

@@ -19,11 +19,11 @@ async function unneeded(video: Uint8Array | string, first: number): Promise<numb
 
 for (const [what, options, images] of [
   ['every B-frame', 'bframes=1', 25],
-  ['two of three, where the third one is needed by them', 'bframes=3:b-pyramid=normal', 24],
-  ['nothing without B-frames', 'bframes=0', 0],
+  ['two of three B-frames, keeping their reference frame', 'bframes=3:b-pyramid=normal', 24],
+  ['no frames if there are no B-frames', 'bframes=0', 0],
   ['only frames since the last keyframe', 'bframes=1:keyint=40', 5],
 ] as const) {
-  test(`leaves out ${what}`, async (context) => {
+  test(`before the clip's start, the decoder skips ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     const file = await writeVideo(folder, { name: 'a.mp4', seconds: 4, encoder: h264(options) });
     assert.equal(await unneeded(file, 2.02), images);
@@ -36,7 +36,7 @@ for (const [what, options, images] of [
   });
 }
 
-test('leaves nothing out of other files', async (context) => {
+test('no frames are skipped in multi-track, fragmented, non-MP4 or missing files', async (context) => {
   const folder = await temporaryFolder(context);
   const file = await writeVideo(folder, { name: 'a.mp4', encoder: h264('bframes=1') });
   const made = async (name: string, options: readonly string[]): Promise<string> => {
@@ -52,7 +52,7 @@ test('leaves nothing out of other files', async (context) => {
   for (const other of others) assert.equal(await unneeded(other, 1.9), 0, other);
 });
 
-test('a damaged index is no error here', async (context) => {
+test('a corrupt MP4 index causes no error when choosing frames to skip', async (context) => {
   const folder = await temporaryFolder(context);
   const encoder = [...h264('bframes=1'), '-movflags', '+faststart'];
   const whole = await readFile(await writeVideo(folder, { name: 'a.mp4', encoder }));

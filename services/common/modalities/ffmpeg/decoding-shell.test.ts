@@ -52,12 +52,12 @@ for (const [what, words, status] of [
 }
 
 for (const [what, status, expected, isOfFile] of [
-  ['a decoder that was killed is short of memory', 137, /SIGKILL.*memory/, false],
+  ['a decoder killed by SIGKILL is reported as out of memory', 137, /SIGKILL.*memory/, false],
   ['a decoder that cannot start is not a bad sample', 126, /^ffmpeg .*status 126: /, false],
   ['a decoder that crashes makes its video a bad sample', 139, /crashed$/, true],
-  ['a decoder that gives up has crashed too', 134, /crashed$/, true],
+  ['a decoder that aborts is reported as crashed', 134, /crashed$/, true],
   ['a missing decoder is not a bad sample', 127, /^ffmpeg .*status 127: words$/, false],
-  ['a decoder that is interrupted has used up its time', 255, /\b120 s of CPU/, true],
+  ['an interrupted decoder is reported as exceeding its CPU time limit', 255, /\b120 s of CPU/, true],
 ] as const) {
   test(what, async (context) => {
     const { shell } = await shellIn(context, '/bin/sh');
@@ -132,7 +132,9 @@ function isGroupAlive(group: number): boolean {
   return rows.some((row) => new RegExp(`^ *${group} +[^Z ]`).test(row));
 }
 
-test('after SIGKILL of the process, a blocked decoder and its files go too', { timeout: 60_000 }, async (context) => {
+test('SIGKILL of the parent process also ends a blocked decoder and deletes its files', {
+  timeout: 60_000,
+}, async (context) => {
   const folder = await temporaryFolder(context);
   // The decoder blocks without using CPU time, reports its shell, and kills the process that started the shell.
   const script = `

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { explainFailure, firstErrorOf } from './ffmpeg-cli.ts';
 
-test('returns the first informative error, without memory addresses', () => {
+test('the first informative ffmpeg error is extracted, without memory addresses', () => {
   const said = [
     '[error] ',
     '[fatal] At least one output file must be specified',
@@ -12,7 +12,7 @@ test('returns the first informative error, without memory addresses', () => {
   assert.equal(firstErrorOf(said.join('\n')), 'End of file');
 });
 
-test('explains an error, with the time of the corruption if known', () => {
+test('an ffmpeg error is explained, with the timestamp of the corruption if known', () => {
   const noVideo = 'Invalid data found when processing input';
   for (const [words, second, meaning] of [
     ['moov atom not found', 3, 'truncated'],

@@ -13,7 +13,7 @@ function shells(atOnce: number, hasProgram = true): DecodingShells {
   return { atOnce, use } as DecodingShells;
 }
 
-test('splits concurrent requests into small batches across the shells', async () => {
+test('concurrent decoding requests are split into small batches across the shells', async () => {
   const runs: number[][] = [];
   const work = new RequestBatcher<number, number>(shells(2), async (_shell, requests) => {
     runs.push([...requests]);
@@ -24,7 +24,7 @@ test('splits concurrent requests into small batches across the shells', async ()
   assert.deepEqual(runs.map(({ length }) => length), [7, 5, 3, 1, 1]); // biome-ignore format: one line
 });
 
-test('a failed run or an unavailable shell returns null for individual retries', async () => {
+test('a failed batch or an unavailable shell returns null, so that requests are retried individually', async () => {
   const work = new RequestBatcher<number, number>(shells(1), async (_shell, requests) => {
     if (requests.includes(3)) throw new Error('broken');
     return requests;

@@ -37,7 +37,7 @@ const assertTinted = (found: string, label: number): void =>
 const box: LabeledBox = { label: 3, edges: [20, 10, 100, 50], isIgnored: false };
 const ofBoxes = (...boxes: LabeledBox[]): Annotations => ({ kind: 'boxes', ...size, boxes });
 
-test('classes have hues a golden angle apart', () => {
+test('the hues of consecutive classes are a golden angle apart', () => {
   // These are hsl(0, 100 %, 55 %), hsl(137.5, …) and hsl(275, …), but for the rounding of 25.5.
   assertNear(
     [0, 1, 2].flatMap((label) => levelsOf(colorOf(label))),
@@ -46,7 +46,7 @@ test('classes have hues a golden angle apart', () => {
   );
 });
 
-test('a box has its four edges in the color of its class, and hides nothing within', async () => {
+test('a box is drawn as an unfilled outline in the color of its class', async () => {
   const at = await drawn({ regions: ofBoxes(box) });
   assert.deepEqual([at(20, 30), at(99, 30), at(60, 10), at(60, 49)], Array(4).fill(colorOf(3)));
   assert.deepEqual([at(17, 30), at(22, 30), at(102, 30), at(60, 52)], Array(4).fill(black));

@@ -4,7 +4,7 @@ import { gridInput } from './grid-input.ts';
 
 const [wide, high, square] = [{ width: 448, height: 336 }, { width: 336, height: 448 }, { size: 448 }]; // biome-ignore format: a table
 
-test('uses the median aspect ratio, and a rectangular input from 7:6', () => {
+test('the default input shape follows the median aspect ratio, and is non-square from 7:6 upward', () => {
   for (const [widths, expected] of [
     [[84, 21, 84], wide],
     [[21, 84, 21], high],
@@ -20,7 +20,7 @@ test('uses the median aspect ratio, and a rectangular input from 7:6', () => {
   }
 });
 
-test("keeps the job's size and resize mode", () => {
+test('a size or resize mode set in the job overrides the default input shape', () => {
   const said = { height: 64, width: 96 };
   assert.deepEqual(gridInput(said, [high]), { resize: 'squash', ...said });
   assert.deepEqual(gridInput({ size: 100, resize: 'pad' }, [wide]), { size: 100, resize: 'pad' });

@@ -37,14 +37,14 @@ test("the cache key contains exactly the settings that change an image's bytes",
   assert.equal(await keyOf({ ...pixelPresets.caffe, cropFraction: 1 }), await keyOf({}));
 });
 
-test('the data check decodes to 32 x 32 pixels, and reports why it fails', async () => {
+test('the data check decodes an image to 32 x 32 pixels, and reports the reason for a failure', async () => {
   const check = (await imageModality.openCheck?.()) ?? assert.fail();
   const pixels = await check.read({ bytes: bitmapFile({ bits: 24, rows: [[90, 90, 90]] }) }, null);
   assert.equal(Buffer.compare(pixels, Buffer.alloc(32 * 32 * 3, 90)), 0);
   await assert.rejects(check.read({ bytes: new Uint8Array() }, null), /the file is empty/);
 });
 
-test('a thumbnail of noise gives up quality to stay within 24 KiB', async () => {
+test('the thumbnail of a noisy image is compressed more to stay within 24 KiB', async () => {
   const stream = keyedStream(1, 'probe', 'noise');
   const noise = new Uint8Array(Uint32Array.from({ length: (192 * 192 * 3) / 4 }, () => stream.uint32()).buffer);
   const image = sharp(noise, { raw: { width: 192, height: 192, channels: 3 } }).png({ compressionLevel: 0 });
@@ -53,7 +53,7 @@ test('a thumbnail of noise gives up quality to stay within 24 KiB', async () => 
   assert.ok(jpeg.length <= 24 * 1024, `${jpeg.length} bytes`);
 });
 
-test('stored settings are read as they were written, and those of clips are not', () => {
+test('stored image settings round-trip, and clip settings or invalid values are rejected', () => {
   const cropped = { ...settings, cropFraction: 1 };
   const others = ['squash', 'pad'].map((resize) => ({ ...settings, ...pixelPresets.caffe, resize }));
   for (const stored of [settings, cropped, ...others]) assert.deepEqual(imageModality.stored.parse(stored), stored);
@@ -75,7 +75,7 @@ test('recognizes common image extensions', () => {
   }
 });
 
-test('a reader augments only when given a stream, and annotations get the same transform', async () => {
+test('the image reader augments only when given a random stream, and transforms annotations to match', async () => {
   const samples = {
     settings: { ...settings, height: 1, width: 2 },
     augment: [{ kind: 'flip', axis: 'horizontal' }],

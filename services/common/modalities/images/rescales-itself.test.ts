@@ -19,23 +19,23 @@ const none = aNetwork('Activation', { activation: 'relu' });
 const bytes = { ...pixelPresets.unit, scale: 1 };
 
 for (const [what, graph, input, isWarned] of [
-  ['divides and gets fractions', dividing, pixelPresets.unit, true],
-  ['divides and gets -1 to 1', dividing, pixelPresets.tf, true],
-  ['divides and gets bytes', dividing, bytes, false],
-  ['multiplies and gets fractions', multiplying, pixelPresets.unit, false],
-  ['halves and gets fractions', aNetwork('Rescaling', { scale: 0.5 }), pixelPresets.unit, false],
-  ['divides by 32 and gets fractions', aNetwork('Rescaling', { scale: 1 / 32 }), pixelPresets.unit, true],
+  ['divides inputs in [0, 1] by 255', dividing, pixelPresets.unit, true],
+  ['divides inputs in [-1, 1] by 255', dividing, pixelPresets.tf, true],
+  ['divides inputs in [0, 255] by 255', dividing, bytes, false],
+  ['multiplies inputs in [0, 1] by 255', multiplying, pixelPresets.unit, false],
+  ['halves inputs in [0, 1]', aNetwork('Rescaling', { scale: 0.5 }), pixelPresets.unit, false],
+  ['divides inputs in [0, 1] by 32', aNetwork('Rescaling', { scale: 1 / 32 }), pixelPresets.unit, true],
   [
-    'divides one channel and gets fractions',
+    'divides only one channel of inputs in [0, 1] by 255',
     aNetwork('Rescaling', { scale: [1 / 255, 1, 1] }),
     pixelPresets.unit,
     false,
   ],
-  ['divides and gets 32 levels', dividing, { scale: 32, std: [255, 255, 255] }, false],
-  ['divides and gets few levels of one channel', dividing, { scale: 1, std: [1, 8, 1] }, true],
-  ['leaves pixels as they are', none, pixelPresets.unit, false],
+  ['divides inputs in [0, 32] by 255', dividing, { scale: 32, std: [255, 255, 255] }, false],
+  ['divides by 255 when one input channel has a small range', dividing, { scale: 1, std: [1, 8, 1] }, true],
+  ['has no rescaling layer', none, pixelPresets.unit, false],
 ] as const) {
-  test(`a model that ${what} gets ${isWarned ? 'a' : 'no'} warning`, () => {
+  test(`${isWarned ? 'a' : 'no'} double-rescaling warning is given for a model that ${what}`, () => {
     assert.equal(rescalesItself(graph), graph !== none);
     const warning = rescaledTwice(graph, input);
     assert.equal(warning !== null, isWarned, `${warning}`);
@@ -43,7 +43,7 @@ for (const [what, graph, input, isWarned] of [
   });
 }
 
-test('detects rescaling after dropout, but not after a layer that changes the pixels', () => {
+test('a rescaling layer is detected after dropout, but not after a layer that changes the pixels', () => {
   const behind = (kind: string, config: Readonly<Record<string, unknown>>) =>
     rescalesItself(layerChain([8, 8, 3], ['first', kind, config], ['second', 'Rescaling', { scale: 1 / 255 }]));
   assert.deepEqual([behind('Dropout', { rate: 0.1 }), behind('Dense', { units: 3 })], [true, false]);

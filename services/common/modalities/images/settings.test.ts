@@ -48,14 +48,14 @@ for (const [preset, order, black, white] of [
   });
 }
 
-test('a range maps the bytes, then mean and deviation apply to it', () => {
+test('pixel values are mapped to the range first, then normalized by mean and std', () => {
   const settings = settingsOf({ range: [-1, 1], mean: [0.5, 0, 0], std: [2, 1, 1], channels: 'bgr' });
   assert.equal(settings.channelOrder, 'bgr');
   assertNear(valuesOf(settings, 0), [-0.75, -1, -1]);
   assertNear(valuesOf(settings, 255), [0.25, 1, 1]);
 });
 
-test('each of range, mean, deviation and channels alone replaces all that the model carries', () => {
+test("setting any one of range, mean, std or channels replaces all of the model's own normalization", () => {
   const bytes = { height: 24, width: 24, resize: 'squash', ...own, scale: 1 };
   for (const [input, changed] of [
     [{ range: [-51, 0] }, { scale: 0.2, mean: [51, 51, 51] }],
@@ -67,7 +67,7 @@ test('each of range, mean, deviation and channels alone replaces all that the mo
   }
 });
 
-test('a model takes images where its input has a height, a width and three channels', () => {
+test('a model accepts images only if its input shape is [height, width, 3]', () => {
   const { height, width } = settingsOf({ preset: 'unit' }, { graph: layerChain([6, 8, 3]) });
   assert.deepEqual([height, width], [6, 8]);
   for (const shape of [
@@ -112,7 +112,7 @@ test('a model that takes no images is rejected', () => {
   });
 });
 
-test("the model's layers and name take precedence over its file name", () => {
+test("the suggested preprocessing uses the model's layers and name before its file name", () => {
   const net = layerBuilder({ height: 24, width: 24 });
   const rescaling = net.graph(net.add('Rescaling', net.input, { scale: 1 / 255, offset: 0, name: 'first' }));
   const source = 'file:models/vgg16.h5';
@@ -149,7 +149,7 @@ test('unknown preprocessing is rejected with a suggested preset', () => {
   }
 });
 
-test('formats settings with or without a size', () => {
+test('image settings are formatted as text, with or without a size', () => {
   golden('with a size', settingsText(settingsOf({ preset: 'unit' })));
   golden('with a crop fraction', settingsText({ ...own, resize: 'crop', cropFraction: 0.875 }));
   const uneven = { channelOrder: 'bgr', scale: 2, mean: [3, 4, 5], std: [6, 7, 8] } as const;

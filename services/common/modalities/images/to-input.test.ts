@@ -19,7 +19,7 @@ const definitions: Readonly<Record<keyof typeof pixelPresets, (rgb: Pixel) => Pi
 };
 
 for (const [name, values] of Object.entries(pixelPresets)) {
-  test(`${name}: every channel by its definition`, () => {
+  test(`the ${name} preset normalizes every channel according to its reference formula`, () => {
     const found = pixelNormalizer(values)(Uint8Array.from(pixels.flat()));
     const define = definitions[name as keyof typeof definitions];
     for (const [i, expected] of pixels.flatMap(define).entries()) {

@@ -27,7 +27,7 @@ const cases = [
   ['surrogate pairs', '👍🏽𑇍x', ['👍🏽', '𑇍', 'x'], ['👍🏽', '𑇍', 'x']],
 ] as const;
 for (const [what, text, lower, kept] of cases) {
-  test(`words of BERT: ${what}`, () => {
+  test(`BERT pre-tokenization matches the Python tokenizers library: ${what}`, () => {
     assert.deepEqual(bert(true)(text), lower);
     assert.deepEqual(bert(false)(text), kept);
   });
@@ -53,7 +53,7 @@ test('cleaning and accent stripping follow the tokenizer config', () => {
   }
 });
 
-test('non-BERT steps are unchanged', () => {
+test('the BERT tokenizer patch leaves other normalizers and pre-tokenizers unchanged', () => {
   for (const [type, isChanged, words] of [
     ['WhitespaceSplit', false, ['é!']],
     ['BertPreTokenizer', true, ['é', '!']],

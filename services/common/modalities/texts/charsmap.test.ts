@@ -33,7 +33,7 @@ test('the charsmap also applies inside a sequence of normalizers', () => {
   assert.deepEqual([plain.normalize('ab'), mapping.normalize('ab')], ['ab', 'æb']);
 });
 
-test('a letter of two bytes is replaced where both are in the table', () => {
+test('a two-byte character is replaced only if both bytes match the charsmap', () => {
   // The second byte of é occupies the root's slot for i, and è has the same first byte.
   assert.equal(openCharsmap(tableOf('é', 'e'))('é è i é\u0316\u0317'), 'e è i e\u0316\u0317');
 });

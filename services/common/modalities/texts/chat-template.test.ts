@@ -16,7 +16,7 @@ const speakerOf = (source: string) => ({
   end: 0,
 });
 
-test('of several templates the default one is taken, and a model without one is rejected', () => {
+test('the chat template named default is chosen among several, and a model without one is rejected', () => {
   assert.equal(openTemplate({ chat_template: [tools, { name: 'default', template: 'plain' }] })([], true), 'plain');
   for (const config of [{}, { chat_template: [tools] }]) {
     assert.throws(() => openTemplate(config), { code: 'NotSupported', message: /without a chat template/ });
@@ -24,7 +24,7 @@ test('of several templates the default one is taken, and a model without one is 
   }
 });
 
-test('an exported template that uses the date has it pinned', () => {
+test('an exported chat template renders a fixed date instead of the current date', () => {
   assert.equal(portableTemplate({ chat_template: '{{ messages }}' }), '{{ messages }}');
   for (const source of ['{{ date_string }}', '{% set today = date_string %}{{ today }}', '{{ strftime_now("%Y") }}']) {
     assert.equal(new Template(portableTemplate({ chat_template: source }) ?? '').render({}), '26 Jul 2024');

@@ -36,7 +36,7 @@ it('takes the end-of-turn token from the template, regardless of the EOS token',
   );
 });
 
-it('gives a template the same date on every day', () => {
+it('the chat template receives a fixed date, regardless of the current day', () => {
   const dated = openTemplate({ chat_template: '{{ strftime_now("%Y-%m-%d") }}, {{ date_string }}' });
   assert.equal(dated([], true), '26 Jul 2024, 26 Jul 2024');
   assert.throws(() => openTemplate({ chat_template: '{% foo %}' }), /chat template .*parsed \(.*foo.*\); expected/);

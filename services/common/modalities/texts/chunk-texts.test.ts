@@ -102,7 +102,7 @@ test('a generation prompt ends at a word boundary, and is at most half of a shor
   assert.equal((await aCutter(context, ['A text'])).promptOf, undefined);
 });
 
-test('parts of one document get no EOS token, and different rules give a different key', async (context) => {
+test('parts of one document are joined without an EOS token, and have a different cache key', async (context) => {
   const options = { labels: 'none' as const, input: { tokens: 4 } };
   const [parts, whole] = [
     await aCutter(context, [], { ...options, areParts: true }),

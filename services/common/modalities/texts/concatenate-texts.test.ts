@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { concatenatingChunker, documentEnds, promptOf } from './concatenate-texts.ts';
 import { documentSeparators } from './end-of-text.ts';
 
-test('documents end with the EOS token and at separators; under earlier rules, only with a named token', () => {
+test('documents end with the EOS token and at separators; earlier data rules need a named EOS token', () => {
   const [named, unnamed] = [true, false].map((isNamed) => ({ id: 7, name: '</s>', isNamed }));
   for (const [dataRules, endToken, end, marks] of [
     [undefined, unnamed, 7, documentSeparators('</s>')],

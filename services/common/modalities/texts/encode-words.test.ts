@@ -53,7 +53,7 @@ test('words that share a token are merged, and others stay separate', () => {
   assert.deepEqual(wordsOf('我住在北京', /./gu), ['我', '住', '在', '北', '京']);
 });
 
-test('an entity is not lost inside an unknown token', () => {
+test('a word next to an emoji is tokenized separately instead of being lost in an unknown token', () => {
   const encodePart = (text: string) =>
     (text.match(/\S+/g) ?? []).map((word) => (/^\w+$/.test(word) ? word.length + 10 : 3));
   const wordsBy = (unknown?: number) =>

@@ -18,12 +18,12 @@ it('finds the EOS token by name, by its ID in config.json, or as <|endoftext|>',
   assert.equal(endOfText({ ...tokenizer, token_to_id: () => undefined }, {}, undefined), undefined);
 });
 
-it("splits at <|endoftext|> and at the tokenizer's EOS token", () => {
+it("documents are split at <|endoftext|> and at the tokenizer's EOS token", () => {
   assert.deepEqual('a</s>\n b<|endoftext|>c'.split(documentSeparators('</s>')), ['a', 'b', 'c']);
   assert.deepEqual('a</s>b'.split(documentSeparators()), ['a</s>b']);
 });
 
-it('reports whether the token was named, and has no fallback for an unknown name', () => {
+it('the EOS lookup records whether the config named the token, and finds nothing for an unknown name', () => {
   assert.deepEqual(endOfText(tokenizer, { eos_token: '</s>' }, 1), { id: 2, name: '</s>', isNamed: true });
   assert.deepEqual(endOfText(tokenizer, {}, 0), { id: 0, name: 'a', isNamed: false });
   assert.equal(endOfText(tokenizer, { eos_token: '<end>' }, 1), undefined);

@@ -11,7 +11,7 @@ async function likeness(one: readonly number[], other: readonly number[]): Promi
   return textFingerprints.likeness(a, b);
 }
 
-test('a sequence matches only one with a changed word or a shifted start', async () => {
+test('a text fingerprint matches a copy with one changed token or a shifted start, but not another text', async () => {
   const row = some(577);
   assert.equal(await likeness(row, row), 1);
   assert.ok(((await likeness(row, row.with(60, 1))) ?? 0) > 0.8);

@@ -33,7 +33,7 @@ async function aReader(context: TestContext, settings: { readonly hasWords?: tru
   return { known, reader: (await openFullLengthTexts(known, aGraph())) as FullLengthReader };
 }
 
-test('a text gets the bucket that it needs, and truncation at the context length is reported', async (context) => {
+test('a text is padded to the smallest length bucket that fits, and truncation is reported', async (context) => {
   const { reader } = await aReader(context);
   for (const [letters, length, cut] of [
     [3, 16],
@@ -59,7 +59,7 @@ test('token classification truncates at a word boundary, and returns the words t
   assert.deepEqual([words?.length, words?.at(-1)?.end], [5, 33]);
 });
 
-test('inference uses the training length if the context is no longer or the weights depend on it', () => {
+test('inference is limited to the training length if the context is no larger or the weights fix the length', () => {
   const fixed = layerChain([16], ['end', 'Dense', { units: 2 }]);
   const free = layerChain([16], ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }]);
   assert.deepEqual(

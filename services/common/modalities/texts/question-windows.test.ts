@@ -33,7 +33,7 @@ function cut(context: string, answer: string, tokens: number, areJudged = true) 
 
 const lettersOf = (ids: readonly number[]): string => String.fromCharCode(...ids.filter((id) => id > 2));
 
-test('the question precedes the context, and the answer is a first and last token', () => {
+test('the question precedes the context, and the answer is labeled by its start and end tokens', () => {
   const [row, ...others] = cut('It was Ada, they say.', 'Ada', 32);
   assert.ok(row);
   assert.deepEqual([row.id, others.length, row.ids[0], row.ids.at(-1)], ['a', 0, 1, -1]);
@@ -124,11 +124,11 @@ test('every window that contains the whole answer is labeled, excluding adjacent
   }
 });
 
-test('reports the number of windowed and truncated questions', () => {
+test('the numbers of questions that were split into windows or truncated are reported', () => {
   golden('windowed and truncated questions', questionWarnings({ all: 9, inWindows: 2, cutOff: 3 }, 21));
 });
 
-test('a question is one line, and its text stays as it is', () => {
+test('joining a question and its context collapses the question to one line and preserves the context', () => {
   assert.deepEqual(splitQuestion(joinQuestion(' Who\n came? ', ' Ada\ndid.')), {
     question: 'Who came?',
     text: ' Ada\ndid.',

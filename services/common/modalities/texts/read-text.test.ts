@@ -2,18 +2,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readText } from './read-text.ts';
 
-test('the code page applies only to non-Unicode files, and line endings are normalized', () => {
+test('data.encoding applies only to non-Unicode files, and line endings are normalized', () => {
   const old = Uint8Array.of(0xe9, 13, 10, 0xe9, 13);
   for (const bytes of [old, Buffer.from('é\né\r\n')]) assert.equal(readText(bytes, 'windows-1252'), 'é\né\n');
   assert.throws(() => readText(old), /UTF-8 in line 1; .*data\.encoding/);
 });
 
-test('does not suggest data.encoding if it is already set', () => {
+test('a text decoding error does not suggest data.encoding if it is already set', () => {
   const message = /NUL byte.* line 2; .*UTF-8$/;
   assert.throws(() => readText(Buffer.from('first line\nsecond\0 line'), 'windows-1252'), { message });
 });
 
-test('a non-text file is reported without a line number, with its own remedy if any', () => {
+test('a PDF or gzip file given as text is reported by its file type, without a line number', () => {
   for (const [start, message] of [
     ['%PDF-1.7', /PDF; .*UTF-8$/],
     ['\x1F\x8B', /gzip archive; (unpack|extract|decompress)/],

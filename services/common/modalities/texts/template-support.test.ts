@@ -40,7 +40,7 @@ test('tool calls and reasoning are targets, and tools and their results are cont
   ]);
 });
 
-test('refuses by name what a template would omit', () => {
+test('content that the chat template would drop is rejected with an error that names it', () => {
   const plain = "{{ m.content if m.role in ['user', 'assistant'] }}";
   for (const [body, turns, name] of [
     [plain, [asked, calling], 'tool calls'],

@@ -14,7 +14,7 @@ const rowOf = (sample: string, tokens: number): string => {
   return isCutOff ? `${shown} cut off` : shown;
 };
 
-test('a pair shares one sequence, and the longer text is truncated first', () => {
+test('a text pair shares one sequence, and the longer text is truncated first', () => {
   const cases: readonly (readonly [sample: string, tokens: number, row: string])[] = [
     ['abc\nde', 10, '<abc>|de>_'],
     ['abc\nde\nf', 11, '<abc>|de\nf>'],
@@ -27,7 +27,7 @@ test('a pair shares one sequence, and the longer text is truncated first', () =>
   for (const [sample, tokens, row] of cases) assert.equal(rowOf(sample, tokens), row);
 });
 
-test('a sample with one text alone cannot be read', () => {
+test('a text pair with a missing or blank text is rejected', () => {
   for (const sample of ['abc', 'abc\n', 'abc\n  ', '\nabc', ' \nabc'])
     assert.throws(() => rowOf(sample, 10), { message: /found one text; expected two/ });
 });
@@ -41,7 +41,7 @@ test('the decoded pair shows where the second text starts', () => {
   assert.equal(quotePair([2, 97, 2, 32, 98, 2], { between: [2], decode }), 'a / b');
 });
 
-test('reports the untruncated length, including special tokens', () => {
+test('encoding a text pair reports its untruncated length, including special tokens', () => {
   assert.deepEqual(
     [8, 20].map((tokens) => encodePair('abcdef\nuv', tokens, encoder).all),
     [12, 12],

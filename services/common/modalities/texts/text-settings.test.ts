@@ -7,6 +7,6 @@ test('the end-of-turn token is the first stop token', () => {
   assert.deepEqual(chats.map(stopTokensOf), [[0, 7, 5], [3], [7]]);
 });
 
-test('a quoted answer is limited to the sequence length, and to 256 tokens', () => {
+test('a generated sample reply is limited to the sequence length, and to 256 tokens', () => {
   assert.deepEqual([{ tokens: 40 }, { tokens: 300 }].map(quotedTokens), [40, 256]);
 });

@@ -58,7 +58,7 @@ function aCutter(wishes: Partial<ChunkerOptions<TextSettings, { tokens?: number 
   return openTextChunker({ ...usual, graph, tokenizer: filesOf('pairs'), some, ...wishes });
 }
 
-test('a pair shares one sequence, is truncated longest first, and is quoted as two texts', async () => {
+test('a text pair shares one sequence, is truncated longest first, and is displayed as two texts', async () => {
   const cutter = await aCutter({ arePairs: true });
   const rows = ['a\nbc', 'abcdefg\nhi', 'ab\ncde'].flatMap((pair) => cutter.begin('train')('x', Buffer.from(pair)));
   assert.deepEqual(rows.map(spelled), ['|a|bc|__', '|abc|hi|', '|ab|cde|']);
@@ -68,7 +68,7 @@ test('a pair shares one sequence, is truncated longest first, and is quoted as t
   await assert.rejects(aCutter({ arePairs: true, tokenizer: filesOf('plain') }), { code: 'HeadMismatch' });
 });
 
-test('a truncated text keeps its end token, and only truncation is reported', async () => {
+test('a truncated text keeps its end token and causes a warning, and a text that fits causes none', async () => {
   const said = async (input: object, text: string) => {
     const cutter = await aCutter({ input });
     return [...cutter.begin('train')('x', Buffer.from(text)).map(spelled), ...cutter.warnings()];
@@ -219,7 +219,7 @@ test('a trained model stores its text settings, and each variant has its own cac
   assert.deepEqual(textModality.stored.parse(chat), chat);
 });
 
-test('questions need a tokenizer for pairs, and store their words only for evaluation', async () => {
+test('question answering needs a tokenizer for pairs, and stores window text only for evaluation splits', async () => {
   await assert.rejects(aCutter({ labels: 'answers', tokenizer: filesOf('plain') }), { code: 'HeadMismatch' });
   const cutter = await aCutter({ labels: 'answers' });
   const hasWindow = (['train', 'validation', 'test'] as const).map((set) => {
@@ -250,7 +250,7 @@ test("an export's chat prompt neither ends with an answer nor contains an escape
   assert.equal(cutter.questionOf?.(spoken('<|endoftext|>', 'B')), null);
 });
 
-test('the data check applies the code page, and requires both texts of a pair', async () => {
+test('the data check applies data.encoding, and requires both texts of a pair', async () => {
   const read = async (bytes: Uint8Array, options: object) =>
     String(await (await textModality.openCheck?.(options))?.read({ bytes }, null));
   assert.equal(await read(Buffer.from('né\r\nb', 'latin1'), { encoding: 'windows-1252', arePairs: true }), 'né\nb');
@@ -258,7 +258,7 @@ test('the data check applies the code page, and requires both texts of a pair', 
   await assert.rejects(read(Buffer.from('one'), { arePairs: true }), /found one text; expected two/);
 });
 
-test('a sequence is quoted without padding, at any byte alignment', async (context) => {
+test('a token sequence is decoded to text without its padding, at any byte alignment', async (context) => {
   const tokenizer = await writtenTokenizer(context, wordTokenizer('zero', 'one', '?'));
   const row = Buffer.concat([Buffer.of(9), new Uint8Array(Int32Array.of(1, 0, -1).buffer)]).subarray(1);
   assert.equal(await textModality.quote?.(row, { tokens: 3, tokenizer }), 'one zero');

@@ -47,7 +47,7 @@ test('splits off digits of all scripts, individually if the tokenizer requires i
   }
 });
 
-test('the digest equals that of the files only for an unpatched tokenizer', async (context) => {
+test("a tokenizer's digest equals the digest of its files only if the tokenizer is unpatched", async (context) => {
   for (const [changes, isOfFiles] of [
     [{}, true],
     [digits(true), false],

@@ -18,7 +18,7 @@ test('letters and digits form words; each symbol, and each letter of an unspaced
   }
 });
 
-test('a word continues between letters, including astral ones, and before an accent', () => {
+test('there is no word boundary between letters, including non-BMP letters, or before a combining accent', () => {
   for (const [text, within] of [
     ['abc de.', [1, 2, 5]],
     ['e\u0301 北京a', [1]],
@@ -32,6 +32,6 @@ test('a word continues between letters, including astral ones, and before an acc
   }
 });
 
-test('only letters belong to unspaced scripts', () => {
+test('Chinese and Thai letters count as scripts without spaces; punctuation, Latin and Hangul do not', () => {
   assert.deepEqual(['北', 'ก', 'a', '。', '서', undefined].filter(isUnspaced), ['北', 'ก']);
 });

@@ -7,7 +7,7 @@ import { tagsOfSequence, wordSequences } from './tag-words.ts';
 const encodePart = (text: string): number[] => [...text.trim()].map((letter) => letter.charCodeAt(0) - 96);
 const encoder = { encodePart, ends: [[101], [102]] } as const;
 
-test('sequences contain whole words and overlap', () => {
+test('token classification sequences contain whole words and overlap', () => {
   const rows = (tokens: number, overlap = 0) =>
     wordSequences('ab c de f', tokens, { ...encoder, overlap }).map(({ ids }) => [...ids]);
   assert.deepEqual(rows(8), [[101, 1, 2, 3, 4, 5, 6, 102]]);
@@ -30,7 +30,7 @@ test('sequences contain whole words and overlap', () => {
   );
 });
 
-test("a word's first token is tagged, and later words of an entity continue it", () => {
+test("only a word's first token is tagged: B- for an entity's first word, and I- for its later words", () => {
   const [row] = wordSequences('ab c de f', 8, encoder);
   const span = (label: number, start: number, end: number) =>
     ({ label, edges: [start, 0, end, 1], isIgnored: false }) as const;
@@ -49,7 +49,7 @@ test('a text is decoded in its own encoding, and a blank one is a bad sample', (
   assert.throws(() => readText(Buffer.from(' \n')), /whitespace/);
 });
 
-test('the overlap leaves room for the next word', () => {
+test('the overlap between sequences leaves room for the next word', () => {
   assert.deepEqual(
     wordSequences('a b cde', 6, { ...encoder, overlap: 2 }).map(({ ids }) => [...ids]),
     [

@@ -15,7 +15,7 @@ const ofClips = {
 } as const;
 const settings = { ...ofClips, windows: 5 };
 
-test('a job may ask for 2 to 1024 windows', () => {
+test('a job may split a long video into 2 to 1024 windows', () => {
   const isTaken = (windows: number): boolean => videoModality.fields.input.safeParse({ windows }).success;
   assert.deepEqual([1, 2, 2.5, 1024, 1025].filter(isTaken), [2, 1024]);
 });
@@ -25,7 +25,7 @@ test('stored settings for long videos require the window count, unlike those for
   assert.equal(videoModality.stored.safeParse(ofClips).success, false);
 });
 
-test("a source's declared preprocessing is described without windows", () => {
+test("a pretrained model's preprocessing is described the same way for long videos as for clips", () => {
   assert.equal(videoModality.describe(pixelPresets.unit), clipModality.describe(pixelPresets.unit));
 });
 

@@ -11,7 +11,7 @@ const anImage = (width: number) =>
     .png()
     .toBuffer();
 
-it('shows mistakes and near-duplicates from the files and pieces that their sets name', async (context) => {
+it('the report page loads images of mistakes and near-duplicates from their files or byte ranges', async (context) => {
   const dataRoot = await temporaryFolder(context);
   const [three, four, five] = [await anImage(3), await anImage(4), await anImage(5)];
   await writeFiles(dataRoot, { packed: Buffer.concat([three, four]), 'five.png': five });

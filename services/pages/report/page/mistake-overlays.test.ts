@@ -40,7 +40,7 @@ test('predictions are drawn in original image coordinates, under the ground trut
   );
 });
 
-test('a coarse mask that a model found is stretched over the image', () => {
+test('a low-resolution predicted mask is upscaled to the image size', () => {
   const aMask = (size: number, width: number, ...classes: number[]): Annotations => {
     const mask = { kind: 'mask', width, height: classes.length / width, classes: Uint8Array.from(classes) } as const;
     return { kind: 'mask', width: size, height: size / 2, mask };

@@ -67,10 +67,10 @@ function hostileData(): PageData {
   };
 }
 
-describe('names that try to be HTML', () => {
+describe('names that contain HTML', () => {
   const page = reportPage(hostileData());
 
-  it('are shown as they are written, and nothing of them is a tag or an attribute', () => {
+  it('are escaped, and create no tags or attributes', () => {
     for (const name of hostile.slice(0, 4)) assert.ok(!page.includes(name), name);
     assert.ok(page.includes('&lt;script&gt;alert(1)&lt;/script&gt;'));
     assert.ok(page.includes('&amp;lt;b&amp;gt;'));
@@ -79,15 +79,15 @@ describe('names that try to be HTML', () => {
     assert.equal(/\bon\w+=|alert/.exec(withoutTexts), null);
   });
 
-  it('leave the page with its own script and style only', () => {
+  it('inject no script, style or embedded element into the page', () => {
     for (const tag of ['script', 'style']) assert.equal(page.match(new RegExp(`<${tag}\\b`, 'g'))?.length, 1, tag);
     assert.equal(page.slice(0, page.indexOf('<body>')).match(/<title/g)?.length, 1);
     assert.equal(/<(img|iframe|object|embed|link(?! rel="icon" href="data:,"))\b/.exec(page), null);
   });
 });
 
-describe('the page', () => {
-  it('names the digests of its script and its style, and forbids everything else', () => {
+describe('the report page', () => {
+  it('has a Content Security Policy that allows only its own script and style, by hash', () => {
     const page = reportPage(someData());
     const policy = /http-equiv="Content-Security-Policy" content="([^"]*)"/.exec(page)?.[1] ?? '';
     for (const tag of ['script', 'style']) {
@@ -121,7 +121,7 @@ describe('the page', () => {
     assert.deepEqual(ids.length, new Set(ids).size, 'no id twice');
   });
 
-  it('shows what is left of the previous task, in jobs that ask for it', () => {
+  it('shows accuracy on the previous task if the job monitors forgetting', () => {
     const plain = someData();
     assert.ok(!reportPage(plain).includes('id="forgetting"'));
     const drops = [0, 0.05, 0.3, 0.1];
@@ -158,7 +158,7 @@ describe('the page', () => {
     assert.match(page, /fine-tuned in 1 stage;/);
   });
 
-  it('shows the savings of the feature cache and its decisions about features on disk', () => {
+  it('shows the time saved by the feature cache, and whether features were read or recomputed', () => {
     const bare = { ...noFeatureGain, computed: 1000, read: 5000, fromMemory: 5500, fromDisk: 500, savedSeconds: 125 };
     const choices = [aChoice('pool'), { ...aChoice('relu'), chosen: 'compute' as const }];
     const full = { ...bare, proved: 64, misses: 3, choices };
@@ -177,7 +177,7 @@ describe('the page', () => {
     assert.match(all ?? '', /pool read 1.00 ms 40.00 ms 2 relu recomputed, which is faster 1.00 ms/);
   });
 
-  it('shows a matrix up to 20 classes, and the most confused pairs beyond', () => {
+  it('shows a confusion matrix for up to 20 classes, and the most confused pairs for more', () => {
     const named = (count: number) => Array.from({ length: count }, (_, i) => `class ${i}`);
     const [small, large] = [20, 21].map((count) => reportPage(someData({ test: someTest(named(count)) })));
     const shown = [small, large].map((page) => [
@@ -187,7 +187,7 @@ describe('the page', () => {
     assert.deepEqual(shown, [[true, false], [false, true]]); // biome-ignore format: a matrix
   });
 
-  it('reports which stages were trained before, and leaves their time out of this run', () => {
+  it('marks stages reused from an earlier run, and excludes their time from this run', () => {
     const { report } = someData();
     const reused = { job: 'earlier', uid: '01OLD', trainedAt: '2026-01-04T10:00:00.000Z' };
     const withReused = (count: number): string => {
@@ -223,7 +223,7 @@ describe('the page', () => {
     });
   }
 
-  it('is there for a run that has nothing to show', () => {
+  it('renders without NaN or undefined for a run with no epochs and no test samples', () => {
     const empty = { count: 0, accuracy: 0, worstMistakes: [], calibration: [] };
     const page = reportPage({ ...someData({ test: empty }), history: { epochs: [], epochsMissing: 4 } });
     for (const said of ['No epoch was trained', 'recorded for 4 epochs', 'No test sample']) {
@@ -233,7 +233,7 @@ describe('the page', () => {
   });
 });
 
-it('has a tile for each metric of the task, in their order', () => {
+it('the report page has a tile for each metric of the task, in order', () => {
   const page = reportPage(someData());
   const tiles = [...page.matchAll(/<dt>([^<]*)<\/dt><dd><b>[^<]+<\/b><span>[^<]+</g)].map(([, title]) => title);
   const metrics = Object.values(objectiveOf('imageClassification').metrics).filter(({ isOptional }) => !isOptional);
@@ -241,14 +241,14 @@ it('has a tile for each metric of the task, in their order', () => {
   assert.deepEqual(tiles.slice(0, tiles.indexOf('test loss')), titles);
 });
 
-it('names the loss that the job asks for', () => {
+it("the test loss tile names the job's loss function", () => {
   const tile = (loss: Loss) =>
     /test loss<\/dt><dd><b>[^<]*<\/b><span>([^<]*)/.exec(reportPage(someData({ report: { loss } })))?.[1];
   assert.equal(tile(plainCrossEntropy), 'cross-entropy, in nats');
   assert.equal(tile({ kind: 'mse' }), 'mean squared error');
 });
 
-it('colors the diagonal by its share and mistakes by the root of theirs', () => {
+it('the confusion matrix shades diagonal cells by row share, and errors by its square root', () => {
   const cells = [
     heatClass(0, 9, true),
     heatClass(5, 10, true),
@@ -268,7 +268,7 @@ it('computes the expected calibration error', () => {
   assert.deepEqual([meanConfidence.toFixed(3), accuracy.toFixed(3), error.toFixed(3)], ['0.740', '0.700', '0.160']);
 });
 
-it('reports what a temperature has changed, and shows the model as it predicts', () => {
+it('the report page shows calibration before and after temperature scaling', () => {
   const cells = (confidence: number) => [{ count: 100, correct: 80, confidence }];
   const errors = { errorBefore: 0.15, errorAfter: 0.01, crossEntropyBefore: 0.7, crossEntropyAfter: 0.5 };
   const calibrated = { temperature: 1.5, samples: 40, calibration: cells(0.81), ...errors };
@@ -279,7 +279,7 @@ it('reports what a temperature has changed, and shows the model as it predicts',
   assert.match(text, /Before scaling.* 0\.1500 .* 0\.7000; after .* 0\.0100 and 0\.5000\./);
 });
 
-describe('look-alikes', () => {
+describe('near-duplicates', () => {
   const compared = { train: 9, validation: 2, test: 3 };
   const textOf = (data: PageData): string => reportPage(data).replace(/<[^>]*>/g, '');
 
@@ -302,7 +302,7 @@ describe('look-alikes', () => {
   });
 });
 
-it('quotes the texts that a language model predicted worst, escaped', () => {
+it('the report page quotes the texts that a language model predicted worst, with HTML escaped', () => {
   const figures = { perplexity: 302.5, nextTokens: 0.079 };
   const data = someData({ test: { worstMistakes: [{ id: 'letter.txt#5', figures }] } });
   const page = reportPage({ ...data, thumbnails: [{ kind: 'quoted', text: 'Dear <b>Ann</b>,' }] });
@@ -323,7 +323,7 @@ it("shows a language model's completions before and after training", () => {
   assert.match(page, /The prompts .*test set/);
 });
 
-it('lets long tables be sorted, their numbers as numbers and by the values behind them', () => {
+it('long report tables are sortable, and numeric columns sort by their raw values', () => {
   const { perClass = [], ...figures } = someTest(Array.from({ length: 21 }, (_, i) => `c${i}`));
   const counted = perClass.map((one) => ({ ...one, samples: { train: 7000, validation: 9, test: 8 } }));
   const badSamples = {

@@ -23,7 +23,7 @@ async function write(name: string, width: number, height: number): Promise<void>
 
 const shown = (...paths: string[]) => paths.map((path) => ({ path }));
 
-it('makes small JPEGs of bounded size, and never enlarges', async () => {
+it('thumbnails are JPEGs of bounded size, and are never upscaled', async () => {
   await write('large.png', 900, 300);
   await write('small.png', 28, 20);
   const thumbnails = await makeThumbnails(shown('large.png', path.join(folder, 'small.png')), {
@@ -41,13 +41,13 @@ it('makes small JPEGs of bounded size, and never enlarges', async () => {
   }
 });
 
-it('lowers the quality for an image that compresses poorly', async () => {
+it('thumbnail quality is lowered for an image that compresses poorly', async () => {
   await write('noise.png', 400, 400);
   const [noise] = await makeThumbnails(shown('noise.png'), { root: folder, modality: imageModality });
   assert.ok(noise?.kind === 'made' && noise.jpeg.length <= 24 * 1024, JSON.stringify(noise));
 });
 
-it('reports why a thumbnail is missing and continues', async () => {
+it('a failed thumbnail reports its reason, and the other thumbnails are still created', async () => {
   await writeFile(path.join(folder, 'text.png'), 'no picture');
   await write('good.png', 10, 10);
   const kinds = await makeThumbnails(shown('gone.png', 'text.png', '.', 'good.png'), {
@@ -61,7 +61,7 @@ it('reports why a thumbnail is missing and continues', async () => {
   assert.equal(reasons[3], 'a picture');
 });
 
-it('quotes a text, which is a piece of a file with tokens', async () => {
+it("a text sample's preview is decoded from its token range in a file, and truncated at 600 characters", async () => {
   await writeTinyTexts(folder);
   const files = ['tokenizer.json', 'tokenizer_config.json'].map((name) => path.join(folder, 'gpt', name));
   const tokenizer = { tokenizer: files[0] as string, config: files[1] as string };
@@ -77,7 +77,7 @@ it('quotes a text, which is a piece of a file with tokens', async () => {
   ]);
 });
 
-it('marks an answer where it is labeled, not where the same letters stand before it', async () => {
+it('an answer is highlighted at its labeled position, not at an earlier occurrence of the same string', async () => {
   const text = 'In 1998 there were 9 of them, and 9 came.';
   const words = wordsIn(text).map((word, i) => ({ ...word, token: 5 + i, tokens: 1 }));
   const window = { question: 'How many came?', text, start: 0, words, index: 0, count: 1, mayLack: true };
@@ -115,7 +115,7 @@ it('reads a remote image by byte range and skips oversized files', async () => {
   assert.match(large.reason, new RegExp(` ${viewedBytesMax + 1} bytes; .* ${viewedBytesMax}$`));
 });
 
-it('draws marks on an image before it makes it small', async () => {
+it("annotations are drawn on an image's thumbnail", async () => {
   await write('marked.png', 16, 16);
   const boxes = [{ label: 0, edges: [2, 2, 12, 12], isIgnored: false }] as const;
   const marked = [{ regions: { kind: 'boxes', width: 16, height: 16, boxes }, isTruth: true }] as const;
@@ -125,7 +125,7 @@ it('draws marks on an image before it makes it small', async () => {
   assert.notDeepEqual(drawn.jpeg, plain.jpeg);
 });
 
-it('passes a modality either a file location, or bytes and class names', async () => {
+it('thumbnail creation passes a modality either a file path, or bytes and class names', async () => {
   await writeFile(path.join(folder, 'any'), 'abc');
   const given: unknown[] = [];
   const thumbnail = async (sample: unknown) => {
@@ -144,7 +144,7 @@ it('passes a modality either a file location, or bytes and class names', async (
   assert.deepEqual(given, ['abc cat', path.join(folder, 'any')]);
 });
 
-it('quotes six hundred characters whole, however many code units they have', async () => {
+it('a text preview keeps 600 characters untruncated, even if they are surrogate pairs', async () => {
   await writeFile(path.join(folder, 'row'), 'a');
   const text = '😀'.repeat(600);
   const modality = { ...textModality, quote: async () => text };

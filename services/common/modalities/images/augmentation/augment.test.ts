@@ -57,7 +57,7 @@ for (const [axis, mirror] of [
 const firstDraw = (id: string, low: number, high: number): number =>
   low + (high - low) * keyedStream(1, 'augment', 0, id).uniform();
 
-test('brightness multiplies the bytes, contrast their distance from the mean', async () => {
+test('brightness scales pixel values, and contrast scales their distance from the mean', async () => {
   const mean = original.reduce((sum, byte) => sum + byte, 0) / original.length;
   for (const id of ids.slice(0, 10)) {
     const factor = firstDraw(id, 0.6, 1.4);
@@ -73,13 +73,13 @@ test('brightness multiplies the bytes, contrast their distance from the mean', a
   }
 });
 
-test('an amount of zero changes nothing', async () => {
+test('brightness, contrast and rotation of zero strength leave the image unchanged', async () => {
   for (const kind of ['brightness', 'contrast'] as const)
     assert.deepEqual([...(await augmented([{ kind, amount: 0 }], 'a'))], [...original]);
   assert.deepEqual([...(await augmented([{ kind: 'rotate', degrees: 1e-9 }], 'a'))], [...original]);
 });
 
-test('rotation by right angles moves pixels and fills with black', async () => {
+test('rotation by a right angle moves pixels accordingly, and other angles fill the corners with black', async () => {
   // With a range of ±180, find samples whose angle is close to a right angle, and compare loosely.
   const quarter = moved(original, (x, y) => [y, 5 - x]);
   const half = moved(original, (x, y) => [5 - x, 5 - y]);
@@ -147,12 +147,12 @@ test('a crop has the sampled area and aspect ratio, anywhere in the image', asyn
   assert.ok(Math.min(...centres) < 0.35 && Math.max(...centres) > 0.65);
 });
 
-test('a crop of the whole image is the image, resized', async () => {
+test('a crop that covers the whole image leaves it unchanged', async () => {
   const crop: Augmentation = { kind: 'crop', area: [1, 1], aspect: [1, 1] };
   assert.deepEqual([...(await augmented([crop], 'a'))], [...original]);
 });
 
-test('a view depends only on the seed, view index and sample ID', async () => {
+test('an augmented view depends only on the seed, view index and sample ID', async () => {
   const all: readonly Augmentation[] = [
     { kind: 'crop', area: [0.5, 1], aspect: [0.75, 1.33] },
     { kind: 'flip', axis: 'horizontal' },

@@ -56,7 +56,7 @@ function blockIn(row: Uint8Array, classes: ArrayLike<number>, width: number) {
   return { common, union, left };
 }
 
-it('moves boxes and masks to where the pixels went', async () => {
+it('boxes and masks are transformed consistently with the augmented pixels', async () => {
   const bytes = await image();
   let compared = 0;
   for (const resize of ['squash', 'crop', 'pad'] as const) {
@@ -113,7 +113,7 @@ function sourceOf([x, y]: readonly [number, number], step: Step): readonly [numb
   return [across + input.width / 2, down + input.height / 2];
 }
 
-it("undoing a view's steps in reverse returns a point to its origin", () => {
+it("inverting a view's augmentation steps maps a point back to its original position", () => {
   const augment: readonly Augmentation[] = [
     whole,
     { kind: 'flip', axis: 'vertical' },

@@ -11,7 +11,7 @@ const [across, upright] = [
   augmentationOf({ flip: { axis: 'vertical' } }),
 ];
 
-test('a view reuses the first view with the same flips', () => {
+test('an augmented view reuses the first view that has the same flips', () => {
   for (const augment of [[across], [across, upright], [across, upright, across]]) {
     const alike = duplicateViews({ ...job, data: { augment, views: 8 } });
     const mirrored = (id: string, view: number): string => {

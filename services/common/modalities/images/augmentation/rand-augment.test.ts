@@ -27,7 +27,7 @@ test('operations with a magnitude are the identity at magnitude 0', () => {
   }
 });
 
-test('every other operation changes an image at full strength', () => {
+test('every operation except identity and equalize changes an image at full magnitude', () => {
   for (const name of Object.keys(operations)) {
     // Equalizing so few pixels changes nothing.
     if (name !== 'identity' && name !== 'equalize') assert.notDeepEqual(apply(name, 1), [...noise], name);
@@ -44,7 +44,7 @@ test('translation moves by whole pixels and fills with black', () => {
   for (let y = 0; y < side; y++) assert.equal(at(up, 3, y, 0), y - shift >= 0 ? at(noise, 3, y - shift, 0) : 0);
 });
 
-test('a shear moves rows apart, each by its distance from the middle', () => {
+test('shear shifts each row in proportion to its distance from the center', () => {
   const found = apply('shearX', 1);
   const y = 7;
   const from = 3 + 0.3 * (y - 3.5);
@@ -67,7 +67,7 @@ test('color operations blend with black, grayscale, the mean and a blurred image
   assert.equal(at(apply('sharpness', 1), 0, 4, 0), at(noise, 0, 4, 0), 'the border stays');
 });
 
-test('posterize keeps the upper four bits at most, solarize inverts what is bright', () => {
+test('posterize keeps the top four bits at full magnitude, and solarize inverts bright values', () => {
   assert.deepEqual(
     apply('posterize', 1),
     [...noise].map((value) => value & 0xf0),
@@ -82,7 +82,7 @@ test('posterize keeps the upper four bits at most, solarize inverts what is brig
   );
 });
 
-test('autocontrast spans the whole range in every channel, equalize evens the histogram out', () => {
+test('autocontrast stretches each channel to the full range, and equalize flattens the histogram', () => {
   const stretched = apply('autoContrast', 0);
   for (const channel of [0, 1, 2]) {
     const values = stretched.filter((_, i) => i % 3 === channel);
@@ -99,7 +99,7 @@ test('autocontrast spans the whole range in every channel, equalize evens the hi
   assert.deepEqual(apply('equalize', 0, { pixels: flat }), [...flat]);
 });
 
-test('sampling depends only on the stream, and covers every operation', () => {
+test('the choice of operations depends only on the random stream, and covers every operation', () => {
   const sampled = (count: number, id: number) =>
     sampleOperations({ operations: count, magnitude: magnitudeMax }, keyedStream(1, 'augment', 0, id));
   assert.deepEqual(sampled(2, 3), sampled(2, 3));
@@ -110,7 +110,7 @@ test('sampling depends only on the stream, and covers every operation', () => {
   assert.equal(seen.size, Object.keys(operations).length + 9 - 1);
 });
 
-test('labels are moved by the operations that move pixels, and by no others', () => {
+test('only geometric operations transform the annotations', () => {
   const wide = { ...geometry, width: 331, height: 662 };
   const warp = (name: string) => warpOf({ name, strength: 0.51, sign: -1 }, wide);
   assert.deepEqual(warp('translateX'), { ...identityWarp, left: -76 });
@@ -148,7 +148,7 @@ test('equalize maps the cumulative histogram with a half-step offset, as Pillow 
   assert.deepEqual([even[0], even[3], even[6], even.at(-1)], [0, 0, 1, 255]);
 });
 
-test('equalize leaves the brightest level out of its steps, however many pixels have it', () => {
+test('equalize excludes the brightest level from its step size, regardless of its pixel count', () => {
   const pixels = Uint8Array.from({ length: 3 * 1110 }, (_, i) => 10 * Math.min(3, 1 + Math.floor(i / (3 * 255))));
   assert.deepEqual([...new Set(apply('equalize', 0, { pixels }))], [0, 128, 255]);
 });

@@ -12,7 +12,7 @@ function drawing(...shares: number[]): RandomStream {
   return { uniform, below, uint32: () => below(2 ** 32) };
 }
 
-test('samples the crop first, then the steps in job order', () => {
+test('augmentation samples the crop first, then the other steps in job order', () => {
   const augment = [
     augmentationOf({ flip: { axis: 'horizontal' } }),
     augmentationOf({ rotate: { degrees: 30 } }),
@@ -39,7 +39,7 @@ test('samples the crop first, then the steps in job order', () => {
   });
 });
 
-test('a window has at least one pixel, and stays within the image', () => {
+test('a crop window has at least one pixel, and stays within the image', () => {
   for (const [area, size, expected] of [
     [1, { width: 9, height: 4 }, { left: 3, top: 0, width: 6, height: 4 }],
     [1, { width: 4, height: 9 }, { left: 0, top: 3, width: 4, height: 6 }],

@@ -11,19 +11,19 @@ const [red, blue] = [
 const palette = [...blue, 0, ...red, 0];
 const redOverBlue: readonly (readonly [what: string, kind: BitmapKind])[] = [
   ['24 bits', { bits: 24, rows: [blue, red] }],
-  ['24 bits from the top down', { bits: 24, height: -2, rows: [red, blue] }],
-  ['32 bits whose last byte is empty', { bits: 32, rows: [blue, red] }],
+  ['24 bits and negative height', { bits: 24, height: -2, rows: [red, blue] }],
+  ['32 bits and an unused fourth byte', { bits: 32, rows: [blue, red] }],
   ['1 bit', { bits: 1, between: palette, rows: [[0], [0x80]] }],
   ['4 bits', { bits: 4, between: palette, rows: [[0], [0x10]] }],
   ['8 bits', { bits: 8, between: palette, rows: [[0], [1]] }],
   ['16 bits', { bits: 16, rows: [[0x1f], [0, 0x7c]] }],
   [
-    '16 bits with masks',
+    '16 bits and channel masks',
     { bits: 16, compression: 3, between: [0, 0xf8, 0, 0, 0xe0, 7, 0, 0, 0x1f, 0, 0, 0], rows: [[0x1f], [0, 0xf8]] },
   ],
 ];
 for (const [what, kind] of redOverBlue) {
-  test(`reads ${what} from the top, in red, green and blue`, () => {
+  test(`a BMP with ${what} decodes to top-down RGB`, () => {
     const { width, height, pixels } = readBitmap(bitmapFile(kind));
     assert.deepEqual([width, height, ...pixels], [1, 2, 255, 0, 0, 0, 0, 255]);
   });
@@ -31,24 +31,24 @@ for (const [what, kind] of redOverBlue) {
 
 const plain: BitmapKind = { bits: 24, rows: [blue, red] };
 const refused: readonly [what: string, file: Buffer, reason: RegExp][] = [
-  ['a file that is cut short', bitmapFile(plain).subarray(0, -1), /truncated.* 61 of 62 bytes/],
-  ['a header that is cut short', bitmapFile(plain).subarray(0, 20), /truncated.* 20 bytes/],
-  ['a long header that is cut short', bitmapFile(plain).subarray(0, 53), /header is corrupt/],
-  ['a header of no known length', bitmapFile(plain).fill(39, 14, 15), /header is corrupt/],
-  ['no width', bitmapFile({ ...plain, width: 0 }), /0 x 2 pixels; expected 1 to 100000000$/],
-  ['masks for 24 bits', bitmapFile({ ...plain, compression: 3 }), /compression number 3/],
-  ['half bytes in runs', bitmapFile({ ...plain, bits: 4, compression: 2 }), /RLE4/],
-  ['a JPEG within', bitmapFile({ ...plain, bits: 32, compression: 4 }), /compression JPEG/],
-  ['a PNG within', bitmapFile({ ...plain, bits: 16, compression: 5 }), /compression PNG/],
+  ['a truncated file', bitmapFile(plain).subarray(0, -1), /truncated.* 61 of 62 bytes/],
+  ['a truncated header', bitmapFile(plain).subarray(0, 20), /truncated.* 20 bytes/],
+  ['a truncated info header', bitmapFile(plain).subarray(0, 53), /header is corrupt/],
+  ['an unknown header length', bitmapFile(plain).fill(39, 14, 15), /header is corrupt/],
+  ['a width of zero', bitmapFile({ ...plain, width: 0 }), /0 x 2 pixels; expected 1 to 100000000$/],
+  ['channel masks in a 24-bit image', bitmapFile({ ...plain, compression: 3 }), /compression number 3/],
+  ['RLE4 compression', bitmapFile({ ...plain, bits: 4, compression: 2 }), /RLE4/],
+  ['an embedded JPEG', bitmapFile({ ...plain, bits: 32, compression: 4 }), /compression JPEG/],
+  ['an embedded PNG', bitmapFile({ ...plain, bits: 16, compression: 5 }), /compression PNG/],
   ['a palette entry past the end of the file', bitmapFile({ bits: 8, between: [0, 0], rows: [[1]] }), /no color 1/],
   ['an invalid bit depth', bitmapFile({ ...plain, bits: 7 }), /7 bits/],
-  ['compression', bitmapFile({ ...plain, bits: 8, compression: 1 }), /RLE8/],
-  ['no height', bitmapFile({ ...plain, height: 0 }), /1 x 0/],
-  ['more pixels than memory', bitmapFile({ ...plain, height: 2 ** 31 - 1 }), /2147483647/],
+  ['RLE8 compression', bitmapFile({ ...plain, bits: 8, compression: 1 }), /RLE8/],
+  ['a height of zero', bitmapFile({ ...plain, height: 0 }), /1 x 0/],
+  ['a pixel count above the limit', bitmapFile({ ...plain, height: 2 ** 31 - 1 }), /2147483647/],
   ['a color missing from the palette', bitmapFile({ bits: 8, rows: [[0], [255]] }), /no color 255/],
 ];
 for (const [what, file, message] of refused) {
-  test(`rejects ${what}`, () => {
+  test(`the BMP decoder rejects ${what}`, () => {
     assert.throws(
       () => readBitmap(file),
       (thrown) => thrown instanceof BadSample && message.test(thrown.message),
@@ -56,7 +56,7 @@ for (const [what, file, message] of refused) {
   });
 }
 
-test('reads the short header of OS/2, whose palette has three bytes a color', () => {
+test('the BMP decoder reads the short OS/2 header, whose palette has three bytes per color', () => {
   const header = [12, 0, 0, 0, 1, 0, 2, 0, 1, 0, 1, 0];
   const start = [...Buffer.from('BM'), 40, 0, 0, 0, 0, 0, 0, 0, 32, 0, 0, 0];
   const file = Uint8Array.from([...start, ...header, ...blue, ...red, 0, 0, 0, 0, 0x80, 0, 0, 0]);
@@ -64,7 +64,7 @@ test('reads the short header of OS/2, whose palette has three bytes a color', ()
   assert.deepEqual([width, height, ...pixels], [1, 2, 255, 0, 0, 0, 0, 255]);
 });
 
-test('reads adjacent pixels in 4-bit, 24-bit and masked 32-bit formats', () => {
+test('the BMP decoder reads adjacent pixels in 4-bit, 24-bit and masked 32-bit formats', () => {
   const masks = [0, 0, 0, 0xff, 0, 0, 0xff, 0, 0, 0xff, 0, 0];
   for (const kind of [
     { bits: 4, between: [3, 2, 1, 0, 6, 5, 4, 0], rows: [[0x01]] },
@@ -75,7 +75,7 @@ test('reads adjacent pixels in 4-bit, 24-bit and masked 32-bit formats', () => {
   }
 });
 
-test('reads rows that are longer than four bytes', () => {
+test('the BMP decoder reads rows that are longer than four bytes', () => {
   const redsOf = (kind: BitmapKind) =>
     readBitmap(bitmapFile(kind))
       .pixels.filter((_, i) => i % 3 === 0)
@@ -89,7 +89,7 @@ test('reads rows that are longer than four bytes', () => {
   assert.equal(redsOf({ bits: 16, width: 3, rows: words }), '255 0 132 0 8 255');
 });
 
-test('a channel uses the bits of its mask, and is zero without one', () => {
+test('a BMP channel uses the bits of its mask, and is zero without a mask', () => {
   const [redMask, greenMask, blueMask] = [[0, 0x0f, 0, 0], [0, 0, 0, 0], [0x03, 0, 0, 0]]; // biome-ignore format: a table
   const file = bitmapFile({
     bits: 16,

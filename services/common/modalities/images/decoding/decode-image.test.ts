@@ -95,7 +95,7 @@ const kinds: readonly (readonly [what: string, bytes: () => Promise<Uint8Array>,
   ];
 
 for (const [what, bytes, colour, tolerance] of kinds) {
-  test(`${what} becomes three bytes a pixel`, async () => {
+  test(`${what} decodes to 8-bit RGB`, async () => {
     const pixels = await decodeImage(await bytes(), square);
     assert.equal(pixels.length, 4 * 4 * 3);
     for (let x = 0; x < 4; x++) assertNear(colourAt(pixels, square, x, x), colour, tolerance);
@@ -126,13 +126,13 @@ test('applies the EXIF orientation', async () => {
   assertNear(colourAt(turned, wide, 6, 2), red, 40);
 });
 
-test('squash uses the whole image, whatever its shape', async () => {
+test('resize mode squash uses the whole image, whatever its aspect ratio', async () => {
   const pixels = await decodeImage(await halves(16, 4).png().toBuffer(), square);
   assertNear(colourAt(pixels, square, 0, 2), red, 2);
   assertNear(colourAt(pixels, square, 3, 2), blue, 2);
 });
 
-test('crop keeps the center', async () => {
+test('resize mode crop keeps the center', async () => {
   const bands = image(24, 8, (x) => (x < 8 ? red : x < 16 ? green : blue));
   const pixels = await decodeImage(await bands.png().toBuffer(), { ...square, resize: 'crop' });
   for (const [x, y] of [
@@ -143,7 +143,7 @@ test('crop keeps the center', async () => {
     assertNear(colourAt(pixels, square, x, y), green, 25);
 });
 
-test("crop applies the model's crop fraction", async () => {
+test("resize mode crop applies the model's crop fraction", async () => {
   // 16 wide, of which the 8 in the middle are green.
   const framed = image(16, 16, (x, y) => (x > 3 && x < 12 && y > 3 && y < 12 ? green : red));
   const bytes = await framed.png().toBuffer();
@@ -174,7 +174,7 @@ test('a fractional crop is exactly centered, or at one end of the longer side', 
   }
 });
 
-test('one channel is spread over three, and other channels or sizes are rejected', async () => {
+test('a single channel is expanded to RGB, and an unexpected decoded shape is rejected', async () => {
   const geometry: ImageGeometry = { height: 1, width: 2, resize: 'squash' };
   const grey = (width: number) => image(width, 1, (x) => [10 + x]).toColourspace('b-w');
   assert.deepEqual([...(await rawPixels(grey(2), geometry))], [10, 10, 10, 11, 11, 11]);
@@ -182,7 +182,7 @@ test('one channel is spread over three, and other channels or sizes are rejected
   await assert.rejects(rawPixels(halves(4, 2), geometry), { message: 'decoded to 4 x 2 x 3' });
 });
 
-test('pad shows the whole image between black bars', async () => {
+test('resize mode pad letterboxes the whole image with black bars', async () => {
   const geometry: ImageGeometry = { height: 8, width: 8, resize: 'pad' };
   const pixels = await decodeImage(await halves(16, 8).png().toBuffer(), geometry);
   for (const y of [0, 1, 6, 7]) assert.deepEqual(colourAt(pixels, geometry, 4, y), black);
@@ -190,7 +190,7 @@ test('pad shows the whole image between black bars', async () => {
   assertNear(colourAt(pixels, geometry, 7, 4), blue, 2);
 });
 
-test('height and width are not mixed up', async () => {
+test('decoding to a non-square size does not swap height and width', async () => {
   const geometry: ImageGeometry = { height: 2, width: 6, resize: 'squash' };
   const pixels = await decodeImage(await halves(6, 2).png().toBuffer(), geometry);
   assert.deepEqual(
@@ -199,7 +199,7 @@ test('height and width are not mixed up', async () => {
   );
 });
 
-test('an image of the wanted size is not touched', async () => {
+test('an image that already has the target size keeps its exact pixels', async () => {
   const stream = keyedStream(1, 'probe', 'noise');
   const bytes = Uint8Array.from({ length: 48 }, () => stream.below(256));
   const png = await sharp(bytes, { raw: { width: 4, height: 4, channels: 3 } })
@@ -250,7 +250,7 @@ const noise = async (format: 'png' | 'jpeg'): Promise<Buffer> =>
 
 const bad: readonly (readonly [what: string, bytes: () => Promise<Uint8Array> | Uint8Array, reason: RegExp])[] = [
   ['an empty file', () => new Uint8Array(), /empty/],
-  ['a text', () => Buffer.from('label,path\ncat,1.png\n'), /unsupported image format/],
+  ['a text file', () => Buffer.from('label,path\ncat,1.png\n'), /unsupported image format/],
   ['a web page', () => Buffer.from('<!doctype html><title>404</title>'), /unsupported image format/],
   ['half a PNG', async () => (await noise('png')).subarray(0, 3000), /png|read/i],
   ['half a JPEG', async () => (await noise('jpeg')).subarray(0, 600), /jpeg|premature|read/i],
@@ -260,7 +260,7 @@ const bad: readonly (readonly [what: string, bytes: () => Promise<Uint8Array> | 
 ];
 
 for (const [what, bytes, reason] of bad) {
-  test(`a bad image, with a reason: ${what}`, async () => {
+  test(`${what} is reported as a bad sample, with a one-line reason`, async () => {
     await assert.rejects(
       async () => decodeImage(await bytes(), square),
       (thrown) => {
@@ -280,17 +280,17 @@ const notOfTheBytes: readonly (readonly [what: string, decode: () => Promise<unk
     /out of memory/,
   ],
   [
-    'a wrong request',
+    'an invalid crop request',
     () => halves(4, 4).extract({ left: 3, top: 0, width: 9, height: 1 }).png().toBuffer().catch(throwBadSample),
     /bad extract area/,
   ],
   [
-    'memory within a decoder',
+    'running out of memory inside a decoder',
     () => Promise.reject(new Error('VipsJpeg: Insufficient memory (case 4)')).catch(throwBadSample),
     /Insufficient memory/,
   ],
   [
-    'memory while a header is read',
+    'running out of memory while reading a header',
     () =>
       Promise.reject(new Error('Input buffer has corrupt header: heif: Memory allocation error')).catch(throwBadSample),
     /Memory allocation/,
@@ -298,7 +298,7 @@ const notOfTheBytes: readonly (readonly [what: string, decode: () => Promise<unk
 ];
 
 for (const [what, decode, reason] of notOfTheBytes) {
-  test(`a failure that is not the image's: ${what}`, async () => {
+  test(`${what} is not reported as a bad sample`, async () => {
     await assert.rejects(decode, (thrown) => {
       assert.ok(thrown instanceof Error && !(thrown instanceof BadSample), String(thrown));
       assert.match(thrown.message, reason);
@@ -307,7 +307,7 @@ for (const [what, decode, reason] of notOfTheBytes) {
   });
 }
 
-test("a decoder error's first line becomes a bad sample, unless it is a resource failure", () => {
+test('a decoder error becomes a bad sample with its first line as the reason, unless resources ran out', () => {
   const decoders = 'VipsJpeg: vipspng: pngload webp gifload tiff heif svgload source: icc_ vips_colourspace:'.split(
     ' ',
   );
@@ -333,7 +333,7 @@ const pixels = await decodeImage(readFileSync(0), { height: 33, width: 21, resiz
 process.stdout.write(pixels);
 `;
 
-test('the same bytes are the same pixels in another process', async (context) => {
+test('an image decodes to identical pixels in another process', async (context) => {
   const jpeg = await noise('jpeg');
   const here = await decodeImage(jpeg, { height: 33, width: 21, resize: 'crop' });
   const there = execFileSync(process.execPath, [await compiledScript(context, decodeElsewhere)], {
@@ -342,7 +342,7 @@ test('the same bytes are the same pixels in another process', async (context) =>
   assert.equal(digestOf(there), digestOf(here));
 });
 
-test('the fraction of a crop cuts nothing off an image that is squashed or padded', async () => {
+test('the crop fraction has no effect in resize modes squash and pad', async () => {
   const bytes = await image(8, 4, (x, y) => [30 * x, 60 * y, 0])
     .png()
     .toBuffer();

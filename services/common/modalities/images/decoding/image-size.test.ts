@@ -9,7 +9,7 @@ import { imageSize } from './image-size.ts';
 
 const bitmap = bitmapFile({ bits: 24, width: 5, rows: [Array(15).fill(0), Array(15).fill(0)] });
 
-test('returns the displayed size, detecting the format by content', async (context) => {
+test("an image's size is read after EXIF rotation, with the format detected from the content", async (context) => {
   const folder = await temporaryFolder(context);
   const plain = sharp({ create: { width: 5, height: 2, channels: 3, background: 'red' } });
   const files: readonly (readonly [name: string, bytes: Buffer | string, size: object | null])[] = [

@@ -68,7 +68,7 @@ const readable: readonly (readonly [what: string, bytes: Buffer])[] = [
   ['floating point up to 255', tiff({ values: Float32Array.from(ramp, (share) => share * 255) })],
 ];
 for (const [what, bytes] of readable) {
-  test(`reads a TIFF of ${what}`, async () => {
+  test(`reads a TIFF with ${what}`, async () => {
     await requireRange(bytes);
     const levels = await levelsOf(bytes);
     assert.deepEqual([levels[0], levels.at(-1)], [0, 255]);
@@ -78,7 +78,7 @@ for (const [what, bytes] of readable) {
 const refused: readonly (readonly [what: string, bytes: Buffer, reason: RegExp])[] = [
   ['compression LZMA', tiff({ values: grey, compression: 34_925 }), /LZMA/],
   ['compression ZSTD', tiff({ values: grey, compression: 50_000 }), /ZSTD/],
-  ['half of its pixels', tiff({ values: grey }).subarray(0, 384), /Read error/],
+  ['half of its pixel data missing', tiff({ values: grey }).subarray(0, 384), /Read error/],
   ['floating point up to 1', tiff({ values: Float32Array.from(ramp) }), /from 0 to 1, .*white is 255.*black/],
   [
     'floating point up to 65535',
@@ -86,7 +86,7 @@ const refused: readonly (readonly [what: string, bytes: Buffer, reason: RegExp])
     /white is 255: .*clipped/,
   ],
   [
-    'YCbCr without JPEG',
+    'YCbCr colors but no JPEG compression',
     tiff({ values: Uint8Array.from(ramp.flatMap((share) => [share * 255, 128, 128])), channels: 3, colours: 6 }),
     /YCbCr/,
   ],
@@ -106,7 +106,7 @@ test('rejects 12-bit data in a 16-bit file, but accepts pure black', async () =>
   await assert.rejects(requireRange(await rgba.png().toBuffer()), /to 4095, .*white is 65535: .*black/);
 });
 
-test('an image that decodes as black because of its range is a bad sample and gives a warning', async () => {
+test('an image whose value range would decode as black is a bad sample and causes a warning', async () => {
   const twelve = tiff({ values: Uint16Array.from(ramp, (share) => share * 4000) });
   const reason = /from 0 to 4000, .*white is 65535: .*black/;
   const geometry = { height: 4, width: 4, resize: 'squash' } as const;
@@ -116,7 +116,7 @@ test('an image that decodes as black because of its range is a bad sample and gi
   assert.match((await imageWarnings('train', [{ id: 'a.tif', read: async () => twelve }])).join(), reason);
 });
 
-test('values may go a sixteenth beyond their range, and have to fill a sixteenth of it', async () => {
+test('pixel values may exceed the nominal range by 1/16, and must cover at least 1/16 of it', async () => {
   const between = (least: number, most: number) =>
     requireRange(tiff({ values: Float32Array.from(ramp, (share) => least + share * (most - least)) }));
   await between(-15, 270);
@@ -126,7 +126,7 @@ test('values may go a sixteenth beyond their range, and have to fill a sixteenth
   await assert.rejects(between(0, 15), /black/);
 });
 
-test('floating-point gray below 1 is a bad sample, but pure black is not', async () => {
+test('a floating-point grayscale image with all values below 1 is a bad sample, unless it is pure black', async () => {
   const between = (least: number, most: number) =>
     openImage(tiff({ values: Float32Array.from(ramp, (share) => least + share * (most - least)) }));
   for (const [least, most] of [
@@ -139,7 +139,7 @@ test('floating-point gray below 1 is a bad sample, but pure black is not', async
   await assert.doesNotReject(between(0, 0));
 });
 
-test('colors in floating point have white at 1, and the range is that of all channels together', async () => {
+test('floating-point RGB uses 1 as white, and its range is checked across all channels', async () => {
   const upTo = (...colour: number[]) => {
     const values = Float32Array.from(ramp.flatMap((share) => colour.map((level) => share * level)));
     return requireRange(tiff({ values, channels: 3, colours: 2 }));
@@ -154,7 +154,7 @@ test('accepts a dark 8-bit image, including a BMP', async () => {
   }
 });
 
-test('reads a TIFF whose YCbCr colors are in JPEG', async () => {
+test('reads a JPEG-compressed TIFF in YCbCr', async () => {
   const plain = sharp({ create: { width: side, height: side, channels: 3, background: '#c86432' } });
   const bytes = await plain.tiff({ compression: 'jpeg', quality: 80 }).toBuffer();
   assert.equal(tiffTag(bytes, 262), 6, 'its colours are YCbCr');
@@ -177,7 +177,7 @@ for (const [what, ink, ground] of [
   ['very dark ink on white', 24, 255],
   ['dark grey ink on black', 40, 0],
 ] as const) {
-  test(`shows ${what} on a transparent background`, async () => {
+  test(`a drawing with a transparent background is flattened to ${what}`, async () => {
     for (const hidden of [0, 255]) {
       const levels = await levelsOf(await drawing(ink, hidden));
       assert.deepEqual([levels[0], levels[(side / 2 - 1) * 3]], [ground, ink]);
@@ -185,7 +185,7 @@ for (const [what, ink, ground] of [
   });
 }
 
-test('an image that is transparent all over is black', async () => {
+test('a fully transparent image decodes as black', async () => {
   const nothing = sharp({ create: { width: 2, height: 1, channels: 4, background: '#00000000' } });
   assert.deepEqual([...(await levelsOf(await nothing.png().toBuffer()))], [0, 0, 0, 0, 0, 0]);
 });
@@ -195,7 +195,7 @@ test('reads a BMP', async () => {
   assert.deepEqual([...(await levelsOf(file))], [30, 20, 10]);
 });
 
-test('a pure blue drawing is not dark ink, and gets a black background', async () => {
+test('a pure blue drawing on a transparent background is flattened onto black, unlike dark ink', async () => {
   const drawn = sharp(Uint8Array.of(0, 0, 0, 0, 0, 0, 200, 255), { raw: { width: 2, height: 1, channels: 4 } });
   assert.deepEqual([...(await levelsOf(await drawn.png().toBuffer()))], [0, 0, 0, 0, 0, 200]);
 });
@@ -204,13 +204,13 @@ const compression = 259;
 /** A header, and a directory of one entry: the compression, as one short number, is 7. */
 const file = Buffer.from('49492a00 08000000 0100 0301 0300 01000000 07000000'.replaceAll(' ', ''), 'hex');
 
-test('a TIFF that is truncated at any byte has no tag', () => {
+test('reading a tag from a TIFF truncated at any byte returns undefined', () => {
   assert.equal(tiffTag(file, compression), 7);
   for (let length = 0; length < file.length; length++) {
     assert.equal(tiffTag(file.subarray(0, length), compression), undefined, `${length} bytes`);
   }
 });
 
-test('a BigTIFF, whose directory has another form, has no tag', () => {
+test('reading a tag from a BigTIFF returns undefined', () => {
   assert.equal(tiffTag(Buffer.from(file).fill(43, 2, 3), compression), undefined);
 });

@@ -41,7 +41,7 @@ function data(report: Partial<Report> = {}, test: Partial<Report['test']> = {}):
   return { ...usual, report: { ...usual.report, ...report, test: { ...usual.report.test, ...test } } };
 }
 
-test('samples that were left out are counted by set, and the first of them listed', () => {
+test('skipped samples are counted per split, and the first ones are listed', () => {
   const listed = [{ split: 'train', id: 'a.png', reason: 'torn' }] as const;
   const badSamples = { counts: { train: 2, validation: 0, test: 1 }, listed };
   const words = wordsOf(badSamplesSection(data({ badSamples, missingSamples: { count: 1, listed: ['b.png'] } })));
@@ -64,7 +64,7 @@ test('calibration compares confidence with accuracy', () => {
   assert.match(verdict(0.9, 70), /0\.2000 expected calibration error/);
 });
 
-test('each epoch has a line in the table, with a star for the best of its stage', () => {
+test("the epoch table has a row per epoch, with a star on each stage's best epoch", () => {
   const words = wordsOf(curvesSection(data()));
   // Of ten samples 5, 8, 7 and 9 were right.
   assert.match(words, / 1 head [\d.]+ 0\.5000 60\.0 % 50\.0 %/);
@@ -111,7 +111,7 @@ test("forgetting is shown with the job's retention rule", () => {
   assert.deepEqual(forgettingSection(data()), []);
 });
 
-test('mistakes are introduced by how many there are and how many are shown', () => {
+test('the mistakes section states how many mistakes there are and how many are shown', () => {
   const mistake = { id: 'a.png', truth: 'cat', prediction: 'dog', probability: 0.9 };
   const words = (count: number, shown: number) =>
     wordsOf(mistakesSection(data({}, { count, accuracy: 0.9, worstMistakes: Array(shown).fill(mistake) })));
@@ -132,7 +132,7 @@ test('near-duplicates are reported with how many samples were compared', () => {
   assert.match(words, / 99\.87 % similar test: a train: b$/);
 });
 
-test('blocks are listed with the ratio that decided their order', () => {
+test('the ranking section lists blocks with the gradient-to-weight ratio that determined their order', () => {
   const ranking = { samples: 64, blocks: [{ block: 'top', ratio: 0.25, gradient: 0.5, weights: 2 }] };
   const [section] = rankingSection(data({ ranking }));
   assert.match(section ? wordsOf(section) : '', / 64 training samples, .* top 0\.25 0\.5 2$/);
@@ -150,7 +150,7 @@ test('each class shows the class it is most confused with', () => {
   assert.match(words, / cat 90\.0 % 90\.0 % 0\.9000 10 dog \(1\) dog 90\.0 % 90\.0 % 0\.9000 10 cow \(1\)/);
 });
 
-test('the code of the model card reads images as the model was trained', () => {
+test("the model card's example code preprocesses images as in training", () => {
   const settings = {
     height: 4,
     width: 6,
@@ -180,7 +180,7 @@ test('the code of the model card reads images as the model was trained', () => {
   assert.doesNotMatch(inOrder.join(), /::-1|reverse/);
 });
 
-test('the table of calibration has a row for each cell, and errors that cancel out are not called a fit', () => {
+test('the calibration table has a row per bin, and bin errors that cancel out do not count as calibrated', () => {
   const calibration = [
     { count: 0, correct: 0, confidence: 0 },
     { count: 10, correct: 8, confidence: 0.6 },
@@ -191,7 +191,7 @@ test('the table of calibration has a row for each cell, and errors that cancel o
   assert.match(words, / 0–33 % 0 0 – – 33–67 % 10 8 60\.0 % 80\.0 % 67–100 % 10 7 90\.0 % 70\.0 %$/);
 });
 
-test('of more than a thousand epochs the table keeps every second one, the best ones and the last', () => {
+test('above 1,000 epochs, the epoch table keeps every second epoch, the best epochs and the last', () => {
   const shown = data();
   const epochs = Array.from({ length: 1002 }, (_, epoch) => ({ ...shown.history.epochs[0], epoch, validation: null }));
   const words = wordsOf(curvesSection({ ...shown, history: { epochs, epochsMissing: 0 } } as PageData));
@@ -206,7 +206,7 @@ test('of more than a thousand epochs the table keeps every second one, the best 
   assert.match(words, /One epoch in 2 /);
 });
 
-test('the previous task has a row for each epoch that measured it', () => {
+test('the forgetting section has a row for each epoch that evaluated the previous task', () => {
   const shown = data({ oldTask: { before: { accuracy: 0.9, count: 50 }, after: null, maxDrop: null } } as never);
   const retention = { accuracy: 0.85, drop: 0.05 };
   const epochs = shown.history.epochs.map((one) => (one.epoch === 2 ? { ...one, retention } : one));
@@ -214,14 +214,14 @@ test('the previous task has a row for each epoch that measured it', () => {
   assert.match(words, /50 samples of the previous task\. .* points lost 3 85\.0 % 5\.0$/);
 });
 
-test('a stage whose loss has fallen is better', () => {
+test('a decrease in loss is shown as an improvement for the stage', () => {
   const { report, ...shown } = data();
   const stages = report.stages.map((stage) => ({ ...stage, best: { ...stage.best, metric: 'loss', value: 0.15 } }));
   const { body } = stagesSection({ ...shown, report: { ...report, stages } });
   assert.match(JSON.stringify(body), /0\.2000 → <b>0\.1500<\/b> <em class=\\"better\\">−0\.0500</);
 });
 
-test('a wrong answer to a question is shown with the right one marked in its text', () => {
+test('a wrong QA prediction is shown with the correct answer highlighted in the context', () => {
   const thumbnails = [{ kind: 'asked', question: 'Who?', before: 'It was ', found: 'Ada', after: '.' }] as const;
   const shown = data({}, { worstMistakes: [{ id: 'q', truth: 'Ada', prediction: 'It' }] });
   const section = mistakesSection({ ...shown, thumbnails });
@@ -231,7 +231,7 @@ test('a wrong answer to a question is shown with the right one marked in its tex
   assert.match(wordsOf(mistakesSection(marked)), /^Ground truth/);
 });
 
-test('the test names its views, what each class was trained on, and further tables', () => {
+test('the test section shows the test views, training samples per class and extra tables', () => {
   const { perClass = [], ...figures } = someTest(['cat', 'dog']);
   const counted = perClass.map((one, i) =>
     i === 0 ? { ...one, samples: { train: 70, validation: 9, test: 8 } } : one,
@@ -244,7 +244,7 @@ test('the test names its views, what each class was trained on, and further tabl
   assert.match(words, / 10 70 dog \(1\) dog .* 10 – cat \(1\) By size size AP small 5$/);
 });
 
-test('the top of the page reports whether the model is served, and what may help as options', () => {
+test('the header shows whether the model is served, and the advice as --set options', () => {
   const advice = { reason: 'it still learns', set: ['epochs=6', 'data.augment=[{flip: {}}]'] };
   const body = summaryHeader(data({ advice, serving: { isServed: false, reason: 'no better' } }));
   assert.match(
@@ -253,7 +253,7 @@ test('the top of the page reports whether the model is served, and what may help
   );
 });
 
-test('the table of epochs has no column for an optional metric, and a dash where an epoch lacks a metric', () => {
+test('the epoch table omits optional metrics, and shows a dash for a missing value', () => {
   const [first] = usual.history.epochs;
   const epochs = [
     { ...first, validation: null },
@@ -286,7 +286,7 @@ test('a near-duplicate check that compared nothing counts as not run', () => {
   assert.match(wordsOf(nearDuplicatesSection(data({ nearDuplicates }))), /^Not checked/);
 });
 
-test('what reproduces a run is named: each digest, the engine, the seed and the shards', () => {
+test('the reproducibility section lists the digests, engine, seed and shard count', () => {
   const digests = {
     weightsDigest: 'sha256:w',
     jobDigest: 'sha256:j',
@@ -303,7 +303,7 @@ test('what reproduces a run is named: each digest, the engine, the seed and the 
   assert.match(wordsOf(reproduceSection(data({ engineClass }))), / on T4 \(no CPU features.*\), 4 threads /);
 });
 
-test('a stage has a card with what it trained and cost, and its time is split by what it was for', () => {
+test("each stage's card shows its trainable layers, settings and time, with the time split by activity", () => {
   const words = wordsOf(stagesSection(data()));
   const facts =
     'trainable head/** optimizer sgd, learning rate 0.1, constant schedule epochs 2, best: epoch 2 steps 8 time ';
@@ -313,7 +313,7 @@ test('a stage has a card with what it trained and cost, and its time is split by
   assert.match(words, / block 0\.0 s 2\.0 s 4\.0 s 1\.0 s 0\.2 s 1\.8 s 9\.0 s$/);
 });
 
-test('a stage shows a regression and its rollback target, and only its own best epoch', () => {
+test("a stage's card shows a metric drop and the rollback target, and a best epoch only within that stage", () => {
   const [head, block] = usual.report.stages as [StageReport, StageReport];
   const card = (epoch: number, toEpoch: number | null) => {
     const undone = {
@@ -347,7 +347,7 @@ test('the header shows concerns first, and the confidence interval or that there
   assert.match(words(1), /cannot be estimated from 1 sample/);
 });
 
-test("a detector's test has a precision-recall curve that marks its threshold", () => {
+test("a detector's test section has a precision-recall curve that marks its confidence threshold", () => {
   const point = { threshold: 0.31, precision: 0.8, recall: 0.5 };
   const operatingPoint = { ...point, isTuned: true, labeled: 8, predicted: 5, correct: 4 };
   const words = wordsOf(testResultsSection(data({}, { operatingPoint, precisionRecall: [point] })));
@@ -393,7 +393,7 @@ test('regression, text and localization errors each have their own presentation'
   assert.match(JSON.stringify(section({ prediction: '1 missed' }).body), /mistakes large.*<p>1 missed<\/p>/);
 });
 
-test('epochs without metrics are counted at the top, and their time as the rest of their stage', () => {
+test("epochs missing from the log count in the header's total, and are noted as having no time breakdown", () => {
   const epochs = usual.history.epochs.map((one, i) => (i === 0 ? { ...one, parts: null } : one));
   const shown = { ...usual, history: { epochs, epochsMissing: 2 } };
   assert.match(summaryHeader(shown).text, /in 6 epochs/);
@@ -401,14 +401,14 @@ test('epochs without metrics are counted at the top, and their time as the rest 
   assert.doesNotMatch(wordsOf(stagesSection(usual)), /no breakdown/);
 });
 
-test('a task without accuracy has no column for it, and no interval', () => {
+test('a task without accuracy has no accuracy column and no confidence interval', () => {
   const epochs = usual.history.epochs.map(({ accuracy: _accuracy, ...one }) => one);
   assert.doesNotMatch(wordsOf(curvesSection({ ...usual, history: { epochs, epochsMissing: 0 } })), /training accuracy/);
   const { accuracy: _accuracy, ...figures } = usual.report.test;
   assert.doesNotMatch(summaryHeader({ ...usual, report: { ...usual.report, test: figures } }).text, /Wilson/);
 });
 
-test('a cache that has read as much as it has computed is shown', () => {
+test('the cache section is shown even if each cached sample was read only once', () => {
   for (const read of [{ fromMemory: 5 }, { fromDisk: 5 }]) {
     const featureCache = { ...noFeatureGain, computed: 5, ...read };
     assert.match(wordsOf(featureCacheSection(data({ featureCache }))), /computed 5 samples/);

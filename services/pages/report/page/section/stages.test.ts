@@ -28,13 +28,18 @@ function broughtByLast(onEnter: 'continue' | 'restoreBest', undone: Readonly<Rec
 }
 
 for (const [what, onEnter, undone, said] of [
-  ['the last epoch before it', 'continue', {}, '60.0 % → 70.0 % +10.0 points'],
-  ['the best of the stage before it', 'restoreBest', {}, '90.0 % → 70.0 % −20.0 points'],
-  ['the epoch that an undone stage went back to', 'continue', { 1: 1 }, '50.0 % → 70.0 % +20.0 points'],
-  ['the best of the last stage that was not undone', 'restoreBest', { 1: 1 }, '80.0 % → 70.0 % −10.0 points'],
-  ['nothing, where all before it were undone', 'restoreBest', { 0: null, 1: null }, '70.0 %'],
+  ['the preceding epoch', 'continue', {}, '60.0 % → 70.0 % +10.0 points'],
+  ['the best epoch of the previous stage', 'restoreBest', {}, '90.0 % → 70.0 % −20.0 points'],
+  ['the epoch that a rollback restored', 'continue', { 1: 1 }, '50.0 % → 70.0 % +20.0 points'],
+  [
+    'the best epoch of the last stage that was not rolled back',
+    'restoreBest',
+    { 1: 1 },
+    '80.0 % → 70.0 % −10.0 points',
+  ],
+  ['no baseline if all earlier stages were rolled back', 'restoreBest', { 0: null, 1: null }, '70.0 %'],
 ] as const) {
-  it(`compares a stage with ${what} (${onEnter})`, () => {
+  it(`a stage's gain is measured against ${what} (${onEnter})`, () => {
     const brought = broughtByLast(onEnter, undone);
     assert.equal(brought.split(' validation accuracy')[0], said);
   });

@@ -12,7 +12,7 @@ function timeText(changes: Partial<Report>): string {
   return section.replace(/(<[^>]*>|\s)+/g, ' ');
 }
 
-it("shows each activity's time and its share of the total", () => {
+it("the time section shows each activity's duration and its share of the total", () => {
   const text = timeText({
     secondsByActivity: { startup: 10, features: 5, steps: 25, exchange: 4, evaluation: 3, checkpoints: 2, export: 1 },
   });
@@ -20,6 +20,6 @@ it("shows each activity's time and its share of the total", () => {
   assert.match(text, / Start-up 10\.0 s 20\.0 % .* Steps 25\.0 s 50\.0 % .* Export 1\.0+ s 2\.0 % /);
 });
 
-it('has a note instead of a table for an older report', () => {
+it('the time section shows a note instead of a table for an older report', () => {
   assert.match(timeText({}), /did not record its time[^%]*$/);
 });
