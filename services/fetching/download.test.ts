@@ -33,27 +33,27 @@ async function continued(
 
 const whole: Answer = [200, { 'content-length': 7 }, 'weights'];
 
-test('a part is completed by a server that names neither its ETag nor its whole length', async (context) => {
+test('a partial download resumes even if the server sends neither an ETag nor the total length', async (context) => {
   for (const length of [{ 'content-length': 4 }, {}]) {
     const rest: Answer = [206, { 'content-range': 'bytes 3-6/*', ...length }, 'ghts'];
     assert.deepEqual(await continued(context, 'wei', [rest]), ['weights', 'bytes=3- of "a"']);
   }
 });
 
-test('a download starts anew where its part is empty, or the server has no such part', async (context) => {
+test('a download restarts if the partial file is empty or the server rejects the range', async (context) => {
   assert.deepEqual(await continued(context, '', [whole]), ['weights', 'all']);
   for (const status of [412, 416]) {
     assert.deepEqual(await continued(context, 'old', [[status], whole]), ['weights', 'bytes=3- of "a"', 'all']);
   }
 });
 
-test('a part with another ETag begins the download anew, unless the file never changes', async (context) => {
+test('a changed ETag restarts a partial download, unless the file is immutable', async (context) => {
   const rest: Answer = [206, { 'content-range': 'bytes 3-6/7', etag: '"b"' }, 'ghts'];
   assert.deepEqual(await continued(context, 'old', [rest, whole]), ['weights', 'bytes=3- of "a"', 'all']);
   assert.deepEqual(await continued(context, 'wei', [rest], { isFixed: true }), ['weights', 'bytes=3-']);
 });
 
-test('a server that sends less than the rest is asked for what is still missing', async (context) => {
+test('after a short range response, the download requests the remaining bytes', async (context) => {
   const parts: Answer[] = [
     [206, { 'content-range': 'bytes 3-4/7', etag: '"a"' }, 'gh'],
     [206, { 'content-range': 'bytes 5-6/7', etag: '"a"' }, 'ts'],
@@ -61,7 +61,7 @@ test('a server that sends less than the rest is asked for what is still missing'
   assert.deepEqual(await continued(context, 'wei', parts), ['weights', 'bytes=3- of "a"', 'bytes=5- of "a"']);
 });
 
-test('a file that has changed is not taken for the known one while its part is completed', async (context) => {
+test('a 304 response to a resumed download restarts it instead of reusing the outdated cached file', async (context) => {
   assert.deepEqual(await continued(context, 'wei', [[304], whole], { known: '"old"' }), [
     'weights',
     'bytes=3- of "a"',

@@ -86,7 +86,7 @@ async function left(): Promise<string[]> {
   return all.filter((name) => /\.(part|etag)$|h5$/.test(name));
 }
 
-describe('a file from the web', () => {
+describe('a file from an HTTP URL', () => {
   it('is downloaded once if pinned, and cached by digest under its own name', async () => {
     answers = [file(content)];
     const first = await fetchIt(pin);
@@ -123,7 +123,7 @@ describe('a file from the web', () => {
     assert.equal((await fetchIt('&version=2')).sha256, sha256(other));
   });
 
-  it('is fetched anew when its copy in the cache was damaged', async () => {
+  it('is downloaded again if its cached copy is corrupt', async () => {
     answers = [file(content)];
     const { file: place } = await fetchIt(pin);
     await writeFile(place, 'damaged');
@@ -131,7 +131,7 @@ describe('a file from the web', () => {
     assert.equal(requests.length, 2);
   });
 
-  it('is downloaded again if its record is corrupt', async () => {
+  it('is downloaded again if its cache record is corrupt', async () => {
     answers = [file(content)];
     await fetchIt();
     const notes = path.join(cacheDirectory, 'sources', 'addresses');
@@ -140,7 +140,7 @@ describe('a file from the web', () => {
     assert.equal(requests.length, 2);
   });
 
-  it('is accepted with the content-encoding that some S3 uploads leave', async () => {
+  it('is accepted with the aws-chunked content encoding that some S3 uploads set', async () => {
     answers = [(response) => void response.writeHead(200, { 'content-encoding': 'aws-chunked' }).end(content)];
     assert.deepEqual(await readFile((await fetchIt(pin)).file), content);
   });
@@ -173,26 +173,26 @@ describe('a file from the web', () => {
     assert.equal(requests.length, 3);
   });
 
-  it('restarts after an unsolicited 304', async () => {
+  it('is downloaded from the start after an unsolicited 304', async () => {
     answers = [cutOff, status(304), file(content)];
     assert.deepEqual(await readFile((await fetchIt()).file), content);
     assert.deepEqual([requests[1]?.['if-none-match'], requests[2]?.range], [undefined, undefined]);
   });
 
-  it('starts anew where its ETag is weak, which other bytes may have too', async () => {
+  it('is downloaded from the start instead of resumed if its ETag is weak', async () => {
     answers = [cutOffWith('W/"one"'), file(content)];
     assert.deepEqual(await readFile((await fetchIt()).file), content);
     assert.deepEqual([requests.length, requests[1]?.range, requests[1]?.['if-range']], [2, undefined, undefined]);
   });
 
-  it('starts anew when it became another file meanwhile', async () => {
+  it('is downloaded from the start if it changed during the download', async () => {
     answers = [cutOff, file(other)];
     const { file: place } = await fetchIt();
     assert.match(String(requests[1]?.range), /^bytes=/);
     assert.deepEqual(await readFile(place), other);
   });
 
-  it('resumes in the next run after this one gave up', async () => {
+  it('resumes in the next run after the retries are exhausted', async () => {
     answers = [cutOff];
     await assert.rejects(fetchIt(pin, { triesMax: 1 }), { code: 'SourceNotFound' });
     answers = [file(content)];
@@ -213,14 +213,14 @@ describe('a file from the web', () => {
     assert.equal(requests.length, 4);
   });
 
-  it('of another digest is refused and leaves nothing', async () => {
+  it('is rejected on a digest mismatch and leaves no files in the cache', async () => {
     answers = [file(other)];
     const message = new RegExp(`net\\.h5: found sha256=${sha256(other)}; expected sha256=${sha256(content)}$`);
     await assert.rejects(fetchIt(pin), { code: 'ModelInvalid', message });
     assert.deepEqual(await left(), []);
   });
 
-  it('of another digest is refused also where it was fetched before without one', async () => {
+  it('is rejected on a digest mismatch even if it was cached earlier without a pin', async () => {
     answers = [file(other)];
     await fetchIt();
     await assert.rejects(fetchIt(pin), { code: 'ModelInvalid', message: /expected sha256=/ });
@@ -253,7 +253,7 @@ const chunked: Answer = (response) => void response.writeHead(200).end(content);
 const short: Answer = (response) =>
   void response.writeHead(200, { 'content-length': 1000 }).write('x', () => response.destroy());
 
-describe("rejected downloads, reported without the URL's secrets", () => {
+describe("a download fails, with an error that hides the URL's secrets", () => {
   const laterPart =
     (etag: string, range: string): Answer =>
     (response, headers) => {
@@ -269,33 +269,43 @@ describe("rejected downloads, reported without the URL's secrets", () => {
       void response.writeHead(302, { location }).end();
   const silent: Answer = (response) => void response.writeHead(200, { 'content-length': 10 }).write('x');
   const cases: readonly (readonly [what: string, answer: Answer, more: object, message: RegExp])[] = [
-    ['a file that is too large', file(content), { bytesMax: 1000 }, /it has 300000 bytes; expected at most 1000$/],
-    ['one that does not say how large', chunked, { bytesMax: 1000 }, /it has more than 1000 bytes$/],
-    ['a server that falls silent', silent, { silenceMilliseconds: 20, triesMax: 1 }, /fewer than 65536 bytes in 20 ms/],
+    ['a file over the size limit', file(content), { bytesMax: 1000 }, /it has 300000 bytes; expected at most 1000$/],
+    ['an oversized file without Content-Length', chunked, { bytesMax: 1000 }, /it has more than 1000 bytes$/],
     [
-      'a server that gives a byte at a time',
+      'a server that stops sending',
+      silent,
+      { silenceMilliseconds: 20, triesMax: 1 },
+      /fewer than 65536 bytes in 20 ms/,
+    ],
+    [
+      'a server that sends one byte at a time',
       dripping,
       { silenceMilliseconds: 20, triesMax: 1 },
       /fewer than 65536 bytes in 20 ms/,
     ],
     [
-      'a server that gives a byte at a time after a good beginning',
+      'a server that slows down to one byte at a time',
       trickling,
       { silenceMilliseconds: 50, progressBytes: 1000, triesMax: 1 },
       /fewer than 1000 bytes in 50 ms/,
     ],
-    ['a file that would unpack to more', packed, {}, /content-encoding gzip/],
-    ['a file without end', endless, { bytesMax: 1_000_000 }, /it has more than 1000000 bytes$/],
-    ['a file that is shorter than it says', short, { triesMax: 1 }, /cannot be downloaded: terminated: /],
-    ['a part of another file', otherPart, { triesMax: 2 }, /ETag "other"; expected "[0-9a-f]{8}"/],
-    ['a part from elsewhere', wrongRange, { triesMax: 2 }, /found the range bytes 0-9\/10; expected \d+-/],
+    ['a gzip-encoded response', packed, {}, /content-encoding gzip/],
+    ['an endless response', endless, { bytesMax: 1_000_000 }, /it has more than 1000000 bytes$/],
+    ['a response shorter than its Content-Length', short, { triesMax: 1 }, /cannot be downloaded: terminated: /],
+    ['a range response with a different ETag', otherPart, { triesMax: 2 }, /ETag "other"; expected "[0-9a-f]{8}"/],
+    [
+      'a range response at the wrong offset',
+      wrongRange,
+      { triesMax: 2 },
+      /found the range bytes 0-9\/10; expected \d+-/,
+    ],
     ['a redirect to a local file', leadsTo('file:///etc/passwd'), {}, /redirects to file:; expected http\(s\)/],
     ['a redirect loop', leadsTo('/models/net.h5'), {}, /redirects \(10\)$/],
-    ['a server that only says that nothing changed', status(304), {}, / 304 Not Modified \(3 tries\)$/],
-    ['a server that stays broken', status(500), {}, / 500 Internal Server Error \(3 tries\)$/],
+    ['a server that always returns 304', status(304), {}, / 304 Not Modified \(3 tries\)$/],
+    ['a server that always returns 500', status(500), {}, / 500 Internal Server Error \(3 tries\)$/],
   ];
   for (const [what, answer, more, message] of cases) {
-    it(what, async () => {
+    it(`for ${what}`, async () => {
       answers = [answer];
       await assert.rejects(fetchIt('', more), (thrown: Error) => {
         assert.match(thrown.message, message);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { folderWith, temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { limitInstanceRole, mayQueryMetadata } from './instance-role.ts';
 
-test("a machine is asked for a role where its firmware is Amazon's, or the environment says so", async (context) => {
+test('EC2 metadata is queried only on Amazon firmware or if the environment enables it', async (context) => {
   const firmware = await temporaryFolder(context);
   const may = (variables: NodeJS.ProcessEnv) => mayQueryMetadata(variables, firmware);
   assert.deepEqual([await may({}), await may({ AWS_EC2_METADATA_SERVICE_ENDPOINT: 'http://own' })], [false, true]);
@@ -16,7 +16,7 @@ test("a machine is asked for a role where its firmware is Amazon's, or the envir
   assert.deepEqual(await Promise.all(told), [false, false, true, true, true]);
 });
 
-test("Amazon's name as the vendor or on the chassis is enough", async (context) => {
+test("Amazon's name in the system vendor or the chassis tag identifies an EC2 instance", async (context) => {
   for (const file of ['sys_vendor', 'chassis_asset_tag']) {
     const firmware = await folderWith(context, { [file]: 'Amazon EC2\n' });
     assert.equal(await mayQueryMetadata({}, firmware), true, file);

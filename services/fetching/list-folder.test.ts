@@ -61,13 +61,13 @@ for (const [name, layout] of Object.entries(layouts)) {
   });
 }
 
-it('a server that ignores start-after, or lists in no order, still gives every key once', async (context) => {
+it('each key is listed once even if the server ignores start-after or returns unsorted keys', async (context) => {
   const keys = keysOf(idOf, 5 * pageKeys);
   assert.deepEqual((await listed(context, keys, { knowsStartAfter: false })).paths, keys);
   assert.deepEqual((await listed(context, keys.toReversed())).paths, keys);
 });
 
-it('a listing is abandoned beyond its limit', async (context) => {
+it('a bucket listing stops early once it exceeds objectsMax', async (context) => {
   const { isWhole, requests } = await listed(context, keysOf(idOf, 200 * pageKeys), { objectsMax: 150 });
   assert.ok(!isWhole && requests < 40, `${requests} requests`);
 });

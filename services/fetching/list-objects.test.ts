@@ -13,7 +13,7 @@ for (const [what, written, name] of [
   ['a letter beyond ASCII', 'caf%C3%A9', 'café'],
   ['an ampersand', 'salt%26pepper', 'salt&pepper'],
 ] as const) {
-  it(`finds files and folders with ${what} in their names, below a folder with a space`, async (context) => {
+  it(`a bucket listing decodes file and folder names with ${what}, under a prefix with a space`, async (context) => {
     const server = createServer((_request, response) => {
       const file = `<Contents><Key>my+data/${written}.png</Key><Size>7</Size><ETag>&quot;e&quot;</ETag></Contents>`;
       const folder = `<CommonPrefixes><Prefix>my+data/${written}/</Prefix></CommonPrefixes>`;
@@ -51,7 +51,7 @@ it('rejects a response that is not an object listing', async (context) => {
   });
 });
 
-it('a page continues an earlier one, and the marker object of a folder is no file', async (context) => {
+it('a listing follows continuation tokens and does not treat folder markers as files', async (context) => {
   const queries: string[] = [];
   const server = createServer(({ url = '' }, response) => {
     queries.push(url.replace('/pictures/?list-type=2&encoding-type=url&', ''));

@@ -21,7 +21,7 @@ const heed = (env: NodeJS.ProcessEnv): void => configureNetwork(networkEnvironme
 
 afterEach(() => heed({}));
 
-it('https: and s3: sources come through HTTPS_PROXY', async (context) => {
+it('https: and s3: sources are downloaded through HTTPS_PROXY', async (context) => {
   const now = { from: new Date(), days: 1 };
   const pair = await makeCertificate(await makeAuthority(now), { role: 'coordinator', job: null }, now);
   const { url, asked } = await loopbackProxy(context, {
@@ -42,7 +42,7 @@ it('https: and s3: sources come through HTTPS_PROXY', async (context) => {
   });
 });
 
-it('http: sources come through HTTP_PROXY, without a tunnel, but for those of NO_PROXY', async (context) => {
+it('http: sources use HTTP_PROXY without a tunnel, except for hosts in NO_PROXY', async (context) => {
   const { url, asked } = await loopbackProxy(context, { answer });
   const near = `127.0.0.1:${await listeningPort(context, createServer(answer))}`;
   heed({ http_proxy: url.replace('http://', ''), NO_PROXY: `.inside,${near}` });

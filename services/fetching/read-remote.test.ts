@@ -17,7 +17,7 @@ const answering =
   (_, response) =>
     response.writeHead(status, headers).end(body);
 
-test('a file of the largest size is read, and a part of one tells the length of the whole', async (context) => {
+test('a remote file at the size limit is read, and a range read also returns the total size', async (context) => {
   assert.deepEqual(await read(context, answering(200, { etag: '"e"' }, '12345')), {
     bytes: Buffer.from('12345'),
     etag: '"e"',
@@ -51,11 +51,11 @@ test('an unconsumed response releases its connection', async (context) => {
 
 const refusals: readonly (readonly [what: string, RequestListener, reason: string, Partial<ReadOptions>?])[] = [
   ['a file that is too large', answering(200, {}, '123456'), 'more than 5 bytes'],
-  ['a file that is not there', answering(404), '404 Not Found'],
-  ['a server that is busy for too long', answering(503, { 'retry-after': '301' }), '503 Service Unavailable.* 301 s'],
+  ['a missing file', answering(404), '404 Not Found'],
+  ['a Retry-After of over five minutes', answering(503, { 'retry-after': '301' }), '503 Service Unavailable.* 301 s'],
   ['a redirect loop', answering(302, { location: '/a' }), 'redirects.*10'],
   [
-    'another part than the one asked for',
+    'a response with the wrong byte range',
     answering(206, { 'content-range': 'bytes 0-0/9' }, '1'),
     'range requests',
     { part: { offset: 1, bytes: 1 } },
@@ -63,7 +63,7 @@ const refusals: readonly (readonly [what: string, RequestListener, reason: strin
 ];
 
 for (const [what, answer, reason, options] of refusals) {
-  test(`${what} is refused at once`, (context) =>
+  test(`a remote read fails immediately for ${what}`, (context) =>
     assert.rejects(read(context, answer, options), {
       code: 'SourceNotFound',
       message: new RegExp(`^data: a.csv .*${reason}`),

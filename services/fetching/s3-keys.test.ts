@@ -44,7 +44,7 @@ afterEach(() => {
 const find = (): Promise<FoundKeys> => keyFinder(process.env)();
 const keyOf = async (): Promise<string | undefined> => (await find()).keys?.accessKeyId;
 
-it('finds the keys of the default profile, and of the one that AWS_PROFILE names', async (context) => {
+it('AWS credentials come from the default profile, or from the profile in AWS_PROFILE', async (context) => {
   const profile = (name: string, id: string) =>
     `[${name}]\naws_access_key_id = ${id}\naws_secret_access_key = ${secretAccessKey}\n`;
   const credentials = profile('default', 'AKIADEFAULT') + profile('work', 'AKIAWORK');
@@ -54,7 +54,7 @@ it('finds the keys of the default profile, and of the one that AWS_PROFILE names
   assert.equal(await keyOf(), 'AKIAWORK');
 });
 
-it('uses a credential_process, and hides its command and output if it fails', async (context) => {
+it('a credential_process supplies credentials, and its command and output are hidden if it fails', async (context) => {
   const said = JSON.stringify({ Version: 1, AccessKeyId: 'AKIAPROCESS', SecretAccessKey: secretAccessKey });
   const program = path.join(await temporaryFolder(context), 'say.json');
   await writeFile(program, said);
@@ -89,7 +89,7 @@ const expiring = (AccessKeyId: string): string =>
     Expiration: new Date(Date.now() + 3_600_000).toISOString(),
   });
 
-it('finds container credentials, and instance credentials at a configured endpoint', async (context) => {
+it('container credentials are found, and so are instance credentials at a configured endpoint', async (context) => {
   const { url, asked } = await metadata(context, {
     '/container': expiring('ASIACONTAINER'),
     '/latest/api/token': 'token',
@@ -104,7 +104,7 @@ it('finds container credentials, and instance credentials at a configured endpoi
   assert.ok(asked.includes('PUT /latest/api/token'), asked.join());
 });
 
-it('looks again where keys could not be renewed at once', async (context) => {
+it('a failed credential renewal is retried on the next lookup', async (context) => {
   const folder = await temporaryFolder(context);
   const program = path.join(folder, 'say.json');
   const say = (AccessKeyId: string, milliseconds: number): Promise<void> => {
@@ -151,7 +151,7 @@ async function privateFile(context: TestContext, onPause: () => Promise<unknown>
   return root.fileAt('a');
 }
 
-it('a credential service that is down at first does not make a bucket anonymous for good', async (context) => {
+it('a read from a private bucket succeeds once an initially unavailable credential service recovers', async (context) => {
   const answers = {};
   const { url } = await metadata(context, answers);
   await withHome(context, {}, { AWS_EC2_METADATA_SERVICE_ENDPOINT: url, AWS_EC2_METADATA_DISABLED: 'false' });
@@ -196,7 +196,7 @@ for (const [service, fault] of [
   });
 }
 
-it('a URL of a private bucket is not handed out unsigned while the credential service is down', async (context) => {
+it('presigning a URL waits for the credential service instead of returning an unsigned URL', async (context) => {
   const answers = {};
   const { url } = await metadata(context, answers);
   await withHome(context, {}, { AWS_EC2_METADATA_SERVICE_ENDPOINT: url, AWS_EC2_METADATA_DISABLED: 'false' });
@@ -212,7 +212,7 @@ it('an expired token is replaced once the credentials file is renewed', async (c
   assert.equal(await readPrivate(context, renew), 'read');
 });
 
-it('credentials that are not configured are not waited for', async (context) => {
+it('a read from a private bucket fails without retries if no credentials are configured', async (context) => {
   await withHome(context, {});
   await assert.rejects(
     readPrivate(context, () => assert.fail('a retry')),
@@ -220,12 +220,12 @@ it('credentials that are not configured are not waited for', async (context) => 
   );
 });
 
-it('says that there are none', async (context) => {
+it('a credential lookup that finds nothing returns the reason', async (context) => {
   await withHome(context, {});
   assert.deepEqual(await find(), { keys: null, reason: 'Could not load credentials from any providers' });
 });
 
-it('looks only once where there are none', async (context) => {
+it('a credential lookup that finds nothing is not repeated', async (context) => {
   const log = path.join(await temporaryFolder(context), 'log');
   await withHome(context, { config: `[default]\ncredential_process = printf . >> ${log}\n` });
   const finding = keyFinder(process.env);
@@ -235,7 +235,7 @@ it('looks only once where there are none', async (context) => {
   await assert.rejects(readFile(log), { code: 'ENOENT' });
 });
 
-it('a bucket signs with the keys of a profile, unless variables give some', async (context) => {
+it("S3 URLs are signed with a profile's credentials, unless environment variables provide some", async (context) => {
   await withHome(context, {
     credentials: `[default]\naws_access_key_id = AKIAPROFILE\naws_secret_access_key = ${secretAccessKey}\n`,
   });
@@ -249,7 +249,7 @@ it('a bucket signs with the keys of a profile, unless variables give some', asyn
   );
 });
 
-it('asks for the role of an instance only on one, or where an endpoint is set', async (context) => {
+it('the instance role is queried only on EC2 or if a metadata endpoint is set', async (context) => {
   const machine = async (files: Readonly<Record<string, string>>): Promise<string> => {
     const folder = await temporaryFolder(context);
     for (const [name, text] of Object.entries(files)) await writeFile(path.join(folder, name), `${text}\n`);

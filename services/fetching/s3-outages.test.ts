@@ -13,16 +13,16 @@ const refusing =
     response.writeHead(status).end(code && `<Error><Code>${code}</Code></Error>`);
 
 for (const [what, fault, when, expected] of [
-  ['an endpoint that has never responded', hangingUp, 'new', 'SourceNotFound'],
+  ['an outage of an endpoint that has never responded', hangingUp, 'new', 'SourceNotFound'],
   ["a proxy's 503 for an unknown host", refusing(503), 'new', 'SourceNotFound'],
   ['SlowDown from the first request on', refusing(503, 'SlowDown'), 'new', 'read'],
-  ['an endpoint that has responded before', hangingUp, 'later', 'read'],
-  ['the endpoint of a resumed run', hangingUp, 'resumed', 'read'],
-  ['an optional file', refusing(503, 'SlowDown'), 'optional', 'SourceNotFound'],
-  ['denied access', refusing(403, 'AccessDenied'), 'resumed', 'SourceNotFound'],
+  ['an outage of an endpoint that has responded before', hangingUp, 'later', 'read'],
+  ['an outage at the start of a resumed run', hangingUp, 'resumed', 'read'],
+  ['SlowDown for an optional file', refusing(503, 'SlowDown'), 'optional', 'SourceNotFound'],
+  ['AccessDenied', refusing(403, 'AccessDenied'), 'resumed', 'SourceNotFound'],
   ['an expired token that cannot be renewed', refusing(400, 'ExpiredToken'), 'resumed', 'SourceNotFound'],
 ] as const) {
-  test(`${what} is ${expected === 'read' ? '' : 'not '}waited for`, async (context) => {
+  test(`an S3 read ${expected === 'read' ? 'waits out' : 'does not wait out'} ${what}`, async (context) => {
     const { patience, timing, seconds } = instantRetries();
     const host = await serveHttp(context, (request, response) =>
       request.url === '/data/healthy' || seconds() >= 300 ? response.end('read') : fault(request, response),

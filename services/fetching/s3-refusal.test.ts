@@ -30,7 +30,7 @@ after(() => void server.close());
 const moved = /models .* eu-west-1; expected AWS_REGION=eu-west-1, found us-east-1$/;
 const cases: readonly (readonly [what: string, answer: Answer, message: RegExp, mayPass?: boolean])[] = [
   [
-    'another region, by its header',
+    'wrong region, named in a header',
     {
       status: 301,
       headers: { 'x-amz-bucket-region': 'eu-west-1', location: 'http://127.0.0.1:9/' },
@@ -39,32 +39,32 @@ const cases: readonly (readonly [what: string, answer: Answer, message: RegExp, 
     moved,
   ],
   [
-    'another region, by its answer',
+    'wrong region, named in the body',
     { status: 400, body: xml('AuthorizationHeaderMalformed', '<Region>eu-west-1</Region>') },
     moved,
   ],
   [
-    'another region, of a new bucket',
+    'wrong region of a new bucket',
     { status: 307, headers: { 'x-amz-bucket-region': 'eu-west-1' }, body: xml('TemporaryRedirect') },
     moved,
   ],
   [
-    'another endpoint',
+    'wrong endpoint',
     { status: 301, body: xml('PermanentRedirect') },
     /301 PermanentRedirect: .*models .*AWS_REGION or AWS_ENDPOINT_URL/,
   ],
   [
-    'a clock that is wrong',
+    'clock skew',
     { status: 403, headers: { date: 'Tue, 24 Nov 2026 10:00:00 GMT' }, body: xml('RequestTimeTooSkewed') },
     /clock .*15 minutes.*Tue, 24 Nov 2026 10:00:00 GMT/,
   ],
-  ['an old session', { status: 400, body: xml('ExpiredToken') }, /expired;.* AWS_SESSION_TOKEN/],
-  ['a key without an access list', { status: 403, body: '' }, /403 Forbidden: AWS_ACCESS_KEY_ID .*s3:GetObject/],
+  ['an expired session token', { status: 400, body: xml('ExpiredToken') }, /expired;.* AWS_SESSION_TOKEN/],
+  ['a 403 without a body', { status: 403, body: '' }, /403 Forbidden: AWS_ACCESS_KEY_ID .*s3:GetObject/],
   ['an archived object', { status: 403, body: xml('InvalidObjectState') }, /Glacier/],
   ['a busy server', { status: 503, body: xml('SlowDown') }, /^[a-z ]+ 503 SlowDown$/, true],
   ['a slow request', { status: 400, body: xml('RequestTimeout') }, /^[a-z ]+ 400 RequestTimeout$/, true],
   [
-    'an answer without end',
+    'an oversized error body',
     { status: 400, body: `${' '.repeat(200_000)}${xml('ExpiredToken')}` },
     /^[a-z ]+ 400 Bad Request$/,
   ],
@@ -84,13 +84,17 @@ for (const [what, given, message, mayPass = false] of cases) {
 
 for (const [what, environment, message] of [
   [
-    'half a pair of keys',
+    'an access key ID without a secret key',
     { accessKeyId: 'AKIA' },
     /^AWS_SECRET_ACCESS_KEY: not set, but AWS_ACCESS_KEY_ID is; expected both/,
   ],
-  ['the other half', { secretAccessKey: 'secret' }, /^AWS_ACCESS_KEY_ID: not set, but AWS_SECRET_ACCESS_KEY is/],
   [
-    'a region that is none',
+    'a secret key without an access key ID',
+    { secretAccessKey: 'secret' },
+    /^AWS_ACCESS_KEY_ID: not set, but AWS_SECRET_ACCESS_KEY is/,
+  ],
+  [
+    'a malformed region',
     { region: 'evil.example/' },
     /^AWS_REGION: found "evil\.example\/"; expected a region such as/,
   ],
@@ -101,7 +105,7 @@ for (const [what, environment, message] of [
   ],
   ['an endpoint with a password', { endpoint: 'https://me:secret@minio' }, /^AWS_ENDPOINT_URL: found a URL/],
 ] as const) {
-  test(`rejects an invalid setting: ${what}`, () => {
+  test(`rejects an invalid S3 setting: ${what}`, () => {
     assert.throws(
       () => s3Bucket('models', environment),
       (thrown: Error & { code?: string }) => {
@@ -114,7 +118,7 @@ for (const [what, environment, message] of [
   });
 }
 
-test('a redirect names the region in a header or in its body', async () => {
+test("the bucket's region is read from a redirect's header or body", async () => {
   const regionOf = (status: number, header?: string) => {
     const headers = header === undefined ? {} : { 'x-amz-bucket-region': header };
     return regionIn(new Response(xml('PermanentRedirect', '<Region>eu-west-1</Region>'), { status, headers }));
@@ -148,7 +152,7 @@ test('a wrong region is reported only if it caused the error', async () => {
   }
 });
 
-test('an error is explained or retried by its code, regardless of its status', async () => {
+test('an S3 error is explained or retried by its error code, regardless of its HTTP status', async () => {
   for (const [code, meaning] of Object.entries({
     NoSuchBucket: 'no bucket models',
     NoSuchKey: 'no such key.*s3://models/',

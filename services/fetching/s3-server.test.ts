@@ -17,20 +17,20 @@ async function asked(context: TestContext, environment: S3Environment) {
 
 const keys = { accessKeyId: 'id', secretAccessKey: 'secret' };
 
-test('a request is signed for its region, with the token of a session and without its range', async (context) => {
+test('an S3 request is signed for its region, sends the session token, and leaves Range unsigned', async (context) => {
   const { headers, remark } = await asked(context, { ...keys, sessionToken: 'session', region: 'eu-west-1' });
   assert.match(headers.authorization ?? '', /^AWS4-HMAC-SHA256 Credential=id\/\d{8}\/eu-west-1\/s3\/aws4_request, /);
   assert.doesNotMatch(headers.authorization ?? '', /range/);
   assert.deepEqual([headers['x-amz-security-token'], headers.range, remark], ['session', 'bytes=0-1', '']);
 });
 
-test('a request without credentials is not signed, and a remark says why', async (context) => {
+test('an S3 request without credentials is unsigned, with a note that names the missing variable', async (context) => {
   const { headers, remark } = await asked(context, {});
   assert.equal(headers.authorization, undefined);
   assert.match(remark, /without credentials.*AWS_ACCESS_KEY_ID/);
 });
 
-test('credentials with a line break are refused by the name of their variable', async (context) => {
+test('credentials with a line break cause an error that names their variable', async (context) => {
   for (const [field, name] of [
     ['accessKeyId', 'AWS_ACCESS_KEY_ID'],
     ['secretAccessKey', 'AWS_SECRET_ACCESS_KEY'],
@@ -57,7 +57,7 @@ function sendingOnTo(context: TestContext, region: string): string[] {
   return addresses;
 }
 
-test('a bucket of AWS is asked once more in its own region, and from then on there', async (context) => {
+test("an AWS request is retried once in the bucket's region, which later requests use directly", async (context) => {
   const addresses = sendingOnTo(context, 'eu-west-1');
   const { server, url } = s3Bucket('photos', keys);
   for (const name of ['a.png', 'b.png']) await server.request(new URL(name, url), {}, context.signal);
@@ -67,14 +67,14 @@ test('a bucket of AWS is asked once more in its own region, and from then on the
   assert.deepEqual([origin, searchParams.get('X-Amz-Credential')?.split('/')[2]], [home, 'eu-west-1']);
 });
 
-test('a bucket at another endpoint is never looked for at AWS', async (context) => {
+test('a request to a custom endpoint is never redirected to AWS', async (context) => {
   const addresses = sendingOnTo(context, 'eu-west-1');
   const { server, url } = s3Bucket('photos', { ...keys, endpoint: 'http://minio.invalid' });
   await server.request(url, {}, context.signal);
   assert.deepEqual(addresses, ['http://minio.invalid/photos/']);
 });
 
-test('a refusal names the bucket', async () => {
+test('a NoSuchBucket error names the bucket', async () => {
   const endpoint = 'http://minio.invalid';
   const { reason } = await s3Bucket('photos', { endpoint }).server.refusal(
     new Response('<Code>NoSuchBucket</Code>', { status: 404 }),
@@ -82,7 +82,7 @@ test('a refusal names the bucket', async () => {
   assert.match(reason, /404 NoSuchBucket: .*photos/);
 });
 
-test('a request that is given up fails with the reason for that', async (context) => {
+test('an aborted S3 request fails with the abort reason', async (context) => {
   const endpoint = `http://127.0.0.1:${await listeningPort(context, createServer())}`;
   const { server, url } = s3Bucket('photos', { endpoint });
   await assert.rejects(server.request(url, {}, AbortSignal.abort(new Error('nothing came'))), {
@@ -100,7 +100,7 @@ for (const [region, host] of [
   ['us-isob-east-1', 's3.us-isob-east-1.sc2s.sgov.gov'],
   ['us-isof-south-1', 's3.us-isof-south-1.csp.hci.ic.gov'],
 ] as const) {
-  test(`a bucket of ${region} is asked for at ${host}`, () => {
+  test(`a bucket in ${region} uses the host ${host}`, () => {
     assert.equal(s3Bucket('models', { region }).url.href, `https://models.${host}/`);
   });
 }

@@ -38,7 +38,7 @@ test('a response counts as compressed if fetch would decompress it', () => {
   for (const name of ['deflate', 'zstd', 'compress', 'GZIP']) assert.equal(packing(name), name);
 });
 
-test('a source is being uploaded until the upload is whole', async (context) => {
+test('a source counts as uploading until its upload is marked complete', async (context) => {
   const cache = await temporaryFolder(context);
   await markUploadStarted(cache, 'photos');
   await markUploadStarted(cache, 'photos');
@@ -48,7 +48,7 @@ test('a source is being uploaded until the upload is whole', async (context) => 
   assert.equal(await isUploading(cache, 'photos'), false);
 });
 
-test('the account of the environment comes before the one that is logged in', async (context) => {
+test('HF_TOKEN takes precedence over the token from `hf auth login`', async (context) => {
   const folder = await folderWith(context, { token: ' hf_login\n', empty: '\n', torn: 'a\nb' });
   const tokenFile = `${folder}/token`;
   assert.deepEqual(await hubAccount({ token: 'hf_own', tokenFile }), {
@@ -66,7 +66,7 @@ test('the account of the environment comes before the one that is logged in', as
   });
 });
 
-test('Hub errors are explained according to the account', async () => {
+test('Hub error messages depend on the status, the error headers and whether a token was sent', async () => {
   const name = { repository: 'owner/model', revision: 'v9' };
   const reason = async (status: number, headers = {}, environment = {}) => {
     const hub = await openHub(name, environment);

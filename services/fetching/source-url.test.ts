@@ -25,7 +25,7 @@ for (const [source, message] of [
   ['https://?key=secret', /found https:\/\/\?…; expected a URL/],
   ['s3://bucket/./net.h5', /expected a key without the parts/],
 ] as const) {
-  test(`refused, without the secret in it: ${source}`, () => {
+  test(`an invalid model URL is rejected without quoting secrets: ${source}`, () => {
     assert.throws(
       () => parseSourceUrl(source),
       (thrown: Error) => {
@@ -51,7 +51,7 @@ test('a URL yields a file name, an optional digest, and a display form without i
   assert.deepEqual(['http://a', 's3://a', 'file:a', 'hf:a/b'].map(isRemote), [true, true, false, false]);
 });
 
-test('a model may be any kind of file that Thaw reads, in a folder of any name', () => {
+test('a model URL accepts every supported file extension, in a folder of any name', () => {
   for (const name of ['a.h5', 'a.hdf5', 'a.KERAS', 'a.onnx', 'a.safetensors', 'model.json']) {
     assert.equal(parseSourceUrl(`https://host/s3:/${name}`).name, name);
   }

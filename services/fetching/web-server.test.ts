@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { listeningPort } from '../../test/support/loopback-proxy.ts';
 import { webServer } from './web-server.ts';
 
-test('credentials follow a redirect within their server, and other headers to another server too', async (context) => {
+test('a redirect to another origin drops the Authorization header and keeps other headers', async (context) => {
   const seen: string[] = [];
   const serving = async (redirects: Readonly<Record<string, string>>): Promise<string> => {
     const server = createServer(({ url = '', headers }, response) => {

@@ -12,7 +12,7 @@ const preprocessing = { channelOrder: 'rgb', scale: 1, mean: [0, 0, 0], std: [1,
 const network = (graph: Graph) => ({ graph, task: 'imageClassification', preprocessing }) as const;
 const found = ({ graph }: { readonly graph: Graph }) => network(graph);
 
-it('refuses hard_sigmoid, which Keras 3 defines differently, for Keras formats only', () => {
+it('hard_sigmoid, which Keras 3 defines differently, is rejected for Keras formats only', () => {
   const one = layerCases.find(({ graph }) => graph.layers.some(({ config }) => config.activation === 'hard_sigmoid'));
   assert.ok(one);
   requireFormats(found(one), ['tfjs', 'safetensors', 'onnx', 'savedModel']);
@@ -23,7 +23,7 @@ it('refuses hard_sigmoid, which Keras 3 defines differently, for Keras formats o
   });
 });
 
-it('rejects only the layer-based formats for transformer layers', () => {
+it('an Attention layer can be exported to safetensors and ONNX, but not to tfjs', () => {
   const one = tokenCases.find(({ name }) => name === 'Attention');
   assert.ok(one);
   requireFormats({ ...found(one), preprocessing: { tokens: 5 } }, ['safetensors']);
@@ -42,19 +42,19 @@ it('rejects a model that is too large for one ONNX or SavedModel file', () => {
   });
 });
 
-it('names the operation that cannot be exported', () => {
+it('an unsupported export operation is named in the error', () => {
   const ops = opsForLayers(recordingOps(startRecording({ input: inputValue({ name: 'x', shape: [1] }) })));
   assert.throws(() => ops.fft, { code: 'NotSupported', message: /operation fft / });
 });
 
-it('adds a format that Thaw reads where there is none', () => {
+it('safetensors is added if Thaw can read none of the requested formats', () => {
   assert.deepEqual(withReadable(['onnx', 'savedModel']), ['onnx', 'savedModel', 'safetensors']);
   assert.deepEqual(withReadable(['onnx', 'keras']), ['onnx', 'keras']);
   for (const format of ['timm', 'transformers', 'gguf'] as const)
     assert.deepEqual(withReadable([format]), [format, 'safetensors']);
 });
 
-it('defaults to TensorFlow.js unless it does not support a layer or the head', () => {
+it('the default formats include tfjs unless it does not support a layer or the head', () => {
   const graphOf = (config: object) =>
     chain('x', [['Conv2D', { filters: 6, kernel_size: 1, ...config }]], [2, 2, 3]).graph;
   assert.deepEqual(defaultFormats(graphOf({ groups: 1 })), ['tfjs', 'safetensors']);

@@ -14,7 +14,7 @@ const settings = { data: { image: 'thaw', trainerImage: 'thaw-trainer' } };
 const secret = { data: { key: Buffer.alloc(32).toString('base64') } };
 const lease = { metadata: { resourceVersion: '1' }, spec: { holderIdentity: 'another' } };
 
-it('an operator that waits for another one ends at once when it is asked to', async (context) => {
+it('an operator that is waiting for the lease exits cleanly on SIGTERM', async (context) => {
   const validity = { from: new Date(), days: 1 };
   const { cert, key } = await makeCertificate(
     await makeAuthority(validity),

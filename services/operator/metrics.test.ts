@@ -6,7 +6,7 @@ import { reconcile } from './core/reconcile.ts';
 import { operatorMetrics } from './metrics.ts';
 import { aJob, type SomeFacts, someFacts } from './testing/some-facts.ts';
 
-it('job states are exported even after their pods are gone', async () => {
+it("job state metrics are exported even after the job's pods are gone", async () => {
   const jobs = new Map<string, FineTuneJob>();
   const registry = new Registry();
   operatorMetrics(registry, { jobs: () => jobs, sweeps: () => new Map(), requests: () => 7 });
@@ -33,7 +33,7 @@ it('job states are exported even after their pods are gone', async () => {
   ]);
 });
 
-it('a recurring job is counted between its runs alone', async () => {
+it('a recurring job is counted in thaw_operator_jobs only between its runs', async () => {
   const { status } = reconcile(someFacts({}));
   const jobs = new Map([true, false].map((is) => [`${is}`, aJob({}, { ...status, repeat: { isUnderWay: is } })]));
   const registry = new Registry();
@@ -41,7 +41,7 @@ it('a recurring job is counted between its runs alone', async () => {
   assert.match(await registry.getSingleMetricAsString('thaw_operator_jobs'), /^thaw_operator_jobs\S+ 1$/m);
 });
 
-it('a complete job exports its test metrics, and one without a status is pending', async () => {
+it('a completed job exports its test metrics, and a job without a status counts as Pending', async () => {
   const { status } = reconcile(someFacts({}));
   const result = { weightsDigest: 'w', uri: 'u', metrics: { testAccuracy: '0.7500' } };
   const jobs = new Map(Object.entries({ complete: aJob({}, { ...status, result }), new: aJob() }));
@@ -53,7 +53,7 @@ it('a complete job exports its test metrics, and one without a status is pending
   assert.match(text, /^thaw_operator_requests_total 7$/m);
 });
 
-it('jobs are counted by state, and those that should have no coordinator miss none', async () => {
+it('jobs are counted by state, and queued, suspended or paused jobs have no coordinator_up metric', async () => {
   const { status } = reconcile(someFacts({}));
   const inState = (state: string) => aJob({}, { ...status, state });
   const stopped = [...['Queued', 'Suspended', 'Suspending', 'Paused'].map(inState), aJob({ suspend: true }, status)];
@@ -71,7 +71,7 @@ it('jobs are counted by state, and those that should have no coordinator miss no
   assert.match(await registry.metrics(), /^thaw_operator_job_info\S+state="Training",reason="Training"\} 1$/m);
 });
 
-it('sweeps are exported along with jobs, and a failed job has its failure reason', async () => {
+it('sweep metrics are exported with job metrics, and a failed job is labeled with its failure reason', async () => {
   const conditions = [
     { type: 'Running', status: 'False', reason: 'Forbidden' },
     { type: 'Failed', status: 'True', reason: 'NonFinite' },

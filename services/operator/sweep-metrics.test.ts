@@ -5,7 +5,7 @@ import { Registry } from 'prom-client';
 import { sweepMetrics } from './sweep-metrics.ts';
 import { aJob } from './testing/some-facts.ts';
 
-it('reports how far a sweep is, and what each trial was last compared by', async () => {
+it("sweep metrics report the trial counts and each trial's latest score", async () => {
   const standing = { epochs: 3, value: 0.8, loss: 1 };
   const trials = [
     { number: 1, state: 'paused', settings: 'l2 0.1', standings: [standing, { ...standing, value: 0.9 }] },
@@ -28,7 +28,7 @@ it('reports how far a sweep is, and what each trial was last compared by', async
   ]);
 });
 
-it('reports the state of each sweep with its reason, and counts trials in every state', async () => {
+it("sweep metrics report each sweep's state and reason, and count trials in every state", async () => {
   const { metadata } = aJob();
   const trials = ['trained', 'failed', 'impossible', 'failed'].map((state) => ({ state, standings: [] }));
   const statuses = { new: undefined, old: { state: 'Failed', reason: 'SweepFailed', trials } };

@@ -39,7 +39,7 @@ async function fetchAll(context: TestContext, hub: HubEnvironment) {
   return snapshot;
 }
 
-test("files that the hub's own client has are not fetched again, unless they are damaged", async (context) => {
+test('files in the huggingface_hub cache are not downloaded again unless they are corrupt', async (context) => {
   const hub = await smallHub(files);
   context.after(() => hub.close());
   const cache = await clientCache(context, hub.commit);
@@ -69,7 +69,7 @@ test('HF_HUB_OFFLINE makes no requests and uses local files', async (context) =>
   assert.deepEqual(hub.asked, []);
 });
 
-test('a commit of the client is found by a branch or by itself, with its links alone, and only with weights', async (context) => {
+test('a huggingface_hub snapshot is found by branch or commit, lists only blobs, and must have weights', async (context) => {
   const commit = 'c'.repeat(40);
   const cache = await clientCache(context, commit);
   const snapshot = path.join(cache, 'models--owner--net', 'snapshots', commit);
@@ -85,7 +85,7 @@ test('a commit of the client is found by a branch or by itself, with its links a
   assert.equal(await namesAt('main'), null);
 });
 
-test('files of the client have the digests that the hub lists, a large one also that of its pointer', async (context) => {
+test('files in the huggingface_hub cache get the Git blob and LFS digests that the Hub lists', async (context) => {
   const commit = 'c'.repeat(40);
   const cache = await clientCache(context, commit);
   await writeFile(path.join(cache, 'models--owner--net', 'refs', 'main'), `${commit}\n`);

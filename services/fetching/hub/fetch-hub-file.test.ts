@@ -13,11 +13,11 @@ const sha256 = createHash('sha256').update(content).digest('hex');
 const blob = createHash('sha1').update(`blob 7\0${content}`).digest('hex');
 
 for (const [what, begun, listed, requests] of [
-  ['a part is completed', 'wei', { sha256, blob }, [`${name} bytes=3-`]],
-  ['all of it is not fetched again', content, { sha256: null, blob }, []],
-  ['more than is listed is fetched anew', `${content}!`, { sha256, blob }, [name]],
+  ['is resumed if it is incomplete', 'wei', { sha256, blob }, [`${name} bytes=3-`]],
+  ['needs no request if it is complete', content, { sha256: null, blob }, []],
+  ['is restarted if it exceeds the listed size', `${content}!`, { sha256, blob }, [name]],
 ] as const) {
-  test(`for a partial download of an earlier run, ${what}`, async (context) => {
+  test(`a Hub download left by an earlier run ${what}`, async (context) => {
     const { endpoint, commit, asked, close } = await smallHub({ [name]: Buffer.from(content) });
     context.after(close);
     const cacheDirectory = await temporaryFolder(context);
@@ -34,7 +34,7 @@ for (const [what, begun, listed, requests] of [
   });
 }
 
-test('a large file is hashed once when it is fetched, and not again when it is found', async (context) => {
+test('a large Hub file is hashed once on download, and not again on a cache hit', async (context) => {
   const large = Buffer.alloc(2 ** 22 + 1);
   const listed = { name, bytes: large.length, sha256: createHash('sha256').update(large).digest('hex'), blob };
   const { endpoint, commit, close } = await smallHub({ [name]: large });
@@ -49,7 +49,7 @@ test('a large file is hashed once when it is fetched, and not again when it is f
   }
 });
 
-test('a corrupt download leaves nothing to resume', async (context) => {
+test('a corrupt Hub download is rejected and leaves no partial file', async (context) => {
   const { endpoint, commit, close } = await smallHub({ [name]: Buffer.from('WEIGHTS') });
   context.after(close);
   const cacheDirectory = await temporaryFolder(context);

@@ -24,7 +24,7 @@ async function hubWith(context: TestContext, answers: Readonly<Record<string, ob
 
 const file = (path: string) => ({ type: 'file', path, size: 3, oid: blob });
 
-test('a license is a string or null', async (context) => {
+test("a model card's license is read if it is a string, and is otherwise null", async (context) => {
   for (const [cardData, licence] of [
     [{ license: 'mit' }, 'mit'],
     [{ license: ['mit'] }, null],
@@ -35,21 +35,21 @@ test('a license is a string or null', async (context) => {
   }
 });
 
-test('a mirror that gives no reason is asked whether the model or its revision is missing', async (context) => {
+test('after a bare 404 from a mirror, the error distinguishes a missing model from a missing revision', async (context) => {
   await assert.rejects(commitOf(await hubWith(context, { '': {} }), name), /owner\/net has no revision "v1"/);
   await assert.rejects(commitOf(await hubWith(context, {}), name), /owner\/net does not exist/);
   const forbidden = await hubWith(context, { '': {}, '/revision/v1': 403 });
   await assert.rejects(commitOf(forbidden, name), /denied .* owner\/net/);
 });
 
-test('a server with unexpected responses is not a Hub', async (context) => {
+test('a response that is not from a Hub causes an error that mentions HF_ENDPOINT', async (context) => {
   await assert.rejects(commitOf(await hubWith(context, { '/revision/v1': { sha: 'v1' } }), name), {
     code: 'SourceNotFound',
     message: /127\.0\.0\.1:\d+ .*HF_ENDPOINT$/,
   });
 });
 
-test('files are those at the top and those beside a named one, whose folder may be missing', async (context) => {
+test("a listing covers the repository root and the requested file's folder, which may be missing", async (context) => {
   const hub = await hubWith(context, {
     [`/tree/${commit}`]: [file('config.json'), { type: 'directory', path: 'onnx', oid: blob }],
     [`/tree/${commit}/onnx`]: [{ ...file('onnx/a.onnx'), lfs: { oid: sha256 } }],
@@ -62,13 +62,13 @@ test('files are those at the top and those beside a named one, whose folder may 
   assert.deepEqual(await filesOf(hub, { ...name, file: 'other/a.onnx' }, commit), [top]);
 });
 
-test('the files of a branch stand in for those of its commit only where that is not found', async (context) => {
+test('a commit listing falls back to the branch listing after a 404, but not after a 403', async (context) => {
   const forbidden = await hubWith(context, { [`/tree/${commit}`]: 403, '/tree/v1': [file('config.json')] });
   await assert.rejects(filesOf(forbidden, name, commit), /denied .* owner\/net/);
   await assert.rejects(filesOf(await hubWith(context, {}), name, commit), /owner\/net does not exist/);
 });
 
-test('the folder of a named file is looked for in the branch too, and may not be forbidden', async (context) => {
+test('a subfolder listing falls back to the branch, and a 403 there is an error', async (context) => {
   const namesWith = async (folder: object | number) => {
     const hub = await hubWith(context, { [`/tree/${commit}`]: [], '/tree/v1/onnx': folder });
     return (await filesOf(hub, { ...name, file: 'onnx/a.onnx' }, commit)).map((listed) => listed.name);
@@ -89,7 +89,7 @@ test('a busy or endlessly redirecting Hub is reported as unreachable', async (co
   }
 });
 
-test('masked digests mean that the model is gated', async (context) => {
+test('a listing with masked digests is reported as a gated model', async (context) => {
   const hub = await hubWith(context, { [`/tree/${commit}`]: [{ ...file('a'), lfs: { oid: '*'.repeat(64) } }] });
   await assert.rejects(filesOf(hub, name, commit), {
     code: 'SourceNotFound',

@@ -25,7 +25,7 @@ for (const [address, source] of [
     'https://huggingface.co/owner/net/resolve/main/a/model.keras',
   ],
 ] as const) {
-  test(`${address} means ${source}`, () => assert.equal(sourceOfPage(address), source));
+  test(`the Hub page ${address} resolves to ${source}`, () => assert.equal(sourceOfPage(address), source));
 }
 
 test('a URL that is not a model page is unchanged', () => {
@@ -44,7 +44,7 @@ test('a URL that is not a model page is unchanged', () => {
   }
 });
 
-test('a name has a revision and an optional file, and may not contain ..', () => {
+test('an hf: source is parsed into repository, revision and optional file, and may not contain ..', () => {
   assert.deepEqual(parseHubName('hf:owner/net'), { repository: 'owner/net', revision: 'main' });
   assert.deepEqual(parseHubName('hf:owner/net/onnx/a.onnx@refs/pr/1'), {
     repository: 'owner/net',

@@ -23,19 +23,19 @@ async function askedTwice(context: TestContext, words: string, token?: string) {
   return { askers, reason: (await hub.refusal(response)).reason };
 }
 
-test('a login that the hub does not accept is left out from then on, and not blamed for a busy hub', async (context) => {
+test('a rejected login token is dropped from later requests, and a later 503 does not mention it', async (context) => {
   assert.deepEqual(await askedTwice(context, 'Invalid credentials'), {
     askers: ['Bearer login', 'nobody', 'nobody'],
     reason: 'the Hub returned 503 Service Unavailable',
   });
 });
 
-test('HF_TOKEN is never left out, nor is a login that is refused for another reason', async (context) => {
+test('HF_TOKEN is never dropped, and a login token is dropped only for invalid credentials', async (context) => {
   assert.deepEqual((await askedTwice(context, 'Invalid credentials', 'own')).askers, ['Bearer own', 'Bearer own']);
   assert.deepEqual((await askedTwice(context, 'Repository not found')).askers, ['Bearer login', 'Bearer login']);
 });
 
-test('a token that cannot be sent does not matter offline', async () => {
+test('a token with a line break is rejected, except in offline mode', async () => {
   assert.equal((await openHub(name, { token: 'a\nb', isOffline: true })).isOffline, true);
   await assert.rejects(openHub(name, { token: 'a\nb' }), { code: 'SettingInvalid' });
 });

@@ -35,8 +35,8 @@ function open(source = 'hf:owner/net', more: Partial<SnapshotOptions> = {}): Pro
 const bytesOf = async (snapshot: Snapshot): Promise<Buffer> =>
   readFile((await snapshot.fetch('model.safetensors'))?.file ?? '');
 
-describe('a model of the hub', () => {
-  it('comes with its commit, licence and checked files', async () => {
+describe('a Hub model', () => {
+  it('provides its commit, license and verified files', async () => {
     const snapshot = await open();
     assert.deepEqual([snapshot.repository, snapshot.commit, snapshot.licence], ['owner/net', hub.commit, 'mit']);
     const file = await snapshot.fetch('config.json');
@@ -46,7 +46,7 @@ describe('a model of the hub', () => {
     assert.equal(await snapshot.fetch('preprocessor_config.json'), null);
   });
 
-  it('is requested once for a commit, and only re-resolved for a branch', async () => {
+  it('needs no request once cached by commit, and only a revision lookup by branch', async () => {
     await bytesOf(await open());
     const asked = hub.asked.length;
     await bytesOf(await open(`hf:owner/net@${hub.commit}`));
@@ -73,7 +73,7 @@ describe('a model of the hub', () => {
     assert.deepEqual(left.filter((name) => /\.(part|etag|begun)$/.test(name)), []); // biome-ignore format: one list
   });
 
-  it('is fetched again where the cached bytes are damaged, and refused where the hub has others than it lists', async () => {
+  it('is downloaded again if the cache is corrupt, and rejected if the download has the wrong digest', async () => {
     const { file = '' } = (await (await open()).fetch('model.safetensors')) ?? {};
     await writeFile(file, Buffer.from(weights).fill(0, 0, 9));
     const again = await open();
@@ -93,7 +93,7 @@ describe('a model of the hub', () => {
     assert.equal((await open('hf:owner/net', { commit })).commit, commit);
   });
 
-  it('comes with the image where the hub is out of reach', async () => {
+  it("loads from the container image's cache if the Hub is unreachable", async () => {
     const shipped = path.join(cacheDirectory, 'image');
     await bytesOf(await open('hf:owner/net', { cacheDirectory: shipped }));
     await hub.close();
@@ -102,12 +102,12 @@ describe('a model of the hub', () => {
     assert.match(snapshot.warning ?? '', /cached/);
   });
 
-  it('comes from a mirror that lists branches alone', async () => {
+  it('loads from a mirror that lists files only by branch', async () => {
     hub.listsBranches = true;
     assert.deepEqual(await bytesOf(await open()), weights);
   });
 
-  it('is listed on several pages where it has many files', async () => {
+  it('loads from a paginated file listing', async () => {
     hub.pageFiles = 1;
     const snapshot = await open();
     assert.deepEqual(await bytesOf(snapshot), weights);
@@ -123,7 +123,7 @@ describe('a model of the hub', () => {
     assert.deepEqual(await bytesOf(snapshot), weights);
   });
 
-  it('is fetched with the token of the login where it is gated, and without it where it has expired', async () => {
+  it('uses the login token if it is gated, and loads anonymously if it is public and the token expired', async () => {
     const tokenFile = path.join(cacheDirectory, 'token');
     await writeFile(tokenFile, 'mine\n');
     hub.token = 'mine';
@@ -140,7 +140,7 @@ describe('a model of the hub', () => {
     assert.ok(await again.fetch('more.json'));
   });
 
-  it('is fetched with HF_TOKEN where it is gated', async () => {
+  it('is downloaded with HF_TOKEN if it is gated', async () => {
     hub.token = 'mine';
     const snapshot = await open('hf:owner/net', { hub: { endpoint: `${hub.endpoint}/`, token: 'mine' } });
     assert.deepEqual(await bytesOf(snapshot), weights);
@@ -148,18 +148,18 @@ describe('a model of the hub', () => {
 });
 
 const refused: readonly (readonly [what: string, source: string, message: RegExp, token?: string])[] = [
-  ['no such model', 'hf:owner/other', /^spec\.model\.source: hf:owner\/other .*does not exist.*private/],
-  ['no such revision', 'hf:owner/net@v2', /^spec\.model\.source: hf:owner\/net .* owner\/net has no revision "v2"; expected a branch/],
-  ['a gated one without a token', 'hf:owner/net', /owner\/net is gated; .*HF_TOKEN/],
-  ['a gated one with the token of another', 'hf:owner/net', /owner\/net is gated.*HF_TOKEN.* no access/, 'other'],
+  ['an unknown repository', 'hf:owner/other', /^spec\.model\.source: hf:owner\/other .*does not exist.*private/],
+  ['an unknown revision', 'hf:owner/net@v2', /^spec\.model\.source: hf:owner\/net .* owner\/net has no revision "v2"; expected a branch/],
+  ['a gated model without a token', 'hf:owner/net', /owner\/net is gated; .*HF_TOKEN/],
+  ['a gated model with a token that has no access', 'hf:owner/net', /owner\/net is gated.*HF_TOKEN.* no access/, 'other'],
   ['a token with a line break', 'hf:owner/net', /^HF_TOKEN: found a line break/, 'mi\nne'],
   ['a token that has expired', 'hf:owner/net', /rejected HF_TOKEN.*expired/, 'old'],
   ['a name without its owner', 'hf:net', /^spec\.model\.source: found "hf:net"; expected hf:OWNER\/NAME or/],
-  ['a name that leads elsewhere', 'hf:owner/..', /expected hf:OWNER\/NAME/],
+  ['a name with path traversal', 'hf:owner/..', /expected hf:OWNER\/NAME/],
 ]; // biome-ignore format: one case a line
 
 for (const [what, source, message, token] of refused) {
-  it(`refused: ${what}`, async () => {
+  it(`opening a Hub model fails for ${what}`, async () => {
     hub.token = 'mine';
     hub.expired = 'old';
     const opened = async (): Promise<unknown> =>
@@ -168,7 +168,7 @@ for (const [what, source, message, token] of refused) {
   });
 }
 
-it('refused: a model that a mirror keeps from everybody, without a reason', async () => {
+it('a bare 403 from a mirror is reported as denied access', async () => {
   hub.refusal = 403;
   await assert.rejects(open(), {
     code: 'SourceNotFound',
@@ -176,13 +176,13 @@ it('refused: a model that a mirror keeps from everybody, without a reason', asyn
   });
 });
 
-it('refused: no network, and nothing of it in the cache folder', async () => {
+it('opening an uncached model fails if the Hub is unreachable', async () => {
   await hub.close();
   const message = /^spec\.model\.source: hf:owner\/net@main .*cache.* http:\S+ cannot be reached: /;
   await assert.rejects(open(), { code: 'SourceNotFound', message });
 });
 
-it('refused: an invalid endpoint, without showing its password', async () => {
+it('an invalid HF_ENDPOINT is rejected without showing its password', async () => {
   const asked = open('hf:owner/net', { hub: { endpoint: 'https://me:secret@hub' } });
   await assert.rejects(asked, {
     code: 'SettingInvalid',
@@ -190,7 +190,7 @@ it('refused: an invalid endpoint, without showing its password', async () => {
   });
 });
 
-it('refused: a small file of the listed length with other bytes', async () => {
+it('a small file with the listed size but the wrong Git blob digest is rejected', async () => {
   const snapshot = await open();
   hub.files = { 'config.json': Buffer.from(config).reverse() };
   await assert.rejects(snapshot.fetch('config.json'), {
@@ -199,7 +199,7 @@ it('refused: a small file of the listed length with other bytes', async () => {
   });
 });
 
-it('a download is announced from a megabyte on', async () => {
+it('only downloads of 1 MiB or more are announced', async () => {
   hub.files = { small: Buffer.alloc(2 ** 20 - 1), large: Buffer.alloc(2 ** 20) };
   const said: string[] = [];
   const snapshot = await open('hf:owner/net', { fetching: (what) => void said.push(what) });
@@ -207,7 +207,7 @@ it('a download is announced from a megabyte on', async () => {
   assert.deepEqual(said, ['hf:owner/net (large)']);
 });
 
-it('a busy hub is neither waited for nor asked again where a commit is known', async () => {
+it('a rate-limited Hub is not retried if the model has a cached commit', async () => {
   await open();
   hub.busy.push(1);
   assert.match((await open()).warning ?? '', /cached .* in 1 s$/);

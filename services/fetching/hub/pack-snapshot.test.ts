@@ -8,7 +8,7 @@ import { openSnapshot } from './open-snapshot.ts';
 import { packSnapshot } from './pack-snapshot.ts';
 import { smallHub } from './testing/small-hub.ts';
 
-test('a packed model opens from another cache folder, though no hub answers there', async (context) => {
+test('a packed Hub model opens offline from another cache folder', async (context) => {
   const config = Buffer.from('{"architecture": "resnet18"}');
   const hub = await smallHub({ 'config.json': config, 'README.md': Buffer.from('read me') });
   const [here, scratch, there] = [

@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { markUploadComplete, markUploadStarted } from '../upload-markers.ts';
 import { buildOnce, ensureExample } from './ensure-example.ts';
 
-test('an example that is being uploaded is not taken before all of it is there', async (context) => {
+test('an example dataset is unavailable until its upload is complete', async (context) => {
   const cache = await temporaryFolder(context);
   const make = (work: string): Promise<void> => writeFile(path.join(work, 'list.csv'), 'path,label\n');
   await markUploadStarted(cache, 'cache/examples/letters-v1');
@@ -15,7 +15,7 @@ test('an example that is being uploaded is not taken before all of it is there',
   assert.equal(await ensureExample('letters-v1', cache, make), path.join(cache, 'examples', 'letters-v1'));
 });
 
-test('two that make it at once both get a whole folder, and the third makes nothing', async (context) => {
+test('two concurrent buildOnce calls both get a complete folder, and a later call builds nothing', async (context) => {
   const parent = await temporaryFolder(context);
   const folder = path.join(parent, 'pictures');
   let made = 0;
@@ -32,7 +32,7 @@ test('two that make it at once both get a whole folder, and the third makes noth
   assert.deepEqual(await readdir(parent), ['pictures']);
 });
 
-test('one that fails leaves nothing behind', async (context) => {
+test('a failed buildOnce call leaves no files', async (context) => {
   const parent = await temporaryFolder(context);
   const failing = buildOnce(path.join(parent, 'pictures'), async (work) => {
     await writeFile(path.join(work, 'half'), '');
@@ -42,7 +42,7 @@ test('one that fails leaves nothing behind', async (context) => {
   assert.deepEqual(await readdir(parent), []);
 });
 
-test('a failed rename is an error', async (context) => {
+test('buildOnce reports a failed rename of its work folder', async (context) => {
   const folder = path.join(await temporaryFolder(context), 'pictures');
   await assert.rejects(
     buildOnce(folder, (work) => rm(work, { recursive: true })),

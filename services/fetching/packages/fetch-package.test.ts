@@ -30,7 +30,7 @@ test('an archive with the pinned digest is unpacked', async (context) => {
   assert.equal(await readFile(path.join(folder, 'lesions/models/one.onnx'), 'utf8'), 'weights');
 });
 
-test('other bytes under the same name are refused', async (context) => {
+test('an archive that does not match the pinned digest is rejected', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'lesions.whl');
   await writeFile(file, zipBytes([{ name: 'lesions/models/one.onnx', content: 'other weights' }]));
@@ -54,7 +54,7 @@ for (const [registry, client] of [
   ['pypi', 'python3 with pip'],
   ['npm', 'npm'],
 ] as const) {
-  test(`without ${client} the message says what to install, and for what`, async (context) => {
+  test(`without ${client}, the error names the missing client and the example that needs it`, async (context) => {
     const folder = await temporaryFolder(context);
     const { PATH } = process.env;
     process.env.PATH = folder;
@@ -97,7 +97,7 @@ for (const [registry, call] of [
   });
 }
 
-test('packages that have a file for each machine name the one that is pinned', () => {
+test('packages with platform-specific wheels pin the Python version and platform', () => {
   for (const { name, chosenBy = [] } of [scikitImagePackage, scikitLearnPackage])
     assert.match(chosenBy.join(' '), /--python-version \S+ --platform \S+/, name);
 });

@@ -33,7 +33,7 @@ const cases: readonly (readonly [name: string, withoutTop: number, withTop: numb
   ['efficientnetB0', 4_049_571, 5_330_571, 18],
 ];
 
-test('every builtin has reference counts in this test', () => {
+test('every built-in architecture has reference parameter counts in this test file', () => {
   assert.deepEqual(
     cases.map(([name]) => name),
     builtinNames,
@@ -55,7 +55,7 @@ for (const [name, withoutTop, withTop, blocks] of cases) {
   });
 }
 
-test('padding before a stride of 2 follows the size, as in Keras', () => {
+test('padding before a stride-2 convolution depends on the input size, as in Keras', () => {
   const paddingAt = (size: number): unknown =>
     built('mobilenetV2', { height: size, width: 224 }).layers.find(({ path }) => path === 'backbone/block_1_pad')
       ?.config.padding;
@@ -63,7 +63,7 @@ test('padding before a stride of 2 follows the size, as in Keras', () => {
   assert.deepEqual(paddingAt(225), [[1, 1], [0, 1]]); // biome-ignore format: one pair an axis
 });
 
-test('EfficientNet’s published weights get one more Rescaling', () => {
+test('EfficientNet has an extra Rescaling layer for its published weights', () => {
   const scales = (published: boolean): unknown[] =>
     built('efficientnetB0', { published })
       .layers.filter(({ kind }) => kind === 'Rescaling')
@@ -75,7 +75,7 @@ test('EfficientNet’s published weights get one more Rescaling', () => {
   ]);
 });
 
-test('input statistics are never trainable', () => {
+test('input normalization statistics are never trainable', () => {
   const { tensors } = selectTrainable(built('efficientnetB0'), ['**']);
   assert.equal(tensors.filter(({ name }) => name.startsWith('backbone/normalization/')).length, 0);
   assert.throws(() => selectTrainable(built('efficientnetB0'), ['backbone/normalization']), /matches no layer/);
@@ -203,7 +203,7 @@ for (const [name, count, end] of [
   ['mobilenetV2', 156, 'ReLU GlobalAveragePooling2D Dense'],
   ['efficientnetB0', 240, 'Activation GlobalAveragePooling2D Dropout Dense'],
 ] as const) {
-  test(`${name} has the ${count} layers that it has in Keras, each of which is read`, () => {
+  test(`${name} has ${count} layers as in Keras, none of them unused`, () => {
     const { layers, output } = built(name, { classes: 1000 });
     const read = new Set([output, ...layers.flatMap(({ inputs }) => inputs)]);
     const last = layers.slice(-end.split(' ').length).map(({ kind }) => kind);

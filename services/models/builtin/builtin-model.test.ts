@@ -48,7 +48,7 @@ async function writeWeights(file: string, weights: Weights, rename = (name: stri
   return `file:${file}`;
 }
 
-test('a file’s classifier is left out, and everything else taken by name', async () => {
+test("a built-in model loads weights by name and skips the file's classifier", async () => {
   const weights = countedWeights(graphOf('mobilenetV2', 10));
   const plain = (name: string): string => name.replace('backbone/', '');
   const source = await writeWeights('top.safetensors', weights, plain);
@@ -67,7 +67,7 @@ test('loads weights exported by Thaw, without the head', async () => {
   assert.equal(opened.weights.size, weights.size - 1);
 });
 
-test('a tfjs layers-model gives its weights', async () => {
+test('a built-in model loads weights from a tfjs layers-model', async () => {
   const graph = graphOf('mobilenetV2');
   const weights = countedWeights(graph);
   const { modelJson, weightPieces } = writeLayersModel(graph, weights, {});
@@ -87,7 +87,7 @@ test('InceptionV3’s layer counters may start at any number', async () => {
   for (const [name, { data }] of weights) assert.deepEqual(opened.weights.get(name)?.data, data, name);
 });
 
-test('EfficientNet with the published statistics of its input gets the Rescaling that goes with them', async () => {
+test('EfficientNet gets an extra Rescaling layer if its weights have the published input statistics', async () => {
   const weights = new Map(countedWeights(graphOf('efficientnetB0')));
   const rescalings = async (file: string): Promise<number> => {
     const { graph } = await open('efficientnetB0', { source: await writeWeights(file, weights) });
@@ -125,21 +125,26 @@ test('a safetensors file alone is rejected as a model source', async () => {
 
 const refused: readonly (readonly [what: string, name: string, weights: ModelWeights | undefined, message: RegExp])[] =
   [
-    ['no weights', 'vgg16', undefined, /^spec\.model: found builtin:vgg16 without weights/],
-    ['no such builtin', 'vgg', { none: {} }, /^spec\.model\.source: found "builtin:vgg"; expected builtin:vgg16, /],
+    ['a job that specifies no weights', 'vgg16', undefined, /^spec\.model: found builtin:vgg16 without weights/],
     [
-      'no such file',
+      'an unknown architecture',
+      'vgg',
+      { none: {} },
+      /^spec\.model\.source: found "builtin:vgg"; expected builtin:vgg16, /,
+    ],
+    [
+      'a missing safetensors file',
       'vgg16',
       { source: 'file:no.safetensors' },
       /^spec\.model\.weights\.source: file:no\.safetensors cannot be read: ENOENT/,
     ],
     [
-      'no such Keras file',
+      'a missing Keras file',
       'vgg16',
       { source: 'file:no.h5' },
       /^spec\.model\.weights\.source: file:no\.h5 does not exist/,
     ],
-    ['no such folder', 'vgg16', { source: 'file:no' }, /^spec\.model\.weights\.source: file:no does not exist/],
+    ['a missing folder', 'vgg16', { source: 'file:no' }, /^spec\.model\.weights\.source: file:no does not exist/],
     [
       'a pickle',
       'resnet50',
@@ -153,7 +158,7 @@ const refused: readonly (readonly [what: string, name: string, weights: ModelWei
       /^spec\.model\.weights\.source: torch\.safetensors: .*\(layer1\.0\.conv3\.weight.*builtin:vgg16; .*builtin:resnet50/,
     ],
     [
-      "PyTorch's names of another architecture",
+      'PyTorch names of another architecture',
       'resnet50',
       { source: 'file:resnet18.safetensors' },
       /^spec\.model\.weights\.source: resnet18\.safetensors: .*PyTorch.*\(fc\.bias, layer1\.0\.conv1\.weight/,
@@ -179,7 +184,7 @@ const refused: readonly (readonly [what: string, name: string, weights: ModelWei
   ];
 
 for (const [what, name, weights, message] of refused) {
-  test(`refused: ${what}`, async () => {
+  test(`opening a built-in model fails for ${what}`, async () => {
     await writeTorch('torch.safetensors', ['layer1.0.conv3.weight', 'layer9.0.conv1.weight']);
     await writeTorch('resnet18.safetensors', ['layer1.0.conv1.weight', 'fc.bias']);
     await writeWeights(

@@ -45,7 +45,7 @@ test('downloaded weights are named by their URL, and cause a warning unless a di
   assert.deepEqual((await read(`#sha256=${createHash('sha256').update(file).digest('hex')}`)).warnings, []);
 });
 
-test('tensors are grouped by all but the last part of their names, and only the head itself is left out', async (context) => {
+test('tensors are grouped into layers by name prefix, and only the top-level head is skipped', async (context) => {
   const baseDirectory = await folderWith(context, {
     'a.safetensors': fileOf(
       'backbone/a/conv/bias',

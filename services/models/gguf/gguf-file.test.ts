@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { ggufChunks } from './gguf-file.ts';
 import { readGguf } from './testing/read-gguf.ts';
 
-it('writes typed metadata, and chunked tensors aligned to 32 bytes', () => {
+it('a GGUF file has typed metadata, and chunked tensors aligned to 32 bytes', () => {
   const settings = {
     ...{ name: 'größe', yes: true, no: false, count: { whole: 2 ** 31 }, share: { float: 0.25 } },
     ...{ words: { texts: ['▁a', ''] }, ids: { wholes: [1, -2] }, scores: { floats: [-0.5, 3] } },

@@ -109,7 +109,7 @@ it('writes Llama 3’s RoPE frequency factors as a tensor', async (context) => {
   assert.deepEqual(tensors.get('rope_freqs.weight')?.shape, [4]);
 });
 
-it('rejects an unsupported setting or family before training', async (context) => {
+it('GGUF export rejects an unsupported setting or model family before training', async (context) => {
   const config = { model_type: 'qwen3', head_dim: 8, attention_bias: true };
   const { network } = await finished(context, { ...syntheticDecoders.Qwen3, config });
   assert.throws(() => requireFormats(network, ['gguf']), {
@@ -120,7 +120,7 @@ it('rejects an unsupported setting or family before training', async (context) =
   assert.throws(() => requireFormats({ ...network, transformersConfig: undefined }, ['gguf']), /gguf .*family .*Llama/);
 });
 
-it('checks the tokenizer if there is one, and lists only exportable families', async (context) => {
+it('the GGUF check covers the tokenizer if there is one, and lists only exportable families', async (context) => {
   const { network } = await finished(context, syntheticDecoders['GPT-2']);
   await writeFile(network.tokenizer?.tokenizer ?? '', JSON.stringify({ model: { type: 'Unigram' } }));
   assert.match(ggufProblem(network) ?? '', /Unigram, not BPE/);

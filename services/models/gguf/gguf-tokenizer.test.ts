@@ -41,7 +41,7 @@ for (const [name, switches, begin, why] of [
   });
 }
 
-it('lists all stop tokens, EOS first, and includes the chat template', async (context) => {
+it('GGUF metadata lists all stop tokens, EOS first, and includes the chat template', async (context) => {
   const { token, ends, names, settings, system } = await settingsOf(context, syntheticDecoders.Qwen2);
   assert.deepEqual(ends, ['</s>', '<over>', '<turn>']);
   assert.deepEqual(['eos', 'eot', 'eom', 'unknown'].map(token), [...ends, '<unk>']);

@@ -24,7 +24,7 @@ for (const [json, problem] of [
   });
 }
 
-it('lists a token and its type for each embedding row', () => {
+it('the GGUF vocabulary has a token and a token type for each embedding row', () => {
   const added = [{ id: 3, content: '<end>', special: true }, { id: 4, content: '<think>' }]; // biome-ignore format: a table
   const json = { ...usual, added_tokens: added };
   assert.equal(vocabularyProblem(json), null);
@@ -46,7 +46,7 @@ it('maps each known pre-tokenizer to its llama.cpp name', () => {
   }
 });
 
-it('rejects a known pattern with different split behavior, and a missing pre-tokenizer', () => {
+it('rejects a known pre-tokenizer pattern with different split behavior, and a missing pre-tokenizer', () => {
   const [split, bytes] = preTokenizers.qwen2.pretokenizers;
   for (const steps of [
     [{ ...split, invert: true }, bytes],

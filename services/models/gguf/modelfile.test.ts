@@ -9,7 +9,7 @@ const turns = '{% for one in messages %}<{{ one.role }}>{{ one.content }}<over>\
 const written = (source: string, system?: string): string =>
   modelfile({ file: 'model.gguf', ends: ['<over>'], begin: '<s>', system, template: openTemplate({ chat_template: source }) }); // biome-ignore format: one line
 
-it('has the turn delimiters and default system message of the chat template, without a second BOS', () => {
+it("a Modelfile has the chat template's turn delimiters and default system message, and no second BOS", () => {
   const usual = `{% if messages[0].role != 'system' %}<system>Be "kind".<over>\n{% endif %}`;
   golden('a chat model', written(`<s>${usual}${turns}`, 'Be short.'));
 });
@@ -20,7 +20,7 @@ for (const [name, source] of [
   ['writes the last turn first', '{% for one in messages | reverse %}{{ one.content }};{% endfor %}'],
   ['rejects a system message', `{% if messages[0].role == 'system' %}{{ raise_exception('no') }}{% endif %}${turns}`],
 ] as const) {
-  it(`omits TEMPLATE with a comment if the chat template ${name}`, () => {
+  it(`a Modelfile replaces TEMPLATE with a comment if the chat template ${name}`, () => {
     assert.doesNotMatch(written(source), /^TEMPLATE/m);
     assert.match(written(source), /^# No TEMPLATE/m);
   });
@@ -36,6 +36,6 @@ it('an unquotable system message becomes a comment, and an absent one is omitted
   assert.doesNotMatch(written(turns), /^SYSTEM/m);
 });
 
-it('keeps the whole prefix of a template that does not start with BOS', () => {
+it('a Modelfile keeps the whole prefix of a chat template that does not start with BOS', () => {
   assert.match(written(`Hello<s>${turns}`), /eq \$before "" }}{{ "Hello<s><user>" }}/);
 });

@@ -29,7 +29,7 @@ async function hubWithOnnx(context: TestContext) {
   };
 }
 
-test('a file opens by name or page URL, with its external data and preprocessing', async (context) => {
+test('a Hub ONNX file opens by name or page URL, with its external data and preprocessing', async (context) => {
   const { open } = await hubWithOnnx(context);
   const { digest, pretrained, preprocessing } = await open('hf:owner/net/onnx/model.onnx');
   assert.deepEqual(
@@ -43,7 +43,7 @@ test('a file opens by name or page URL, with its external data and preprocessing
   await assert.rejects(open('hf:owner/net/onnx/net.onnx'), { message: /found no file .* such as onnx\/model\.onnx/ });
 });
 
-test('a quantized file is rejected before its weights are downloaded', async (context) => {
+test('a quantized ONNX file is rejected before its weights are downloaded', async (context) => {
   const { asked, open } = await hubWithOnnx(context);
   await assert.rejects(open('hf:owner/net/onnx/model_int8.onnx'), { code: 'NotSupported', message: /ConvInteger/ });
   assert.ok(asked.some((request) => request.includes('model_int8.onnx')));
@@ -56,7 +56,7 @@ function listing(...names: readonly string[]): Snapshot {
   return { repository: 'owner/net', commit: 'abc', licence: null, warning: null, files, fetch: async () => null };
 }
 
-test('a file needs the processor, and all files whose names begin with its own', () => {
+test('a Hub ONNX download includes the image processor config and the external data files', () => {
   const snapshot = listing('a.onnx', 'a.onnx_data', 'b.onnx', 'int8/a.onnx');
   assert.deepEqual(hubOnnxFiles(snapshot, 'hf:owner/net/a.onnx'), [
     'preprocessor_config.json',
@@ -66,7 +66,7 @@ test('a file needs the processor, and all files whose names begin with its own',
   assert.equal(hubOnnxFiles(snapshot, 'hf:owner/net'), null);
 });
 
-test('a missing file is reported with up to five alternatives', async () => {
+test('a missing ONNX file is reported with up to five alternatives', async () => {
   await assert.rejects(openHubOnnx(listing(...[...'abcdef'].map((name) => `${name}.onnx`)), 'x.onnx', []), {
     code: 'SourceNotFound',
     message: /x\.onnx at commit abc; .* a\.onnx, b\.onnx, c\.onnx, d\.onnx, e\.onnx$/,

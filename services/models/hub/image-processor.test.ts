@@ -11,13 +11,17 @@ const convnext = { ...values, image_processor_type: 'ConvNextImageProcessor' };
 
 /** Each config variant, and how the transformers processor resizes an image with it. */
 const forms: readonly (readonly [what: string, file: object, expected: object])[] = [
-  ['ConvNext, 224', { ...convnext, size: 224, crop_pct: 0.9 }, { size: 224, resize: 'crop', cropFraction: 0.9 }],
+  [
+    'ConvNext at 224 pixels',
+    { ...convnext, size: 224, crop_pct: 0.9 },
+    { size: 224, resize: 'crop', cropFraction: 0.9 },
+  ],
   [
     'ConvNext, with only a crop fraction',
     { ...values, size: 383, crop_pct: 1 },
     { size: 383, resize: 'crop', cropFraction: 1 },
   ],
-  ['ConvNext, 384', { ...convnext, size: { shortest_edge: 384 } }, { size: 384, resize: 'squash' }],
+  ['ConvNext at 384 pixels', { ...convnext, size: { shortest_edge: 384 } }, { size: 384, resize: 'squash' }],
   ['ViT', { ...values, size: { height: 224, width: 224 } }, { size: 224, resize: 'squash' }],
   [
     'ViT, with every possible field',
@@ -36,15 +40,19 @@ const forms: readonly (readonly [what: string, file: object, expected: object])[
     { ...values, feature_extractor_type: 'ConvNextFeatureExtractor', size: 224 },
     { size: 224, resize: 'crop', cropFraction: 0.875 },
   ],
-  ['a shortest edge alone', { ...values, size: { shortest_edge: 224 } }, { size: 224, resize: 'crop' }],
-  ['a crop without a size', { ...values, size: 224, do_center_crop: true }, { size: 224, resize: 'crop' }],
+  ['a model with only shortest_edge', { ...values, size: { shortest_edge: 224 } }, { size: 224, resize: 'crop' }],
   [
-    'a crop by its size alone',
+    'a model with do_center_crop but no crop_size',
+    { ...values, size: 224, do_center_crop: true },
+    { size: 224, resize: 'crop' },
+  ],
+  [
+    'a model with crop_size but no do_center_crop',
     { ...values, size: 256, crop_size: 192 },
     { size: 192, resize: 'crop', cropFraction: 0.75 },
   ],
   [
-    'a crop that is turned off',
+    'a model with cropping disabled',
     { ...values, size: 256, crop_size: 192, do_center_crop: false },
     { size: 256, resize: 'squash' },
   ],
@@ -57,7 +65,7 @@ const forms: readonly (readonly [what: string, file: object, expected: object])[
 ];
 
 for (const [what, file, { size, ...fit }] of forms as readonly (readonly [string, object, { size: number }])[]) {
-  test(`images are resized as for ${what}`, () => {
+  test(`images are resized as in transformers for the processor config of ${what}`, () => {
     const found = readImageProcessor(file, 'p');
     const preprocessing = { channelOrder: 'rgb', scale: 1 / 255, mean: image_mean, std: image_std, ...fit };
     assert.deepEqual(found, { size, preprocessing });
@@ -82,6 +90,6 @@ test('rejects a non-square size, naming the field', () => {
   });
 });
 
-test('rejects a model without the file, and explains how to create it', () => {
+test('rejects a model without an image processor config, and explains how to create one', () => {
   assert.throws(() => readImageProcessor(null, 'p'), { code: 'NotSupported', message: /save_pretrained/ });
 });

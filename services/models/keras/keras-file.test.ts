@@ -108,19 +108,19 @@ const bytesOf = (text: string): Uint8Array => Buffer.from(text);
 
 const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array>, message: RegExp])[] = [
   ['an empty file', async () => bytesOf(''), /^m\.h5 .*valid HDF5 file: /],
-  ['a text', async () => bytesOf('a'.repeat(5000)), /^m\.h5 .*valid HDF5 file: .*signature/],
+  ['a text file', async () => bytesOf('a'.repeat(5000)), /^m\.h5 .*valid HDF5 file: .*signature/],
   [
-    'a file that ends early',
+    'a truncated file',
     async () => (await hdf5Bytes(legacy())).slice(0, -100),
     /^m\.h5 .*valid HDF5 file: truncated file: /,
   ],
   [
-    'a file whose middle is gone',
+    'a file with a zeroed section',
     async () => (await hdf5Bytes(legacy())).fill(0, 1000, 3000),
     /^m\.h5 .*valid HDF5 file: /,
   ],
   [
-    'something else in HDF5',
+    'an HDF5 file that is not a model',
     () => hdf5Bytes((file) => putArray(file, 'x', floats([2]))),
     /^m\.h5: .*layer_names .*"layers"/,
   ],
@@ -135,9 +135,9 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
     () => hdf5Bytes((file) => file.create_attribute('model_config', nested(100_000))),
     /^m\.h5: model_config: .*nested 200\b/,
   ],
-  ['a layer that is listed only', () => hdf5Bytes(linked(() => undefined)), /^m\.h5: layer_names .*"last"/],
+  ['a listed layer without a group', () => hdf5Bytes(linked(() => undefined)), /^m\.h5: layer_names .*"last"/],
   [
-    'a layer in another file',
+    'a layer that links to another file',
     () => hdf5Bytes(linked((file) => file.create_external_link('/etc/passwd', 'x', 'model_weights/last'))),
     /^m\.h5: model_weights\/last: .*link .*\/etc\/passwd/,
   ],
@@ -147,12 +147,12 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
     /^m\.h5: model_weights\/last: .*broken link/,
   ],
   [
-    'a list of numbers for names',
+    'numeric layer names',
     () => hdf5Bytes((file) => file.create_attribute('layer_names', new Int32Array([1]))),
     /^m\.h5: layer_names: .*non-string/,
   ],
   [
-    'an array in 64 bits',
+    'a float64 array',
     () => hdf5Bytes(changed({ 'conv/bias:0': [[4], new Float64Array(4)] })),
     /^m\.h5: model_weights\/conv\/conv\/bias:0: found type <d; expected float32 \(<f\)$/,
   ],
@@ -182,7 +182,7 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
     () => hdf5Bytes(legacy({ conv: { ...first, 'conv/bias:0': floats([5]) }, other: first })),
     /^m\.h5: .*\n {2}backbone\/conv\/bias: .*\[5\].*\[4\]\n {2}backbone\/last .*missing \(kernel, bias\)\n {2}other\/conv .*no layer$/,
   ],
-  ['an archive that ends early', async () => (await archive()).slice(0, -30), /^m\.h5 .*valid zip archive: /],
+  ['a truncated archive', async () => (await archive()).slice(0, -30), /^m\.h5 .*valid zip archive: /],
   [
     'an archive without weights',
     () => archive((entries) => entries.slice(0, 2)),
@@ -190,12 +190,12 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
   ],
   ['an empty archive', () => archive(() => []), /^m\.h5: found nothing; expected config\.json/],
   [
-    'an archive of other things',
+    'an archive of unrelated files',
     () => archive(() => [...'abcdef'].map((name) => ({ name, content: '' }))),
     /^m\.h5: found a, b, c, d, e; expected config\.json/,
   ],
   [
-    'an archive with weights in the older layout',
+    'an archive with weights in the Keras 2 layout',
     async () => withEntry('model.weights.h5', { content: await hdf5Bytes(legacy()) }),
     /^m\.h5: model\.weights\.h5: .*"layers".*Keras 3/,
   ],
@@ -206,7 +206,7 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
   ],
   ['an archive without a config', () => archive(([one]) => (one ? [one] : [])), /expected config\.json/],
   [
-    'a config that is cut off',
+    'a truncated config',
     () => withEntry('config.json', { content: '{"class_name": ' }),
     /^m\.h5: config\.json .*valid JSON: /,
   ],
@@ -216,23 +216,27 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
     /^m\.h5: config\.json: .*nested 200\b/,
   ],
   [
-    'a function that Keras 3 defines differently',
+    'an activation that Keras 3 defines differently',
     () => withEntry('config.json', { content: JSON.stringify(topology).replace('{', '{"activation":"hard_sigmoid",') }),
     /^m\.h5: .*hard_sigmoid .*Keras 3\.0\.0/,
   ],
   [
-    'an entry twice',
+    'a duplicate zip entry',
     () => withEntries({ name: 'config.json', content: '{}' }),
     /^m\.h5: found two entries called config\.json; expected one$/,
   ],
   [
-    'a name that leads out of the archive',
+    'a zip entry with path traversal',
     () => withEntries({ name: '../../evil', content: '' }),
     /^m\.h5 .*valid zip archive: invalid relative path: \.\.\/\.\.\/evil$/,
   ],
-  ['an absolute name', () => withEntries({ name: '/etc/evil', content: '' }), /absolute path: \/etc\/evil$/],
   [
-    'a bomb',
+    'a zip entry with an absolute path',
+    () => withEntries({ name: '/etc/evil', content: '' }),
+    /absolute path: \/etc\/evil$/,
+  ],
+  [
+    'a zip bomb',
     () => withEntries({ name: 'assets/bomb', content: new Uint8Array(1_000_000), deflate: true }),
     /^m\.h5: assets\/bomb: .*1000000 bytes .*at most 200$/,
   ],
@@ -269,7 +273,7 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
 ];
 
 for (const [what, bytes, message] of refused) {
-  test(`refused: ${what}`, async (context) => {
+  test(`opening a Keras file fails for ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     await writeFile(path.join(folder, 'm.h5'), await bytes());
     await assert.rejects(openModelSource('file:m.h5', { baseDirectory: folder }), { code: 'ModelInvalid', message });
@@ -285,18 +289,18 @@ test('reports a missing file, and a folder given as a file', async (context) => 
 });
 
 const whole: readonly (readonly [what: string, bytes: () => Promise<Uint8Array>])[] = [
-  ['the older layout', () => hdf5Bytes(legacy())],
+  ['the Keras 2 HDF5 layout', () => hdf5Bytes(legacy())],
   [
-    'the older layout, its arrays in another order',
+    'the Keras 2 HDF5 layout with reordered arrays',
     () =>
       hdf5Bytes(
         legacy({ last, conv: { 'conv/bias:0': first['conv/bias:0'], 'conv/kernel:0': first['conv/kernel:0'] } }),
       ),
   ],
-  ['an archive', () => archive()],
+  ['a .keras archive', () => archive()],
   ['an archive with compressed weights', () => withEntry('model.weights.h5', { deflate: true })],
   [
-    'names as Keras 1 wrote them',
+    'a file with Keras 1 weight names',
     () =>
       hdf5Bytes(
         legacy({
@@ -306,7 +310,7 @@ const whole: readonly (readonly [what: string, bytes: () => Promise<Uint8Array>]
       ),
   ],
   [
-    'lists too long for one attribute',
+    'a file whose layer names span several attributes',
     () =>
       hdf5Bytes((file) => {
         legacy()(file);
@@ -319,7 +323,7 @@ const whole: readonly (readonly [what: string, bytes: () => Promise<Uint8Array>]
 ];
 
 for (const [what, bytes] of whole) {
-  test(`read: ${what}`, async (context) => {
+  test(`a Keras model loads from ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     const content = await bytes();
     await writeFile(path.join(folder, 'm.h5'), content);

@@ -114,7 +114,7 @@ it('Thaw’s metadata round-trips through both formats', async () => {
   }
 });
 
-it('arrays with slashes in their names share their groups', async (context) => {
+it('HDF5 arrays with the same path prefix are written to the same group', async (context) => {
   const file = inFolder('groups.h5');
   await writeHdf5File(file, (root) => {
     for (const name of ['a/b/one', 'a/b/two']) root.array(name, { shape: [1], data: Float32Array.of(1) });
@@ -136,7 +136,7 @@ it('a list that exceeds the attribute size limit round-trips through several att
   }
 });
 
-it('non-ASCII names round-trip through a list', async (context) => {
+it('non-ASCII names round-trip through an HDF5 list attribute', async (context) => {
   const [file, names] = [inFolder('names.h5'), ['größe', '入力層']];
   await writeHdf5File(file, (root) => root.list('layer_names', names));
   const bytes = openBytes(file, file);

@@ -31,7 +31,7 @@ test('rejects a group read as an array, and an array read as a group', async () 
   }
 });
 
-test('groups are followed 32 deep, and no further', async () => {
+test('HDF5 groups may be nested at most 32 levels deep', async () => {
   const nested: Write = (file) => {
     for (let depth = 1; depth <= 33; depth++) file.create_group('/a'.repeat(depth));
   };

@@ -30,33 +30,33 @@ const constants = { class_name: '__tensor__', config: { value: [[[[2, 4, 8]]]], 
 
 for (const [what, layer, config] of [
   ['x / 4', operation('TrueDivide', 'o', tensor('input'), 4), { scale: 0.25, offset: 0 }],
-  ['x / 4 of Keras 2', lambda('math.truediv', 'input', { y: 4, name: null }), { scale: 0.25, offset: 0 }],
+  ['x / 4 (Keras 2)', lambda('math.truediv', 'input', { y: 4, name: null }), { scale: 0.25, offset: 0 }],
   ['x - 1', operation('Subtract', 'o', tensor('input'), 1), { scale: 1, offset: -1 }],
   ['x * 3', operation('Multiply', 'o', tensor('input'), 3), { scale: 3, offset: 0 }],
-  ['x * a list of one number', lambda('math.multiply', 'input', { y: [3] }), { scale: 3, offset: 0 }],
+  ['x * [3]', lambda('math.multiply', 'input', { y: [3] }), { scale: 3, offset: 0 }],
   ['3 * x', operation('Multiply', 'o', 3, tensor('input')), { scale: 3, offset: 0 }],
   ['3 + x', operation('Add', 'o', 3, tensor('input')), { scale: 1, offset: 3 }],
   ['divide(x, 4)', operation('Divide', 'o', tensor('input'), 4), { scale: 0.25, offset: 0 }],
   ['1 - x', operation('Subtract', 'o', 1, tensor('input')), { scale: -1, offset: 1 }],
   ['-x', operation('Negative', 'o', tensor('input')), { scale: -1, offset: 0 }],
   [
-    'x / a number for each channel',
+    'x / per-channel constant',
     operation('TrueDivide', 'o', tensor('input'), constants),
     { scale: [0.5, 0.25, 0.125], offset: 0 },
   ],
   [
-    'x + a number for each channel',
+    'x + per-channel constant',
     lambda('nn.bias_add', 'input', { bias: [1, 2, 3], data_format: 'NHWC' }),
     { scale: 1, offset: [1, 2, 3] },
   ],
 ] as const) {
-  test(`${what} is a rescaling`, () => {
+  test(`the Keras operation ${what} is imported as a Rescaling layer`, () => {
     const { kind, config: found } = read(layer).graph.layers.at(-1) ?? {};
     assert.deepEqual([kind, { scale: found?.scale, offset: found?.offset }], ['Rescaling', config]);
   });
 }
 
-test('an operation that no layer computes is refused by its name', () => {
+test('an operation without an equivalent layer is rejected by name', () => {
   assert.throws(
     () => read(operation('TrueDivide', 'o', 1, tensor('input'))),
     /b\/o: found the argument 1; expected tensors only/,
@@ -105,7 +105,7 @@ test('a constant with more than one axis is not a per-channel value', () => {
   assert.throws(() => read(operation('Multiply', 'o', tensor('input'), column)), /expected tensors only/);
 });
 
-test('a function of one tensor is an activation', () => {
+test('unary activation operations are imported as Activation layers, and other functions are rejected', () => {
   for (const name of ['Relu', 'Relu6', 'Sigmoid', 'Tanh', 'Silu', 'Elu']) {
     const { kind, config, inputs } = read(operation(name, 'o', tensor('input'))).graph.layers.at(-1) ?? {};
     assert.deepEqual([kind, config?.activation, inputs], ['Activation', name.toLowerCase(), ['b/input']]);
@@ -117,7 +117,7 @@ test('a function of one tensor is an activation', () => {
 const ellipsis = { class_name: '__ellipsis__' };
 const backwards = { start: null, stop: null, step: -1 };
 
-test('only a whole last axis that is read backwards reverses the channels', () => {
+test('a slice is imported as a channel reversal only if it is x[..., ::-1]', () => {
   const sliced = (...slices: object[]) => read(operation('GetItem', 'o', tensor('input'), slices));
   assert.deepEqual(sliced(ellipsis, { class_name: '__slice__', config: backwards }).channelOrders, [
     { after: 'b/input', order: 'reversed' },
@@ -157,7 +157,7 @@ test('sliced and restacked channels are a channel permutation', () => {
   );
 });
 
-test('a stack with one channel twice, or with channels of two layers, is refused', () => {
+test('a stack with a repeated channel or with channels of two layers is rejected', () => {
   assert.throws(() => read(...stacked([0, 0, 1])), { code: 'ModelInvalid' });
   const other = operation('Relu', 'other', tensor('input'));
   assert.throws(() => read(other, ...stacked([2, 1, 0], ['input', 'other', 'input'])), { code: 'ModelInvalid' });
@@ -177,7 +177,7 @@ test('a stack of anything but whole channels is rejected', () => {
   }
 });
 
-test('an operation with operands that it cannot have is refused, not guessed at', () => {
+test('an operation with invalid operands is rejected', () => {
   for (const odd of [
     operation('Stack', 'o', []),
     operation('Stack', 'o', tensor('input')),

@@ -31,7 +31,7 @@ for (const [layers, order] of networks) {
   });
 }
 
-test('layers that do not lead to the output are not listed, and make no other one deeper', () => {
+test('layers that do not feed the output are omitted and do not affect the layer order', () => {
   const model = functional([
     kerasInput([4]),
     kerasLayer('ReLU', 'a', ['input']),

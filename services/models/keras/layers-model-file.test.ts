@@ -26,7 +26,7 @@ const refused: readonly (readonly [what: string, change: Change, code: ErrorCode
       ] as const,
   ),
   [
-    'a weight file that is a device without end',
+    'a weight file that links to /dev/zero',
     async (at) => {
       await rm(at('weights.bin'));
       await symlink('/dev/zero', at('weights.bin'));
@@ -35,7 +35,7 @@ const refused: readonly (readonly [what: string, change: Change, code: ErrorCode
     /weights\.bin .*not a file/,
   ],
   [
-    'a weight file that is a pipe nobody writes to',
+    'a weight file that is a named pipe',
     async (at) => {
       await rm(at('weights.bin'));
       execFileSync('mkfifo', [at('weights.bin')]);
@@ -44,7 +44,7 @@ const refused: readonly (readonly [what: string, change: Change, code: ErrorCode
     /weights\.bin .*not a file/,
   ],
   [
-    'a weight file larger than can be read',
+    'a weight file over 2 GiB',
     (at) => truncate(at('weights.bin'), 2 ** 40),
     'ModelInvalid',
     /weights\.bin: found 1099511627776 bytes; expected at most 2147483647$/,
@@ -64,14 +64,14 @@ const refused: readonly (readonly [what: string, change: Change, code: ErrorCode
 ];
 
 for (const [what, change, code, message] of refused) {
-  test(`refused: ${what}`, { timeout: 10_000 }, async (context) => {
+  test(`reading a layers-model fails for ${what}`, { timeout: 10_000 }, async (context) => {
     const folder = await writeTinyModel(await temporaryFolder(context));
     await change((name) => path.join(folder, name));
     await assert.rejects(readLayersModelFile('model.json', folder), { code, message });
   });
 }
 
-test('refused: a manifest that is not a list of groups with paths and weights', async (context) => {
+test('a weights manifest that is not a list of groups with paths and weights is rejected', async (context) => {
   const folder = await temporaryFolder(context);
   for (const weightsManifest of [
     {},
@@ -103,7 +103,7 @@ test('weight files are concatenated in listed order, and metadata is read only i
   await assert.rejects(read('thaw', 'cat'), /model\.json: userDefinedMetadata\.labels: /);
 });
 
-test('refused: a model without a topology, a graph-model, and files of other kinds by their names', async (context) => {
+test('a model.json without a topology, a graph-model and unsupported file extensions are rejected', async (context) => {
   const folder = await folderWith(context, {
     'bare.json': '{"weightsManifest": []}',
     'graph.json': '{"format": "graph-model"}',

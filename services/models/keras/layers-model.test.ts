@@ -34,12 +34,12 @@ test('a functional model is read in topological order', () => {
   assert.equal(read(functional(layers, ['sum'])).output, 'backbone/sum');
 });
 
-test('the wrapping of model.json makes no difference', () => {
+test('a topology gives the same graph with or without the model_config wrapper', () => {
   const model = functional([kerasInput(), convolution('conv', ['input'])]);
   assert.deepEqual(read({ keras_version: '2', model_config: model }), read(model));
 });
 
-test('a Sequential is a chain, with or without a layer for its input', () => {
+test('a Sequential is read as a chain of layers, with or without an InputLayer', () => {
   const layers = [convolution('a', []), convolution('b', [])].map(listed);
   const shape = { batch_input_shape: [null, 8, 8, 3] };
   const [first, ...rest] = layers as [KerasLayer, KerasLayer];
@@ -76,7 +76,7 @@ test('nested models are inlined under their name', () => {
   ]);
 });
 
-test('a model that starts with a nested one takes its input from there', () => {
+test("a model whose first layer is a nested model uses the nested model's input", () => {
   const inner = functional([kerasInput([8, 8, 3], 'inner_input'), convolution('conv', ['inner_input'])]);
   const model = sequential([
     { ...inner, config: { ...(inner.config as object), name: 'base' } },
@@ -89,7 +89,7 @@ test('a model that starts with a nested one takes its input from there', () => {
   ]);
 });
 
-test('the calls of Keras 3 are read', () => {
+test('inbound nodes in the Keras 3 format are read, and non-tensor arguments are rejected', () => {
   const tensor = (name: string): object => ({
     class_name: '__keras_tensor__',
     config: { shape: [null, 8, 8, 4], dtype: 'float32', keras_history: [name, 0, 0] },
@@ -110,7 +110,7 @@ test('the calls of Keras 3 are read', () => {
   assert.throws(() => read(constant), /backbone\/a: found the argument 3; expected tensors only/);
 });
 
-test('the job sets dynamic dimensions', () => {
+test("dynamic input dimensions are set from the job's input size", () => {
   const model = functional([kerasInput([null, null, 3]), convolution('conv', ['input'])]);
   assert.deepEqual(read(model, [6, 10, 3]).layers.at(-1)?.outputShape, [6, 10, 4]);
   assert.throws(
@@ -128,7 +128,7 @@ test('fixed dimensions are preserved, and a clip’s frame axis is ignored', () 
   assert.throws(() => read(functional([kerasLayer('InputLayer', 'input', [])]), [8, 8, 3]), { code: 'ModelInvalid' });
 });
 
-test('the first layer of a Sequential of Keras 3 may have the shape of the input', () => {
+test('a Keras 3 Sequential may declare its input shape on its first layer', () => {
   const model = sequential([listed(convolution('a', [], 4, { batch_shape: [null, 5, 7, 3] }))]);
   assert.deepEqual(read(model).layers.at(-1)?.outputShape, [5, 7, 4]);
 });
@@ -137,8 +137,8 @@ const withInput = (...layers: KerasLayer[]): KerasLayer => functional([kerasInpu
 const shared = { ...convolution('conv', []), inbound_nodes: [[['input', 0, 0, {}]], [['conv', 0, 0, {}]]] };
 
 const refused: readonly (readonly [what: string, model: unknown, message: RegExp])[] = [
-  ['nothing', null, /the model: .*class_name and config/],
-  ['a list', [], /found no class_name and config/],
+  ['null', null, /the model: .*class_name and config/],
+  ['an array', [], /found no class_name and config/],
   ['a config without a class', { config: {} }, /the model: found no class_name and config/],
   ['a shared layer', withInput(shared), /backbone\/conv: the layer is called 2 times; expected once/],
   ['layers in a cycle', withInput(convolution('a', ['b']), convolution('b', ['a'])), /backbone: .*cycle/],
@@ -156,19 +156,27 @@ const refused: readonly (readonly [what: string, model: unknown, message: RegExp
     /the model has 2 inputs \(backbone\/input, backbone\/other\); expected 1/,
   ],
   [
-    'one name twice',
+    'a duplicate layer name',
     sequential([listed(kerasInput()), listed(convolution('a', [])), listed(convolution('a', []))]),
     /backbone\/a: two layers have this name/,
   ],
   ['a model without layers', { class_name: 'Functional', config: {} }, /backbone: found no list of layers/],
-  ['calls that are not a list', withInput({ ...shared, inbound_nodes: {} }), /backbone\/conv: malformed inbound_nodes/],
+  [
+    'inbound_nodes that are not a list',
+    withInput({ ...shared, inbound_nodes: {} }),
+    /backbone\/conv: malformed inbound_nodes/,
+  ],
   [
     'a call without arguments',
     withInput({ ...shared, inbound_nodes: [{}] }),
     /backbone\/conv: malformed inbound_nodes/,
   ],
   ['an empty Sequential', sequential([]), /backbone: a Sequential without layers/],
-  ['a Sequential without a list', { class_name: 'Sequential', config: {} }, /backbone: a Sequential without layers/],
+  [
+    'a Sequential without a layer list',
+    { class_name: 'Sequential', config: {} },
+    /backbone: a Sequential without layers/,
+  ],
   ['a config that is a string', { class_name: 'Functional', config: 'a' }, /the model: found no class_name and config/],
   ['a config that is null', { class_name: 'Functional', config: null }, /the model: found no class_name and config/],
   ['no list of outputs', { class_name: 'Model', config: { layers: [kerasInput()] } }, /found no output_layers/],
@@ -195,12 +203,12 @@ const refused: readonly (readonly [what: string, model: unknown, message: RegExp
     /backbone\/own: layer class "my_package>Conv2D" is not supported/,
   ],
   [
-    'a layer that always trains, as Keras 2 writes it',
+    'a layer called with training=True (Keras 2)',
     withInput({ ...convolution('a', []), inbound_nodes: [[['input', 0, 0, { training: true }]]] }),
     /backbone\/a: .*training=True/,
   ],
   [
-    'a layer that always trains, as Keras 3 writes it',
+    'a layer called with training=True (Keras 3)',
     withInput({ ...convolution('a', []), inbound_nodes: [{ args: [], kwargs: { training: true } }] }),
     /backbone\/a: found a call with training=True/,
   ],
@@ -210,7 +218,7 @@ const refused: readonly (readonly [what: string, model: unknown, message: RegExp
     /backbone: found 10001 layers; expected at most 10000$/,
   ],
   [
-    'too many layers, in many models',
+    'too many layers across nested models',
     sequential([
       listed(kerasInput()),
       ...Array.from({ length: 101 }, (_, i) => ({
@@ -233,7 +241,7 @@ const refused: readonly (readonly [what: string, model: unknown, message: RegExp
 ];
 
 for (const [what, model, message] of refused) {
-  test(`refused: ${what}`, () => {
+  test(`reading a Keras topology fails for ${what}`, () => {
     assert.throws(() => read(model), { code: 'ModelInvalid', message });
   });
 }

@@ -35,54 +35,50 @@ const kernelsOf = (graph: ReturnType<typeof chainOf>, layers: readonly StoredLay
   [...matchLayers(graph, layers, 'm.h5')].filter(([name]) => name.endsWith('kernel')).map(([, { data }]) => data[0]);
 
 const matched: readonly (readonly [what: string, names: readonly string[], layers: readonly StoredLayer[]])[] = [
-  ['chosen names, in any order', ['a', 'b', 'c'], [stored('c', 3), stored('a', 1, first), stored('b', 2)]],
+  ['explicit names, in any order', ['a', 'b', 'c'], [stored('c', 3), stored('a', 1, first), stored('b', 2)]],
   [
-    'automatic names with another starting counter, some of them equal',
+    'auto-generated names whose counters are shifted and overlap',
     ['conv2d', 'conv2d_1', 'conv2d_2'],
     [stored('conv2d_2', 2), stored('conv2d_1', 1, first), stored('conv2d_3', 3)],
   ],
   [
-    'automatic names of which only the first is the same',
+    'auto-generated names of which only the first matches',
     ['conv2d', 'conv2d_1'],
     [stored('conv2d_5', 2), stored('conv2d', 1, first)],
   ],
   [
-    'automatic names count as numbers',
+    'auto-generated names, sorted numerically',
     ['conv2d', 'conv2d_1', 'conv2d_2'],
     [stored('conv2d_10', 2), stored('conv2d_11', 3), stored('conv2d_9', 1, first)],
   ],
   [
-    'equal automatic names are taken as they are, in any order',
+    'identical auto-generated names, in any order',
     ['conv2d_1', 'conv2d'],
     [stored('conv2d', 2), stored('conv2d_1', 1, first)],
   ],
   [
-    'chosen and automatic names side by side',
+    'a mix of explicit and auto-generated names',
     ['stem', 'conv2d', 'conv2d_1'],
     [stored('conv2d_7', 3), stored('conv2d_6', 2), stored('stem', 1, first)],
   ],
   [
-    'layers without names, by class and counter',
+    'no stored names, by class and counter',
     ['a', 'b'],
     [stored(null, 2, { kind: 'conv2d', counter: 1 }), stored(null, 1, { kind: 'conv2d', counter: 0, ...first })],
   ],
+  ['an extra outer model in the file', ['a', 'b'], [stored('outer/b', 2), stored('outer/a', 1, first)]],
+  ['duplicate names, by full path', ['m/x/a', 'm/y/a'], [stored('m/y/a', 2), stored('m/x/a', 1, first)]],
+  ['duplicate names, by outermost model', ['m/x/a', 'n/x/a'], [stored('n/a', 2), stored('m/a', 1, first)]],
   [
-    'a layer inside of a model that the graph does not have',
-    ['a', 'b'],
-    [stored('outer/b', 2), stored('outer/a', 1, first)],
-  ],
-  ['layers of one name, by their whole paths', ['m/x/a', 'm/y/a'], [stored('m/y/a', 2), stored('m/x/a', 1, first)]],
-  ['layers of one name, by their outermost models', ['m/x/a', 'n/x/a'], [stored('n/a', 2), stored('m/a', 1, first)]],
-  [
-    'automatic names that count in each model',
+    'auto-generated names that restart in each nested model',
     ['m/conv2d', 'n/conv2d'],
     [stored('n/conv2d', 2), stored('m/conv2d', 1, first)],
   ],
-  ['layers next to one without arrays', ['a'], [stored('pool', 0, { arrays: [] }), stored('a', 1, first)]],
+  ['an extra weightless layer in the file', ['a'], [stored('pool', 0, { arrays: [] }), stored('a', 1, first)]],
 ];
 
 for (const [what, names, layers] of matched) {
-  test(`matched: ${what}`, () => {
+  test(`stored weights are matched to layers with ${what}`, () => {
     assert.deepEqual(
       kernelsOf(chainOf(...names), layers),
       names.map((_, i) => i + 1),
@@ -122,7 +118,7 @@ test('unnamed layers with the same counter in several nested models are not matc
   );
 });
 
-test('automatic names are not matched by order if the file has more of them', () => {
+test('auto-generated names are not matched by order if the file has more such layers than the model', () => {
   const layers = [1, 2, 3].map((n) => stored(`conv2d_${n}`, n, n === 1 ? first : {}));
   assert.throws(() => matchLayers(chainOf('conv2d', 'conv2d_1'), layers, 'm.h5'), /conv2d is missing/);
 });
@@ -141,7 +137,7 @@ test('ambiguous layers and layers of another class are not matched', () => {
   }
 });
 
-test('layers without names count class by class, and one without weights takes none', () => {
+test('unnamed layers are matched per class, and stored arrays for a weightless layer are rejected', () => {
   const layers = [kerasInput(), convolution('a', ['input']), kerasLayer('ReLU', 'relu', ['a'])];
   const { graph } = readLayersModel(functional(layers), { prefix: 'backbone' });
   const file = [
@@ -153,7 +149,7 @@ test('layers without names count class by class, and one without weights takes n
   });
 });
 
-test('wherever the counters of a file start and however it is sorted, the n-th convolution is the n-th', () => {
+test('auto-named convolutions are matched in counter order, for any starting counter and file order', () => {
   const counts = fc.record({ layers: fc.integer({ min: 1, max: 12 }), start: fc.nat(200) });
   fc.assert(
     fc.property(counts, fc.nat(11), ({ layers, start }, turn) => {
@@ -169,7 +165,7 @@ test('wherever the counters of a file start and however it is sorted, the n-th c
   );
 });
 
-test('classes are spelled as Keras spells them', () => {
+test('class names are converted to snake case as in Keras', () => {
   const spelled = ['Conv2D', 'SeparableConv2D', 'BatchNormalization', 'ReLU', 'Dense', 'GlobalAveragePooling2D'];
   assert.deepEqual(spelled.map(snakeCase), [
     'conv2d',

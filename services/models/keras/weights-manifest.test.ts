@@ -25,7 +25,7 @@ test('decodes consecutive tensors from any kind of byte array', () => {
   }
 });
 
-test('a tensor does not change with the bytes it was read from', () => {
+test('a decoded tensor does not share memory with the source bytes', () => {
   const bytes = Buffer.from(bytesOf(1));
   const { data } = decodeWeights([float('a', 1)], bytes, 'w').get('a') ?? { data: [] };
   bytes.fill(0);
@@ -49,7 +49,7 @@ test('dequantizes with scale and minimum, and decodes IEEE 754 float16', () => {
 
 const refused: readonly (readonly [what: string, specs: unknown, bytes: Uint8Array, message: RegExp])[] = [
   ['a truncated file', [float('a', 2)], bytesOf(1), /^w is truncated: a ends at byte 8, the file has 4$/],
-  ['a cut tensor', [float('a', 1)], bytesOf(1).subarray(1), /^w is truncated: a ends at byte 4, the file has 3$/],
+  ['a truncated value', [float('a', 1)], bytesOf(1).subarray(1), /^w is truncated: a ends at byte 4, the file has 3$/],
   ['surplus bytes', [float('a', 1)], bytesOf(1, 2), /^w: found 8 bytes; expected 4 for its tensors$/],
   ['an unknown type', [{ ...float('a', 1), dtype: 'complex64' }], bytesOf(1), /^w: a: found type complex64/],
   [
@@ -58,7 +58,7 @@ const refused: readonly (readonly [what: string, specs: unknown, bytes: Uint8Arr
     bytesOf(1),
     /found type constructor/,
   ],
-  ['one name twice', [float('a', 1), float('a', 1)], bytesOf(1, 2), /^w: two tensors are called a$/],
+  ['a duplicate tensor name', [float('a', 1), float('a', 1)], bytesOf(1, 2), /^w: two tensors are called a$/],
   ['a negative size', [float('a', -1)], bytesOf(), /^w: found the weight entry .*"shape":\[-1\]/],
   ['a shape that is not a list', [{ ...float('a'), shape: 'big' }], bytesOf(), /"shape":"big"/],
   ['a null entry', [null], bytesOf(), /^w: found the weight entry \{\}; expected name, shape, dtype$/],
@@ -83,7 +83,7 @@ const refused: readonly (readonly [what: string, specs: unknown, bytes: Uint8Arr
 ];
 
 for (const [what, specs, bytes, message] of refused) {
-  test(`refused: ${what}`, () => {
+  test(`decoding tfjs weights fails for ${what}`, () => {
     assert.throws(() => decodeWeights(specs as StoredWeight[], bytes, 'w'), { code: 'ModelInvalid', message });
   });
 }

@@ -14,7 +14,7 @@ function written(step: Step, input = [2]) {
   return [kind, settings, weightsManifest[0].weights.map(({ name }: { name: string }) => name)];
 }
 
-test('layers that TensorFlow.js lacks are written as others that compute the same', () => {
+test('layers that TensorFlow.js lacks are written as equivalent supported layers', () => {
   assert.deepEqual(written(['Flatten']), ['Activation', { activation: 'linear' }, []]);
   assert.deepEqual(written(['Flatten'], [2, 2]), ['Flatten', {}, []]);
   assert.deepEqual(written(['Activation', { activation: 'silu' }]), ['Activation', { activation: 'swish' }, []]);

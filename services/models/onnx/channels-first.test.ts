@@ -22,7 +22,7 @@ test('the channel axis moves between the frame axis and the height, and back', (
   );
 });
 
-test('a constant is transposed image by image, and a vector is per channel', () => {
+test('a constant is transposed to channels-first per image, and a vector becomes a per-channel constant', () => {
   assert.deepEqual(channelsFirstConstant(counting(2, 1, 1, 2, 3)), {
     shape: [2, 1, 3, 1, 2],
     data: Float32Array.of(0, 3, 1, 4, 2, 5, 6, 9, 7, 10, 8, 11),
@@ -30,7 +30,7 @@ test('a constant is transposed image by image, and a vector is per channel', () 
   assert.deepEqual(channelsFirstConstant(counting(3)), counting(3, 1, 1));
 });
 
-test('a depthwise kernel has one window per output channel', () => {
+test('an ONNX depthwise kernel has one filter per output channel', () => {
   assert.deepEqual(depthwiseKernel(counting(1, 2, 2, 2)), {
     shape: [4, 1, 1, 2],
     data: Float32Array.of(0, 4, 1, 5, 2, 6, 3, 7),

@@ -21,7 +21,7 @@ test('large constants fill files in sequence, at the offsets that their tensors 
   }
 });
 
-test('a file is filled to its last byte', () => {
+test('an external data file can be filled exactly to its size limit', () => {
   const external = externalData('model.onnx', 2048);
   for (const length of [1024, 1024]) external.put(new Uint8Array(length));
   assert.deepEqual([...external.files.keys()], ['model.onnx_data']);

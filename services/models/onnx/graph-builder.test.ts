@@ -22,7 +22,7 @@ test('a value is transposed once, however often its other layout is requested', 
   }
 });
 
-test('a constant is stored once for each layout in which it is wanted', () => {
+test('a constant is stored once per requested layout', () => {
   const [builder, bias] = [graphBuilder([]), constantValue({ name: 'bias', shape: [2] }, () => Float32Array.of(1, 2))];
   for (const layout of ['last', 'first', 'last', 'first'] as const) builder.nameOf(bias, layout);
   assert.deepEqual(

@@ -11,14 +11,14 @@ const dense: ChainedLayer = ['dense', 'Dense', { units: 2 }];
 
 const networks: readonly (readonly [what: string, turns: number, ...layers: ChainedLayer[]])[] = [
   ['a normalization and an activation', 0, ['norm', 'BatchNormalization'], ['relu', 'ReLU'], conv('next')],
-  ['a mean that keeps its axes', 0, ['mean', 'GlobalAveragePooling2D', { keepdims: true }], conv('next')],
-  ['a mean over height and width', 0, ['mean', 'GlobalAveragePooling2D'], dense],
-  ['a flattening', 1, ['flat', 'Flatten'], dense],
+  ['global pooling with keepdims', 0, ['mean', 'GlobalAveragePooling2D', { keepdims: true }], conv('next')],
+  ['global pooling', 0, ['mean', 'GlobalAveragePooling2D'], dense],
+  ['Flatten', 1, ['flat', 'Flatten'], dense],
 ];
 
 // A Transpose copies the whole feature map, which takes about as long as a small convolution.
 for (const [what, transposes, ...layers] of networks) {
-  test(`a convolution needs ${transposes} transposes with ${what}`, () => {
+  test(`the ONNX export has ${transposes} Transpose nodes for a convolution followed by ${what}`, () => {
     const graph = layerChain([3, 2, 3], conv('first'), ...layers);
     const about = { task: 'regression', preprocessing: { channelOrder: 'rgb' }, temperature: 1 } as const;
     const program = onnxProgram({ graph, weights: initialWeights(graph.layers, 1), ...about });

@@ -51,7 +51,7 @@ async function written(context: TestContext, task: TaskName, wishes: Wishes = {}
   };
 }
 
-test('a classifier has its metadata and the files that transformers.js needs', async (context) => {
+test('an ONNX classifier export has its metadata and the files that transformers.js needs', async (context) => {
   const { model, processor, config } = await written(context, 'imageClassification');
   assert.deepEqual(Object.fromEntries(model.metadata), {
     task: 'imageClassification',
@@ -81,7 +81,7 @@ test('config.json is written only if a pipeline would reproduce the model’s pr
   }
 });
 
-test('a language model with learned positions gets no cache-free model.onnx if its weights do not fit', () => {
+test('a language model with learned positions gets no cache-free model.onnx if it is too large', () => {
   const filesWith = (tokens: number) => {
     const config = { model_type: 'gpt2', n_layer: 1, n_head: 2, n_embd: 1024, n_positions: 16, vocab_size: tokens };
     const graph = textGraph(transformerFacts(config, 'a test') as TextFacts, { sequenceLength: 4, isPooled: false });

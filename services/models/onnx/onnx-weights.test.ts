@@ -47,16 +47,16 @@ test('float32 constants are read with names and shapes, others skipped', () => {
 
 const whole = onnx([kernel]);
 const refused: readonly [what: string, file: Uint8Array, message: RegExp][] = [
-  ['a file that is cut short', whole.subarray(0, -5), /^vgg\.onnx .*valid ONNX file: /],
+  ['a truncated file', whole.subarray(0, -5), /^vgg\.onnx .*valid ONNX file: /],
   ['an empty file', new Uint8Array(0), /^vgg\.onnx: .*no weights/],
   [
-    'fewer values than the shape has',
+    'a tensor with fewer values than its shape',
     onnx([{ ...kernel, dims: [4, 3] }]),
     /^vgg\.onnx: conv\/kernel: .*12 bytes; .*12 values/,
   ],
 ];
 for (const [what, file, message] of refused) {
-  test(`${what} is refused`, () => {
+  test(`reading ONNX weights fails for ${what}`, () => {
     assert.throws(() => readOnnxWeights(file, 'vgg.onnx'), { code: 'ModelInvalid', message });
   });
 }

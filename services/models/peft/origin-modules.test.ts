@@ -11,13 +11,13 @@ for (const [type, block] of [
 ] as const) {
   const facts = transformerFacts({ model_type: type, ...sizes }, type) ?? assert.fail(type);
 
-  test(`adapters of ${type} are named as transformers 5 names its modules`, () => {
+  test(`adapters of ${type} use the module names of transformers 5`, () => {
     const { moduleOf } = transformersOrigin(facts);
     assert.deepEqual(moduleOf('backbone/block_1_query'), { name: `${block}.attention.q_proj` });
     assert.deepEqual(moduleOf('backbone/block_1_mlp1'), { name: `${block}.mlp.fc1` });
   });
 
-  test(`adapters of ${type} are read by the names of transformers 4 and 5`, () => {
+  test(`adapters of ${type} load under the module names of both transformers 4 and 5`, () => {
     const loaded = `${block}.attention.v_proj.lora_A.weight`;
     assert.equal(loadedName(facts, `${type}.encoder.layer.1.attention.attention.value.lora_A.weight`), loaded);
     assert.equal(loadedName(facts, loaded), loaded);
@@ -35,7 +35,7 @@ test('output projections map to modules for ViT, but not for DINOv2, where Layer
   assert.deepEqual(modulesOf('dinov2'), [null, null]);
 });
 
-test("matrices go to PyTorch's layout and back", () => {
+test("matrices round-trip through PyTorch's layout", () => {
   const matrix = { shape: [2, 3], data: Float32Array.of(1, 2, 3, 4, 5, 6) };
   const linear = { hasInputsFirst: false, moduleOf: () => null };
   const turned = toOriginLayout(matrix, linear);

@@ -78,7 +78,7 @@ test('fully trained layers are loaded with the adapters, and exported again', as
   assert.deepEqual(await readFile(fileOf(folder, 'adapter_model.safetensors')), before);
 });
 
-test("PEFT saves RoBERTa's classifier as one module, with the layers in it by their own names", async (context) => {
+test("RoBERTa's classifier is one entry in modules_to_save, and its layers keep their own names", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   await writeTinyEncoder(folder, 'roberta');
@@ -100,7 +100,7 @@ for (const { what, layers, isSame } of [
     isSame: false,
   },
 ]) {
-  test(`GPT-2 adapters of ${what} round-trip: the first two share a fused module`, async (context) => {
+  test(`GPT-2 adapters on ${what} round-trip through the fused attention module`, async (context) => {
     const folder = await temporaryFolder(context);
     await writeTinyTexts(folder);
     const train = { schedule: { stages: [{ name: 'some', trainable: ['adapters'], steps: 2 }] } };
@@ -189,7 +189,7 @@ test('multi-label and regression text tasks get no PEFT files, because no transf
   }
 });
 
-test('keys of patterns are regular expressions for the end of a name, and the first one counts', async (context) => {
+test('rank and alpha pattern keys are regular expressions for a name suffix, and the first match applies', async (context) => {
   const { read } = await aResult(context);
   const scales = async (alpha_pattern: Fields): Promise<(number | undefined)[]> =>
     (await read({ alpha_pattern })).adapters.map(({ scale }) => scale);

@@ -54,7 +54,7 @@ test('the PEFT config lists the adapters, and saves the head and the changed lay
   assert.deepEqual((await configAfter('backbone/b')).modules_to_save, ['second', 'fc']);
 });
 
-test('nothing is written if a trained layer has no PyTorch module', async (context) => {
+test('no PEFT files are written without adapters, or if a trained layer cannot be saved as a module', async (context) => {
   const out = await temporaryFolder(context);
   for (const [what, given, layer] of [
     ['no adapters', { ...network, graph: plain }, 'head'],
@@ -92,7 +92,7 @@ test('the PEFT config has the task type, which selects the model class', async (
   }
 });
 
-test('a saved module has its weight and its bias under the names and in the shapes of PyTorch', async (context) => {
+test('a module in modules_to_save has its weight and bias in PyTorch names and shapes', async (context) => {
   const out = await temporaryFolder(context);
   await writeForPeft(out, network, plain, network.weights);
   const tensors = readFloatTensors(await readFile(resultFiles(out).adapterWeights), 'it');

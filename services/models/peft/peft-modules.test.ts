@@ -32,7 +32,7 @@ const moduleOf: OriginModuleOf = (path) => {
 };
 const layers = ['query', 'key', 'value', 'output'];
 
-test('the layers of a fused module share its pair of matrices, and round-trip', () => {
+test('adapters of a fused module are merged into one pair of LoRA matrices, and round-trip', () => {
   const adapters = ['query', 'value', 'output'].map((layer) => ({ layer, rank: 2, scale: 1.5 }));
   const weights = weightsOf(adapters);
   const modules = toPeftModules(adapters, weights, moduleOf) ?? [];
@@ -58,7 +58,7 @@ test('an untrained fused adapter is copied to each layer', () => {
   assert.deepEqual(weights.get('key_adapter_down/kernel')?.shape, [4, 3]);
 });
 
-test('a rank belongs to a layer even if some of its values are 0', () => {
+test("a fused adapter's rank component is assigned to the layer where it has any nonzero value", () => {
   const up = { shape: [6, 1], data: Float32Array.of(0, 0, 0, 7, 0, 0) };
   const module = { name: 'attention', rank: 1, scale: 1, down: drawn('a', 1, 4), up };
   const { adapters } = fromPeftModules(new Map([['attention', module]]), layers, moduleOf);
@@ -80,7 +80,7 @@ test('a convolution’s adapter is channels-first in PEFT, and round-trips despi
   assert.deepEqual(read, { adapters: [adapter], weights });
 });
 
-test('conversion fails for a layer without a module', () => {
+test('PEFT conversion returns null for an adapter on a layer without a PyTorch module', () => {
   const adapters = [{ layer: 'output', rank: 2, scale: 1 }];
   assert.equal(
     toPeftModules(adapters, weightsOf(adapters), () => null),

@@ -139,7 +139,7 @@ test('an action detection model cannot be traced', () => {
   assert.throws(() => answers({ task: 'actionDetection' }, [['Flatten']], []), { code: 'NotSupported' });
 });
 
-test('masked tokens become -1, whatever their IDs', () => {
+test('token IDs at masked positions are replaced by -1', () => {
   const { inputs, enter } = textInputs(4);
   const ops = recordingOps(startRecording({ input: inputs[0] }));
   const program = { dynamicAxes: new Map([[samples, 'batch']]), inputs, outputs: { y: enter(ops) } };

@@ -39,7 +39,7 @@ const cases: readonly (readonly [what: string, value: Value, expected: unknown])
   ['one pair of matrices', ops.matMul(ops.reshape(table, [1, 2, 3]), ops.tensor([1, 0, 2], [1, 1, 3]), false, true), [[[19], [88]]]],
 ];
 
-test('operations have the shapes and values of their definitions, in both formats', () => {
+test('recorded operations give the expected shapes and values in ONNX and SavedModel', () => {
   const outputs = Object.fromEntries(cases.map(([, value], i) => [`y${i}`, value]));
   const program = { dynamicAxes: new Map([[samples, 'batch']]), inputs: [x], outputs };
   tf.tidy(() => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { graphBuilder } from './graph-builder.ts';
 
-test('nodes keep as much of their names as TensorFlow allows, and none has that of an input or output', () => {
+test('node names are sanitized for TensorFlow, and never collide with an input or output name', () => {
   const { add } = graphBuilder(['logits']);
   const names = ['block.0/a b', '_/hidden', '[]', 'logits'].map((name) =>
     add(name, { op: 'NoOp', inputs: [], attributes: {} }),

@@ -16,7 +16,7 @@ const byKey = (entries: Parameters<typeof messagesOf>[0]) =>
 const metaGraphOf = (model: Model): Fields =>
   first(fieldsOf(Buffer.concat(savedModelFile(modelProgram(model, 'bytes'))))(2));
 
-test('a model has the default serving tag and signature, with -1 for dynamic dimensions', () => {
+test('a SavedModel has the default serving tag and signature, with -1 for dynamic dimensions', () => {
   const metaGraph = metaGraphOf(tinyCausalLm(8));
   assert.deepEqual(textsOf(first(metaGraph(1))(4)), ['serve']);
   const signature = byKey(metaGraph(5)).get('serving_default') as Fields;
@@ -55,9 +55,9 @@ const preprocessing = { channelOrder: 'bgr', scale: 1, mean: [0, 0, 0], std: [1,
 
 for (const [what, model] of Object.entries<() => Model>({
   texts: () => tinyCausalLm(8),
-  pictures: () => ({ ...images, ...caseValues(images), task: 'regression', preprocessing, temperature: 1 }),
+  images: () => ({ ...images, ...caseValues(images), task: 'regression', preprocessing, temperature: 1 }),
 })) {
-  test(`each node of a model for ${what} has a name that TensorFlow allows, and the types that it declares`, () => {
+  test(`each SavedModel node of a model for ${what} has a valid name and consistent dtypes`, () => {
     const types = new Map<string, unknown>();
     for (const node of messagesOf(first(metaGraphOf(model())(2))(1))) {
       const [[name = ''], [op = ''], inputs] = [textsOf(node(1)), textsOf(node(2)), textsOf(node(3))];

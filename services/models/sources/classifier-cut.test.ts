@@ -40,7 +40,7 @@ const cases: readonly (readonly [what: string, topology: unknown, cut: string])[
     'block5_pool',
   ],
   [
-    'clips: a global pooling of frames, height and width',
+    'video: global 3D pooling',
     functional([
       kerasInput([4, 8, 8, 3]),
       kerasLayer('Conv3D', 'conv5b', ['input'], clipConv),
@@ -86,7 +86,7 @@ const cases: readonly (readonly [what: string, topology: unknown, cut: string])[
   ],
   ['no classifier at all', functional([kerasInput(), convolution('conv', ['input'])]), 'conv'],
   [
-    'a row that is made of the pooled features is a map again',
+    'pooled features reshaped back into a feature map',
     chain(
       ['GlobalAveragePooling2D', 'pool'],
       ['Reshape', 'row', { target_shape: [1, 3, 1] }],
@@ -95,12 +95,12 @@ const cases: readonly (readonly [what: string, topology: unknown, cut: string])[
     'conv',
   ],
   [
-    'Inception: a pooling of the whole map by its window',
+    'Inception: a pooling window that covers the feature map',
     chain(['Conv2D', 'conv', conv], ['AveragePooling2D', 'pool', { pool_size: [8, 8] }], ['Flatten', 'flat']),
     'conv',
   ],
   [
-    'two poolings that are joined',
+    'concatenated average and max pooling',
     functional([
       kerasInput(),
       kerasLayer('GlobalAveragePooling2D', 'mean', ['input']),
@@ -114,5 +114,5 @@ const cases: readonly (readonly [what: string, topology: unknown, cut: string])[
 ];
 
 for (const [what, topology, cut] of cases) {
-  test(`the head is attached to ${cut}: ${what}`, () => assert.equal(cutOf(topology), cut));
+  test(`the head is attached to the layer "${cut}" (${what})`, () => assert.equal(cutOf(topology), cut));
 }

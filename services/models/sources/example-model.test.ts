@@ -26,12 +26,12 @@ before(async () => {
   graph = replaceHead(source.graph, { cut: source.defaultCut, head, inputShape });
 });
 
-test('the old classifier is cut off', () => {
+test('the example MobileNetV2 is cut before its pretrained classifier', () => {
   assert.equal(source.defaultCut, 'out_relu');
   assert.equal(graph.layers.find(({ path }) => path === 'backbone/out_relu')?.outputShape.join(), '3,3,1280');
 });
 
-test('MobileNetV2 has its blocks: first convolutions, 16 named bottlenecks, the last convolution', () => {
+test('MobileNetV2 is split into the first convolutions, 16 bottleneck blocks and the last convolution', () => {
   const bottlenecks = Array.from({ length: 16 }, (_, i) => `block_${i + 1}`);
   assert.deepEqual(
     blocksOf(graph).map(({ name }) => name),
@@ -45,7 +45,7 @@ test('every layer with weights is in exactly one block', () => {
   assert.deepEqual([...inBlocks].sort(), weighted.map(({ path }) => path).sort());
 });
 
-test('the last two blocks train 22 tensors with the head, after a cache boundary of one tensor', () => {
+test('training the last two blocks selects 12 backbone tensors, after a cache boundary of one tensor', () => {
   const { tensors } = selectTrainable(graph, ['last(2)', 'head/**']);
   const { boundary } = partitionFor(
     graph,
@@ -55,7 +55,7 @@ test('the last two blocks train 22 tensors with the head, after a cache boundary
   assert.deepEqual(boundary, ['backbone/block_15_add']);
 });
 
-test('the scripts of a package become a layers-model with one file of weights', async (context) => {
+test('a model packaged as JavaScript files is converted to a layers-model with one weight file', async (context) => {
   const folder = await temporaryFolder(context);
   const [modelTopology, specs] = [{ class_name: 'Model' }, [{ name: 'a' }, { name: 'b' }]];
   const model = { modelTopology, weightsManifest: specs.map((spec) => ({ paths: ['shard'], weights: [spec] })) };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { exampleWeights, vgg16Weights } from './example-weights.ts';
 
-test('convolutions get the names and the layout of Keras, and the classifier is left out', () => {
+test('VGG16 example weights are converted to Keras names and layout, without the classifier', () => {
   const shape = [4, 2, 3, 3];
   const [outputs = 0, inputs = 0, height = 0, width = 0] = shape;
   /** A value that encodes its own index. */
@@ -28,7 +28,7 @@ test('convolutions get the names and the layout of Keras, and the classifier is 
   assert.deepEqual([...(kernel?.data ?? [])], expected);
 });
 
-test('an unknown name is refused with the known one', async () => {
+test('an unknown example weights name is rejected with the available name', async () => {
   await assert.rejects(exampleWeights('vgg19', 'cache'), {
     code: 'SourceNotFound',
     message: /"vgg19"; .*vgg16-imagenet$/,

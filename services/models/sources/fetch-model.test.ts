@@ -59,7 +59,7 @@ test('concurrent downloads of a layers-model each get a complete copy', async (c
   assert.deepEqual((await readdir(path.dirname(file))).sort(), ['.sha256sums', 'model.json', ...names].sort());
 });
 
-test('a digest pins the list of all files, which are fetched again only if one of them has changed', async (context) => {
+test('a pinned digest covers all files of a layers-model, which are downloaded again only if corrupt', async (context) => {
   modelJson = withPaths('a.bin');
   const hashOf = (content: string | Buffer): string => createHash('sha256').update(content).digest('hex');
   const sha256 = hashOf(`${hashOf(modelJson)}  model.json\n${hashOf(shard)}  a.bin\n`);
@@ -80,7 +80,7 @@ test('a digest pins the list of all files, which are fetched again only if one o
   });
 });
 
-test('weight files that are there already count towards the limit of all', async (context) => {
+test('cached weight files count toward the total size limit', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   for (const name of ['a.bin', 'b.bin']) {
     modelJson = withPaths(name);
@@ -114,11 +114,11 @@ const refused: readonly (readonly [what: string, json: () => string, message: Re
     () => withPaths('a.bin', 'b.bin'),
     /b\.bin .*downloaded: .*\d+ bytes; .*at most/,
   ],
-  ['no layers-model', () => '{}', /model\.json: found no modelTopology and weightsManifest/],
+  ['a missing topology and manifest', () => '{}', /model\.json: found no modelTopology and weightsManifest/],
 ];
 
 for (const [what, json, message] of refused) {
-  test(`rejected in a downloaded model.json: ${what}`, async (context) => {
+  test(`a downloaded model.json is rejected for ${what}`, async (context) => {
     modelJson = json();
     const folder = await temporaryFolder(context);
     await assert.rejects(fetchIt(folder, Math.max(1500, modelJson.length + 500)), { message });

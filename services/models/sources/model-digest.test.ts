@@ -4,7 +4,7 @@ import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
 import { digestOfModel } from './model-digest.ts';
 
-test('the digest depends on settings and values, but not on the order of the weights', () => {
+test('a model digest depends on layer settings and weight values, but not on weight order', () => {
   const graphOf = (activation: string) => layerChain([3], ['dense', 'Dense', { units: 2, activation }]);
   const graph = graphOf('relu');
   const weights = randomWeights(graph);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { parseModelJson, readModelFile } from './model-file.ts';
 
-test('a plain file is read up to its limit, and nothing else is', async (context) => {
+test('readModelFile reads a regular file within the size limit, and rejects larger files and folders', async (context) => {
   const folder = await folderWith(context, { weights: 'four' });
   const file = path.join(folder, 'weights');
   assert.equal(String(await readModelFile(file, 'it', 4)), 'four');
@@ -15,7 +15,7 @@ test('a plain file is read up to its limit, and nothing else is', async (context
   await assert.rejects(readModelFile(folder, 'it'), { code: 'SourceNotFound', message: /^it .*not a file/ });
 });
 
-test('JSON may be nested 200 deep', () => {
+test('model JSON may be nested at most 200 levels deep', () => {
   const nested = (depth: number): string => `${'['.repeat(depth)}null${']'.repeat(depth)}`;
   assert.equal(JSON.stringify(parseModelJson(nested(200), 'it')), nested(200));
   assert.throws(() => parseModelJson(nested(201), 'it'), { code: 'ModelInvalid', message: /^it: found JSON nested/ });

@@ -17,7 +17,7 @@ import { digestOfModel } from './model-digest.ts';
 import { folderFiles, openFolder } from './open-folder.ts';
 import { openModelSource } from './open-model-source.ts';
 
-test('a source of an unknown kind is refused with the known ones', async () => {
+test('a model source with an unknown scheme is rejected with the supported schemes', async () => {
   for (const source of ['ftp:model.json', 'model.json']) {
     const message = new RegExp(`^spec\\.model\\.source: found "${source}"; expected file:PATH, `);
     await assert.rejects(openModelSource(source, { baseDirectory: '.' }), { code: 'JobInvalid', message });

@@ -108,7 +108,7 @@ describe('a file in a bucket', () => {
 });
 
 describe('a tfjs layers-model in a bucket', () => {
-  withServer('comes with its weight files, and is requested only once if pinned', async (there) => {
+  withServer('is downloaded with its weight files, and needs no further request if pinned', async (there) => {
     const cacheDirectory = await folder();
     const options = { baseDirectory: cacheDirectory, cacheDirectory, s3: there.reader };
     const model = await openModelSource('s3://models/tiny/model.json', options);
@@ -128,7 +128,7 @@ describe('a tfjs layers-model in a bucket', () => {
     assert.deepEqual([pinned.digest, pinned.warnings], [model.digest, undefined]);
   });
 
-  withServer('is fetched anew when one of its files was damaged', async (there) => {
+  withServer('is downloaded again if a cached file is corrupt', async (there) => {
     const options = { cacheDirectory: await folder(), s3: there.reader, limits };
     const { file, sha256 } = await fetchSource('s3://models/tiny/model.json', options);
     const shard = path.join(path.dirname(file), shards[1] as string);
@@ -137,7 +137,7 @@ describe('a tfjs layers-model in a bucket', () => {
     assert.deepEqual(await readFile(shard), Buffer.from(weightData.subarray(half)));
   });
 
-  withServer('of another digest is refused', async (there) => {
+  withServer('is rejected on a digest mismatch', async (there) => {
     const options = { cacheDirectory: await folder(), s3: there.reader, limits };
     await assert.rejects(fetchSource(`s3://models/tiny/model.json#sha256=${'0'.repeat(64)}`, options), {
       code: 'ModelInvalid',
@@ -186,7 +186,7 @@ describe('requests that an S3 server rejects', () => {
   });
 
   for (const [source, who, message] of refused) {
-    withServer(`${source}: ${message.source}`, async (there) => {
+    withServer(`are explained without secrets for ${source}: ${message.source}`, async (there) => {
       const s3 = who(there);
       await assert.rejects(fetchSource(source, { cacheDirectory: await folder(), s3, limits }), (thrown: Error) => {
         assert.match(thrown.message, /^spec\.model\.source: s3:\/\//);

@@ -12,6 +12,6 @@ test('a backbone is cut at its last feature map within the stride, and gets the 
   assert.deepEqual([defaultCut, usualHead], ['block4_conv3', head(false)]);
 });
 
-test('a backbone without such a feature map is rejected', () => {
+test('a backbone without a feature map within the requested stride is rejected', () => {
   assert.throws(() => withGrid(source, { ...wishes, stride: 0.5 }), { code: 'HeadMismatch' });
 });

@@ -52,7 +52,7 @@ test("omitted fields have timm's defaults, and model_args may repeat the image s
   assert.deepEqual(readTorchConfig(short, 'm').processor, { size: 224, preprocessing });
 });
 
-test("a bottleneck of transformers has a quarter of its block's channels, rounded down", () => {
+test("a transformers ResNet bottleneck has a quarter of its block's channels, rounded down", () => {
   const { build } = readTorchConfig({ ...ofTransformers, depths: [1, 1, 1, 1], hidden_sizes: [11, 16, 24, 32] }, 'm');
   const narrow = build({ height: 32, width: 32 }).graph.layers.find(({ path }) => path.endsWith('conv2_block1_1_conv'));
   assert.equal(narrow?.config.filters, 2);
@@ -70,17 +70,21 @@ for (const [what, config, message] of [
     { architectures: ['BeitForImageClassification'], model_type: 'beit' },
     /^m: found BeitForImageClassification; .*transformers' ResNet, .* Llama, .* and X-CLIP\. .*ONNX/,
   ],
-  ['the stride elsewhere', { ...ofTransformers, downsample_in_bottleneck: true }, /^m: downsample_in_bottleneck: /],
-  ['one that only timm has', { model_type: 'densenet' }, /expected one of transformers' ResNet, (?!.*DenseNet)/],
+  ['downsample_in_bottleneck', { ...ofTransformers, downsample_in_bottleneck: true }, /^m: downsample_in_bottleneck: /],
   [
-    'no square',
+    'a model_type that is supported only from timm',
+    { model_type: 'densenet' },
+    /expected one of transformers' ResNet, (?!.*DenseNet)/,
+  ],
+  [
+    'a non-square input size',
     { ...ofTimm, pretrained_cfg: { ...pretrained, input_size: [3, 224, 256] } },
     /input_size: expected a square/,
   ],
   ['grayscale images', { ...ofTimm, pretrained_cfg: { ...pretrained, input_size: [1, 224, 224] } }, /input_size\.0: /],
-  ['no object', [], /^m: .*unnamed architecture/],
+  ['a config that is not an object', [], /^m: .*unnamed architecture/],
 ] as const) {
-  test(`refused: ${what}`, () => {
+  test(`reading a PyTorch model config fails for ${what}`, () => {
     assert.throws(() => readTorchConfig(config, 'm'), { code: 'NotSupported', message });
   });
 }

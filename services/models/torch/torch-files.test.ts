@@ -30,7 +30,7 @@ const network = {
   preprocessing: { ...pixelPresets.tf, height: 96, width: 96, resize: 'pad' as const },
 };
 
-test('timm gets its own names, and pixels as fractions of 255', async (context) => {
+test("a timm export uses timm's tensor names, and a mean and std for pixels scaled to [0, 1]", async (context) => {
   const out = await temporaryFolder(context);
   requireFormats(network, ['timm']);
   await writeForTimm(out, network);
@@ -80,7 +80,7 @@ for (const [name, format, build] of [
   ],
   ['SigLIP', 'transformers', ofTransformers({ model_type: 'siglip', vision_config: sizes })],
 ] as const) {
-  test(`a trained ${name} opens again as a source, from Thaw's own files and from those for ${format}`, async (context) => {
+  test(`a trained ${name} reloads as a source from both Thaw's own files and its ${format} export`, async (context) => {
     const out = await temporaryFolder(context);
     const built = build({ height: 96, width: 96, classes: 2 });
     const values = [...readTorchWeights(built, syntheticTensors(built), name).values()];

@@ -25,19 +25,19 @@ for (const name of [
   });
 }
 
-it('passes the image size to timm if the weights depend on it', () => {
+it('a timm export sets img_size if the weights depend on the image size', () => {
   const { config } = timmForm(timmGraph('deit_tiny_patch16_224')(size)) ?? {};
   assert.deepEqual(config, { architecture: 'vit_tiny_patch16_224', model_args: { img_size: [64, 96] } });
 });
 
-it('matches neither a model that the library computes differently nor one without a classifier', () => {
+it('a model matches no timm or transformers architecture if its layers differ or it has no classifier', () => {
   assert.equal(timmForm(mobilenetV2(size)), null);
   assert.equal(timmForm(timmGraph('resnet18')({ ...size, classes: undefined })), null);
   assert.equal(transformersClassForm(timmGraph('resnet18d')(size)), null);
   assert.equal(Object(transformersClassForm(timmGraph('resnet18')(size))?.config).layer_type, 'basic');
 });
 
-it('ignores dropout but not missing or extra layers, and transformers needs a square patch grid', () => {
+it('matching a transformers class ignores dropout, but needs the same layers and a square patch grid', () => {
   const sizes = { hidden_size: 8, intermediate_size: 12, num_hidden_layers: 1, num_attention_heads: 2 };
   const { build } = readTorchConfig({ model_type: 'siglip', vision_config: sizes }, 'it');
   const { graph } = build({ height: 32, width: 32 });

@@ -92,7 +92,7 @@ test('one timm model per design has the tensor names and shapes recorded in Pyth
   }
 });
 
-test('weights of the same shape are not taken for each other', () => {
+test('layers with same-shaped weights map to the correct PyTorch modules', () => {
   const sizes = { hidden_size: 4, intermediate_size: 4, num_hidden_layers: 1, num_attention_heads: 1 };
   const siglip = readTorchConfig({ model_type: 'siglip', vision_config: sizes }, 'it').build;
   // biome-ignore format: a table

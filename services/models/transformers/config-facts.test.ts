@@ -165,7 +165,7 @@ test('RoPE settings are read from old and new configs', () => {
   });
 });
 
-test('Gemma 3 has its windows and both rotary bases from the fields of its first published configs too', () => {
+test("Gemma 3's sliding windows and both RoPE bases are also read from the original config fields", () => {
   const gemma = { ...llama, model_type: 'gemma3_text', num_hidden_layers: 7, sliding_window: 512 };
   const said = (config: object) => some({ ...gemma, ...config }, 'positions', 'rotary', 'sliding');
   const sliding = { blocks: [0, 1, 2, 3, 4, 6], window: 512, rotary: { base: 10_000 } };

@@ -13,7 +13,7 @@ const layoutOf = (type: string, changes?: object) => ggufOf(type, changes) as Gg
 
 const llama3 = { rope_type: 'llama3', factor: 8, low_freq_factor: 1, high_freq_factor: 4 };
 
-test('a Llama has the two halves of each head of queries and keys interleaved, and no other rows moved', () => {
+test('GGUF export interleaves the halves of each Llama query and key head, and moves no other rows', () => {
   const { convert } = layoutOf('llama', { head_dim: 6 });
   const rows = [...Array(12).keys()];
   const moved = [0, 3, 1, 4, 2, 5, 6, 9, 7, 10, 8, 11];
@@ -35,7 +35,7 @@ test('Llama 3 scales low RoPE frequencies fully, high ones not at all, and the r
   assert.equal(settings['rope.scaling.type'], undefined);
 });
 
-test('the metadata has the sizes that llama.cpp cannot infer from the tensors', () => {
+test('GGUF metadata has the sizes that llama.cpp cannot infer from the tensors', () => {
   const sizes = { num_attention_heads: 4, num_key_value_heads: 2, head_dim: 6, rms_norm_eps: 0.001, rope_theta: 500 };
   assert.deepEqual(layoutOf('llama', sizes).settings, {
     vocab_size: { whole: 9 },
@@ -54,7 +54,7 @@ test('linear RoPE scaling is metadata, not a tensor', () => {
   assert.equal(constants, undefined);
 });
 
-test('each family has its architecture in llama.cpp', () => {
+test('each decoder family maps to its llama.cpp architecture', () => {
   const types = ['llama', 'mistral', 'qwen2', 'qwen3', 'gemma'];
   assert.deepEqual(
     types.map((type) => layoutOf(type).architecture),

@@ -35,7 +35,7 @@ test('a text model gets the transformers class with the same outputs', () => {
   assert.deepEqual(exportedConfig(texts, bert, [])?.config, { ...bert, ...inFloats, architectures: ['BertModel'] });
 });
 
-test('dropout does not affect the match, but another layer or activation does', () => {
+test('matching a transformers class ignores dropout, but not an extra layer or another activation', () => {
   assert.ok(ofTexts('pooler', [{ kind: 'dropout', rate: 0.1 }, dense('softmax')], labels));
   assert.equal(ofTexts('pooler', [dense('linear'), dense('softmax')], labels), undefined);
   assert.equal(ofTexts('pooler', [dense('sigmoid')], labels), undefined);

@@ -56,7 +56,7 @@ test('rejects clip sizes that are not multiples of the patch size, and suggests 
   await assert.rejects(open('vjepa', { inputShape: [8, 3, 48, 3] }), /width of 3; .* such as 8$/);
 });
 
-test('older models use the image processor file name, and a processor config is required', async () => {
+test('a video model needs a processor config, and falls back to preprocessor_config.json', async () => {
   await writeFiles(folder, { 'older.json': '{"size": 24, "resample": 2}', 'odd.json': '{}' });
   const openWith = (processors: Readonly<Record<string, string>>) => {
     const files = {

@@ -73,7 +73,7 @@ test('token types are a layer for pairs, and are otherwise folded into the posit
   assert.deepEqual(await read(false), [undefined, [11, 12, 11, 12]]);
 });
 
-test('a tensor that is missing or has another shape is refused by its name in the file', async (context) => {
+test('a missing or misshapen tensor is reported by its name in the file', async (context) => {
   await assert.rejects(opened(context, { config: { num_hidden_layers: 2 } }), {
     code: 'ModelInvalid',
     message: /: bert\.encoder\.layer\.1\.[\w.]+: found nothing; expected \[/,

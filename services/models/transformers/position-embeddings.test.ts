@@ -10,7 +10,7 @@ const resized = (grid: readonly [number, number], smooths: boolean): number[] =>
     (value) => Math.round(1000 * value) / 1000,
   );
 
-test('a larger grid is interpolated by Keys’ filter, which overshoots at the borders', () => {
+test("position embeddings are upsampled with Keys' bicubic filter, which overshoots at the borders", () => {
   // With a = -0.75 the filter is 0.2617, -0.1055 and -0.0352 at the distances 0.75, 1.25 and 1.75.
   const row = [-3.375, 7.25, 24.75, 35.375];
   assert.deepEqual(resized([2, 4], false), [7, ...row, ...row.map((value) => value + 100)]);
@@ -23,12 +23,12 @@ test('antialiasing excludes positions beyond the border, and averages when downs
   assert.deepEqual(resized([1, 2], true), [7, 50, 82]);
 });
 
-test('a table that already fits or is not square is unchanged', () => {
+test('position embeddings are not resized if they already match the grid or are not square', () => {
   assert.equal(resizePositionEmbeddings(table, [2, 2], { tokens: 1, antialias: false }), table);
   assert.equal(resizePositionEmbeddings(table, [3, 3], { tokens: 0, antialias: false }), table);
 });
 
-test('the class token is added to the first row only', () => {
+test('the class token is added only to the first position embedding', () => {
   const positions = { shape: [2, 2], data: Float32Array.of(1, 2, 3, 4) };
   const { data } = withClassToken(positions, { shape: [1, 1, 2], data: Float32Array.of(10, 20) });
   assert.deepEqual([...data], [11, 22, 3, 4]);
@@ -36,7 +36,7 @@ test('the class token is added to the first row only', () => {
   assert.equal(withClassToken(positions, wider), wider, 'which the reader refuses by its shape');
 });
 
-test('each column of a table is resized by itself', () => {
+test('each position embedding dimension is resized independently', () => {
   const wide = { shape: [5, 2], data: Float32Array.from([...table.data].flatMap((value) => [value, -2 * value])) };
   const how = { tokens: 1, antialias: false };
   const expected = [...resizePositionEmbeddings(table, [3, 4], how).data].flatMap((value) => [value, -2 * value]);

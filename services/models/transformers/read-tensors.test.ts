@@ -60,7 +60,7 @@ test('a non-finite value is reported with its offset in the whole tensor', async
   await assert.rejects(readFrom(context, { 'model.safetensors': file }), /a: found Infinity at element 599998;/);
 });
 
-test('an index may list a thousand shards', async (context) => {
+test('a safetensors index may list at most 1000 shards', async (context) => {
   const listed = (length: number) => {
     const weight_map = Object.fromEntries(Array.from({ length }, (_, i) => [i, `${i}.safetensors`]));
     return readFrom(context, { [list]: JSON.stringify({ weight_map }) });

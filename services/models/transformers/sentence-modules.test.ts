@@ -22,7 +22,7 @@ async function stepsOf(context: TestContext, values: object) {
   return sentenceModules('file:.', { baseDirectory: folder, cacheDirectory: folder });
 }
 
-it('reads the modules of old and new library versions, and defaults to mean pooling', async (context) => {
+it('reads the modules of old and new sentence-transformers versions, and defaults to mean pooling', async (context) => {
   assert.deepEqual(await stepsOf(context, usual), ofUsual);
   const later = {
     'modules.json': modules('Transformer', 'Pooling'),
@@ -57,7 +57,7 @@ it('accepts both names of each pooling mode, and an empty default prompt', async
   }
 });
 
-it('fetches the pooling from its folder on a hub', async (context) => {
+it('the pooling config is downloaded from its subfolder on the Hub', async (context) => {
   const hub = await smallHub(asFiles(usual));
   context.after(hub.close);
   const cacheDirectory = await temporaryFolder(context);
@@ -65,7 +65,7 @@ it('fetches the pooling from its folder on a hub', async (context) => {
   assert.deepEqual(await sentenceModules('hf:owner/net', options), ofUsual);
 });
 
-it('rejects modules that would give different embeddings than the library', async (context) => {
+it('rejects modules that would give different embeddings than sentence-transformers', async (context) => {
   const cases = [
     [{ 'modules.json': modules('Transformer', 'Pooling', 'Dense') }, /modules\.json: .*Transformer, Pooling, Dense/],
     [{ '1_Pooling/config.json': { pooling_mode: ['mean', 'max'] } }, /found the pooling "mean and max"/],

@@ -30,7 +30,7 @@ async function found(
   };
 }
 
-test('uses tokenizer.json, or builds it from vocab.txt', async (context) => {
+test('the tokenizer comes from tokenizer.json, or is built from vocab.txt', async (context) => {
   const config = { 'tokenizer_config.json': '{}' };
   const names = ['tokenizer.json', 'tokenizer_config.json'];
   const whole = await found(context, { ...config, 'tokenizer.json': '{}', 'vocab.txt': words });
@@ -79,7 +79,7 @@ test('stop tokens come from generation_config.json, or else config.json', async 
   }
 });
 
-test('vocab.txt is read with its config', async (context) => {
+test('a tokenizer built from vocab.txt follows do_lower_case in tokenizer_config.json', async (context) => {
   const { tokenizer } = await found(context, {
     'tokenizer_config.json': '{"do_lower_case": false}',
     'vocab.txt': words,

@@ -15,7 +15,7 @@ interface Seen {
   readonly socket: Socket;
 }
 
-describe('requests to an API server', () => {
+describe('the Kubernetes API client', () => {
   const seen: Seen[] = [];
   let answer = { status: 200, body: '{}' };
   let api: KubernetesApi;
@@ -49,7 +49,7 @@ describe('requests to an API server', () => {
   beforeEach(() => seen.splice(0));
   after(() => close());
 
-  it('share a connection, and a DELETE has its whole body', async () => {
+  it('reuses its connection, and sends the complete body of a DELETE', async () => {
     answer = { status: 200, body: '{"kind": "Status"}' };
     await api.remove('/api/v1/namespaces/team/pods/one', { uid: 'u-1' });
     await api.patch('/api/v1/namespaces/team/pods/two', { spec: { replicas: 2 } });
@@ -62,7 +62,7 @@ describe('requests to an API server', () => {
     assert.equal(removal?.socket, patch?.socket);
   });
 
-  it('leave alone what is there, and do not miss what is gone', async () => {
+  it('tolerates AlreadyExists on create and NotFound on delete', async () => {
     const object = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'one', namespace: 'team' } };
     answer = { status: 201, body: '{}' };
     assert.equal(await api.create(object), true);
@@ -72,7 +72,7 @@ describe('requests to an API server', () => {
     await api.remove('/api/v1/namespaces/team/services/one');
   });
 
-  it('report why they were rejected, even by a proxy', async () => {
+  it('reports why a request was rejected, even by a proxy', async () => {
     answer = { status: 403, body: '{"reason": "Forbidden", "message": "exceeded quota: small"}' };
     await assert.rejects(api.get('/any'), (refusal: ApiRefusal) => {
       assert.deepEqual([refusal.status, refusal.reason, refusal.message], [403, 'Forbidden', 'exceeded quota: small']);
@@ -87,7 +87,7 @@ describe('requests to an API server', () => {
     await assert.rejects(api.get('/any'), { status: 300, message: /300: x{200}$/ });
   });
 
-  it('have the method, the type and the body that the API server expects of each', async () => {
+  it('sends the method, content type and body that the API server expects for each operation', async () => {
     answer = { status: 200, body: '{"kind": "Pod"}' };
     const object = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'one', namespace: 'team' } };
     const answers = [await api.get('/a'), await api.patchByName('/b', { b: 1 }), await api.replace('/c', { c: 1 })];
@@ -107,20 +107,20 @@ describe('requests to an API server', () => {
     );
   });
 
-  it('are counted by the budget, and fail when they are broken off', async () => {
+  it('counts a watch against the rate limit, and fails it when aborted', async () => {
     const taken = budget.taken;
     await assert.rejects(api.stream('/any?watch=true', AbortSignal.abort()), { name: 'AbortError' });
     assert.equal(budget.taken, taken + 1);
   });
 
-  it('that create or remove pass on every other refusal', async () => {
+  it('throws a Conflict error from create and delete', async () => {
     answer = { status: 409, body: '{"reason": "Conflict", "message": "another uid"}' };
     const object = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'one', namespace: 'team' } };
     await assert.rejects(api.create(object), { reason: 'Conflict' });
     await assert.rejects(api.remove('/any', { uid: 'u-1' }), { reason: 'Conflict' });
   });
 
-  it('that watch use a separate connection, and report why they were rejected', async () => {
+  it('uses a separate connection for a watch, and reports why a watch was rejected', async () => {
     const { signal } = new AbortController();
     answer = { status: 200, body: '{}' };
     await api.get('/any');
@@ -131,7 +131,7 @@ describe('requests to an API server', () => {
   });
 });
 
-it('a configuration without a cluster is refused before any request', () => {
+it('a kubeconfig without a cluster is rejected before any request', () => {
   const budget = requestBudget(() => 0);
   assert.throws(() => kubernetesApi(new KubeConfig(), budget), /no cluster/);
 });

@@ -43,7 +43,7 @@ describe('the holder of a lease', () => {
     return null;
   }
 
-  it('keeps it as long as it can renew it, and after one that failed', async () => {
+  it('keeps the lease despite occasional failed renewals, and loses it after 20 s of failures', async () => {
     assert.equal(await secondsHeld(() => Promise.resolve()), null);
     const failing = (second: number) => (second % 15 === 0 ? Promise.reject(new Error('busy')) : Promise.resolve());
     assert.equal(await secondsHeld(failing), null);
@@ -51,18 +51,18 @@ describe('the holder of a lease', () => {
     assert.equal(await secondsHeld(refused), 20, 'no refusal but a conflict ends it early');
   });
 
-  it('gives up before another one may start, even when no answer comes at all', async () => {
+  it('gives up the lease before another operator may take it, even if renewals hang', async () => {
     const hangs = (second: number) => (second < 40 ? Promise.resolve() : new Promise<void>(() => undefined));
     assert.equal(await secondsHeld(hangs), 60, 'the last renewal was after 40 s, and others wait for 30 s');
   });
 
-  it('gives up at once when another one has it', async () => {
+  it('gives up the lease immediately on a renewal conflict', async () => {
     const taken = () => Promise.reject(new ApiRefusal(409, 'Conflict', 'the object has been modified'));
     assert.equal(await secondsHeld(taken), 5);
   });
 });
 
-describe('a lease that is taken', () => {
+describe('acquiring a lease', () => {
   beforeEach(() => mock.timers.enable({ apis: ['setTimeout'] }));
   afterEach(() => mock.timers.reset());
 
@@ -79,7 +79,7 @@ describe('a lease that is taken', () => {
     return { api, ending, take, held: () => api.all<{ spec: typeof spec }>('Lease')[0]?.spec };
   }
 
-  it('counts a new holder, and not the same one again, and is free once it is released', async () => {
+  it('counts a transition only for a new holder, and releasing it clears the holder', async () => {
     for (const [before, transitions] of [
       ['', 5],
       ['me', 4],
@@ -96,7 +96,7 @@ describe('a lease that is taken', () => {
     }
   });
 
-  it('for the first time goes to one of two operators that start together', async () => {
+  it('succeeds for only one of two operators that start together', async () => {
     const api = new ApiServer();
     const ending = new AbortController();
     const takings = ['one', 'other'].map((identity) =>
@@ -111,7 +111,7 @@ describe('a lease that is taken', () => {
     );
   });
 
-  it('is not written while it cannot be read', async () => {
+  it('writes nothing while the lease cannot be read', async () => {
     const { api, take, ending } = aLeaseOf('another');
     api.refuses = (request) => (request.startsWith('/') ? new ApiRefusal(403, 'Forbidden', 'forbidden') : null);
     const taking = take();
@@ -121,7 +121,7 @@ describe('a lease that is taken', () => {
     assert.deepEqual(api.writes, []);
   });
 
-  it('from another one has not changed for 30 s by the clock of this machine', async (context) => {
+  it('from another holder succeeds once the lease is unchanged for 30 s on the local clock', async (context) => {
     for (const [milliseconds, holder] of [
       [29_999, 'another'],
       [30_000, 'me'],

@@ -19,7 +19,7 @@ function pod(name: string, resourceVersion: string): KubernetesObject {
 }
 const event = (type: string, object: unknown): string => `${JSON.stringify({ type, object })}\n`;
 
-it('a copy follows the watch, and is read again when the server has forgotten its version', async () => {
+it('the object cache follows watch events, and relists when its resource version has expired', async () => {
   const lists = [
     { metadata: { resourceVersion: '5', continue: 'more' }, items: [pod('a', '1')] },
     { metadata: { resourceVersion: '5' }, items: [pod('b', '2')] },
@@ -119,7 +119,7 @@ const quietly = (api: object, labelSelector?: string) =>
     signal: controller.signal,
   });
 
-it('lists come in pages and watches end by themselves, both for the same labels', async () => {
+it('list requests are paginated and watches have a timeout, both with the same label selector', async () => {
   const asked: string[] = [];
   const api = {
     async get(path: string) {
@@ -140,7 +140,7 @@ it('lists come in pages and watches end by themselves, both for the same labels'
   ]);
 });
 
-it('the list that is read every ten minutes leaves later answers alone, unless the server has gone back', async (context) => {
+it("the ten-minute relist keeps newer write responses, unless the server's resource version decreased", async (context) => {
   let now = 0;
   context.mock.method(performance, 'now', () => now);
   const lists = [
@@ -164,7 +164,7 @@ it('the list that is read every ten minutes leaves later answers alone, unless t
   assert.deepEqual(held, ['a 1, b 2', 'a 1, b 2', 'a 12, c 13', 'a 2']);
 });
 
-it('pauses between failures double up to 30 s, and start again once a list has been read', async (context) => {
+it('the retry delay doubles up to 30 s, and resets after a successful list', async (context) => {
   context.mock.method(Math, 'random', () => 1);
   context.mock.timers.enable({ apis: ['setTimeout'] });
   // A function that was imported by its name is replaced, and put back, only by this call.

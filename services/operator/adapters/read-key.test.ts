@@ -16,7 +16,7 @@ function aServer(first?: Pick<Secret, 'data'>): KubernetesApi {
   } as unknown as KubernetesApi;
 }
 
-it('operators that start together, and those after them, have one key, and other namespaces another', async () => {
+it('concurrent and later operators share one master key, and another namespace gets a different key', async () => {
   const api = aServer();
   const keys = [
     ...(await Promise.all([readMasterKey(api, 'a'), readMasterKey(api, 'a')])),
@@ -26,7 +26,7 @@ it('operators that start together, and those after them, have one key, and other
   assert.notEqual((await readMasterKey(aServer(), 'b')).fingerprint, keys[0]?.fingerprint);
 });
 
-it('a short key and a missing right are refused with the remedy', async () => {
+it('a short master key and a missing RBAC permission are reported with a remedy', async () => {
   await assert.rejects(readMasterKey(aServer({ data: { key: 'YWJj' } }), 'a'), {
     code: 'SettingInvalid',
     message: /3 bytes.* 32; delete/,
@@ -37,7 +37,7 @@ it('a short key and a missing right are refused with the remedy', async () => {
   await assert.rejects(readMasterKey(closed, 'a'), /thaw-operator-key in a: forbidden; .*Role thaw-operator/);
 });
 
-it('the key is made as a Secret of 32 bytes, under the only name that the operator may read', async () => {
+it('the master key is created as the 32-byte Secret thaw-operator-key', async () => {
   const api = new ApiServer();
   await readMasterKey(api, 'a');
   const [{ metadata, data }] = api.all<Secret>('Secret') as [Secret];
@@ -48,7 +48,7 @@ it('the key is made as a Secret of 32 bytes, under the only name that the operat
   assert.equal(api.reads.length, 1);
 });
 
-it('a full quota and a failing server are not blamed on the Role, and a lost connection on nothing', async () => {
+it('quota and server errors do not mention the Role, and a connection error is rethrown unchanged', async () => {
   const lost = new Error('socket hang up');
   for (const [thrown, expected] of [
     [new ApiRefusal(403, 'Forbidden', 'exceeded quota'), { code: 'SetupMissing', message: /in a: exceeded quota$/ }],

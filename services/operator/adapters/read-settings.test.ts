@@ -15,7 +15,7 @@ function apiWith(data: () => Record<string, string> | null): KubernetesApi {
   return { get } as Partial<KubernetesApi> as KubernetesApi;
 }
 
-test('a changed ConfigMap counts for the next job, without a new operator', async () => {
+test('a ConfigMap change applies to the next job without an operator restart', async () => {
   const data = { image: 'thaw:1', trainerImage: 'thaw-trainer:1', storageClass: '' };
   const api = apiWith(() => data);
   const first = await readSettings(api, place);
@@ -37,7 +37,7 @@ test('a changed ConfigMap counts for the next job, without a new operator', asyn
   assert.deepEqual([next.trainerImage, next.workspaceAccess], ['thaw-trainer:cuda', 'ReadWriteMany']);
 });
 
-test("the operator's environment takes precedence and is sufficient", async () => {
+test("the operator's environment variables are sufficient without a ConfigMap", async () => {
   const given = { image: 'ours:1', trainerImage: 'ours-trainer:1', storageClass: '' };
   const api = apiWith(() => null);
   assert.equal((await readSettings(api, { ...place, given })).image, 'ours:1');
@@ -63,7 +63,7 @@ function failingWith(failure: Error, data: Record<string, string> = {}): Kuberne
   return { get } as Partial<KubernetesApi> as KubernetesApi;
 }
 
-test('a failing request is not taken to mean that the cluster is not OpenShift', async () => {
+test('a failed OpenShift detection request is rethrown instead of assuming plain Kubernetes', async () => {
   for (const failure of [
     new ApiRefusal(503, 'ServiceUnavailable', 'the server is currently unable to handle the request'),
     new ApiRefusal(429, 'TooManyRequests', 'try again later'),
@@ -73,13 +73,13 @@ test('a failing request is not taken to mean that the cluster is not OpenShift',
   }
 });
 
-test('an operator that may not query the OpenShift API chooses the users, unless its ConfigMap overrides that', async () => {
+test('podUsers defaults to thaw if the OpenShift API is forbidden, and the ConfigMap can override it', async () => {
   const forbidden = new ApiRefusal(403, 'Forbidden', 'forbidden');
   assert.equal((await readSettings(failingWith(forbidden), place)).podUsers, 'thaw');
   assert.equal((await readSettings(failingWith(forbidden, { podUsers: 'cluster' }), place)).podUsers, 'cluster');
 });
 
-test('a value that cannot be used is refused by its name', async () => {
+test('an invalid ConfigMap value is rejected by name', async () => {
   const data = { image: 'thaw:1', trainerImage: 'thaw-trainer:1', workspaceAccess: 'Everybody' };
   await assert.rejects(
     readSettings(
@@ -93,7 +93,7 @@ test('a value that cannot be used is refused by its name', async () => {
   );
 });
 
-test('an empty variable hides nothing of the ConfigMap', async () => {
+test('an empty environment variable does not override the ConfigMap', async () => {
   const api = apiWith(() => ({ image: 'thaw:1', trainerImage: 'thaw-trainer:1', storageClass: 'fast' }));
   const settings = await readSettings(api, {
     ...place,
@@ -105,7 +105,7 @@ test('an empty variable hides nothing of the ConfigMap', async () => {
   );
 });
 
-test('a ConfigMap that cannot be read is not taken for an empty one', async () => {
+test('an unreadable ConfigMap is an error, not treated as empty', async () => {
   const api = apiWith(() => {
     throw new ApiRefusal(403, 'Forbidden', 'forbidden');
   });

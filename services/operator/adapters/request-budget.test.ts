@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { requestBudget } from './request-budget.ts';
 
-it('forty requests go at once, and twenty more for each second, however long nothing was asked', async () => {
+it('the API rate limiter allows a burst of 40 requests, then 20 per second', async () => {
   let now = 0;
   const budget = requestBudget(() => now);
   /** How many of so many requests go without waiting for a timer. */

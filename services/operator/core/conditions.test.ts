@@ -22,7 +22,7 @@ type Case = readonly [what: string, facts: SomeFacts, statusAndReason: string];
 function describeCondition(type: ConditionType, cases: readonly Case[]): void {
   describe(`the condition ${type} of a job`, () => {
     for (const [what, facts, statusAndReason] of cases) {
-      it(what, () => {
+      it(`${what} is ${statusAndReason}`, () => {
         const text = conditionText(reconcile(someFacts(facts)).status, type);
         assert.equal(text.split(':')[0], statusAndReason);
         golden(`${type}: a job ${what}`, text);
@@ -49,7 +49,7 @@ describeCondition('Running', [
   ),
   ['whose coordinator sends no message', { says: { state: 'Preparing', message: '' } }, 'False Preparing'],
   [
-    'that waits for a trainer which fails',
+    'that waits for a failing trainer',
     { says: { state: 'Gathering', message: 'none of two' }, pods: [aPod('trainer', failing)] },
     'False OutOfMemory',
   ],
@@ -60,7 +60,7 @@ describeCondition('Running', [
     { ...withoutCoordinator, now: startedAt + 599_999 },
     'False OutOfMemory',
   ],
-  ['that lost it earlier', { ...withoutCoordinator, now: startedAt + 600_000 }, 'False Starting'],
+  ['that lost its coordinator ten minutes ago', { ...withoutCoordinator, now: startedAt + 600_000 }, 'False Starting'],
   [
     'that lost a trainer, whose coordinator starts',
     { ...withoutCoordinator, gone: [aGonePod('trainer')] },
@@ -75,7 +75,7 @@ describeCondition('Running', [
   ['whose coordinator is replaced', { ...unheard, pods: [aPod('broker')] }, 'Unknown CoordinatorUnreachable'],
   ['that is suspended', suspended, 'False Suspended'],
   ['that pauses', pausing, 'False Paused'],
-  ['that is over', over, 'False NonFinite'],
+  ['that has ended', over, 'False NonFinite'],
 ]);
 
 describeCondition('Failed', [['whose coordinator reports a failure', over, 'True NonFinite']]);
@@ -83,16 +83,16 @@ describeCondition('Failed', [['whose coordinator reports a failure', over, 'True
 describeCondition('Suspended', [
   ['that trains', {}, 'False NotAsked'],
   ['whose pods are yet to start', { ...suspended, pods: [] }, 'False Suspending'],
-  ['that is over', { ...suspended, ...over }, 'False Over'],
+  ['that has ended', { ...suspended, ...over }, 'False Over'],
 ]);
 
 describeCondition('Resizing', [
-  ['that is over', over, 'False NotTraining'],
+  ['that has ended', over, 'False NotTraining'],
   ['that is suspended', suspended, 'False NotTraining'],
   ['that exports', { says: { state: 'Exporting', trainersReady: 0 } }, 'False NotTraining'],
-  ['that lacks a trainer which fails', { pods: [aPod('trainer'), aPod('trainer', failing)] }, 'True OutOfMemory'],
+  ['that is missing a failing trainer', { pods: [aPod('trainer'), aPod('trainer', failing)] }, 'True OutOfMemory'],
   [
-    'that has too many trainers, whatever others lack',
+    'that has too many trainers, one of them failing',
     {
       job: aJob({ trainers: { ...aJob().spec.trainers, replicas: 1 } }),
       pods: [...someFacts().pods, aPod('trainer', failing)],
@@ -105,7 +105,7 @@ const restarted = (restarts: number): SomeFacts => ({ pods: [aPod('trainer', { .
 
 describeCondition('Degraded', [
   ['whose pod fails for the first time', restarted(0), 'False AllWell'],
-  ['whose pod was started again', restarted(1), 'True OutOfMemory'],
+  ['whose pod was restarted', restarted(1), 'True OutOfMemory'],
   ['whose pod keeps failing', restarted(2), 'True OutOfMemory'],
   ['whose pod was replaced', { gone: [evicted] }, 'True OutOfMemory'],
   [
@@ -113,7 +113,7 @@ describeCondition('Degraded', [
     { pods: [aPod('broker', { restarts: 1 }), aPod('trainer', { ...failing, restarts: 1 })] },
     'True OutOfMemory',
   ],
-  ['that is over', { ...restarted(2), says: { state: 'Succeeded' } }, 'False AllWell'],
+  ['that has ended', { ...restarted(2), says: { state: 'Succeeded' } }, 'False AllWell'],
 ]);
 
 describeCondition('Running', [
@@ -126,9 +126,11 @@ describeCondition('Running', [
 
 const slowExchange = { stage: 'all', share: 0.724, localSteps: 16, trainers: 1 };
 
-describeCondition('SlowExchange', [['whose exchange is slow', { says: { slowExchange } }, 'True ExchangeDominates']]);
+describeCondition('SlowExchange', [
+  ['whose gradient exchange is slow', { says: { slowExchange } }, 'True ExchangeDominates'],
+]);
 
-it('only a training job with a slow exchange has the condition SlowExchange', () => {
+it('only a training job with a slow gradient exchange has the condition SlowExchange', () => {
   for (const facts of [{}, { ...suspended, says: { slowExchange } }, { says: { slowExchange, state: 'Succeeded' } }]) {
     assert.ok(reconcile(someFacts(facts)).status.conditions.every(({ type }) => type !== 'SlowExchange'));
   }

@@ -10,14 +10,14 @@ const resting = { replicas: { broker: 0, coordinator: 0, trainer: 0 }, pods: [],
 const pause = '{"stage":0,"epochs":1,"comparedBy":"loss"}';
 const foreign = (changes: SomeFacts) => reconcile(someFacts({ isForeign: true, says: null, ...changes }));
 
-it('a job gets a Secret when it starts and when it is resumed, and never under its pods', () => {
+it('a job gets a new Secret when it starts or resumes, but never while it has pods', () => {
   assert.equal(reconcile({ ...someFacts(resting), deployments: new Map() }).needsCredentials, true);
   assert.equal(reconcile(someFacts(resting)).needsCredentials, true);
   assert.equal(reconcile(someFacts({ ...resting, pods: [aPod('broker')] })).needsCredentials, false);
   assert.equal(reconcile(someFacts()).needsCredentials, false);
 });
 
-it('a foreign job loses its trainers, its coordinator and its broker in turn, and starts with a new Secret', () => {
+it("a job with another operator's credentials stops each role in turn, and restarts with a new Secret", () => {
   const steps: readonly SomeFacts[] = [
     {},
     { replicas: { trainer: 0 }, pods: [aPod('broker'), aPod('coordinator')] },
@@ -34,7 +34,7 @@ it('a foreign job loses its trainers, its coordinator and its broker in turn, an
   assert.deepEqual(seen, ['0 1 1 false', '0 0 1 false', '0 0 0 false', '0 0 0 false', '0 1 1 true']);
 });
 
-it('a foreign job that is suspended, paused or cancelled is not started', () => {
+it("a job with another operator's credentials is not started if suspended, paused or cancelled", () => {
   const status = { ...reconcile(someFacts()).status, paused: { at: pause, isTrained: false } };
   const jobs = {
     Suspended: aJob({ suspend: true }),
@@ -48,11 +48,11 @@ it('a foreign job that is suspended, paused or cancelled is not started', () => 
   }
 });
 
-it('a job whose Deployments were deleted gets a Secret before they are made again', () => {
+it('a job whose Deployments were deleted gets a new Secret before they are recreated', () => {
   assert.equal(reconcile({ ...someFacts({ says: null }), deployments: new Map() }).needsCredentials, true);
 });
 
-it('a foreign job that is over is not taken over', () => {
+it("a finished job with another operator's credentials is not taken over", () => {
   const { status } = reconcile(someFacts({ says: { state: 'Succeeded' } }));
   assert.equal(foreign({ job: aJob({}, status) }).takesOver, false);
 });

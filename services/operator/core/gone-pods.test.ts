@@ -34,8 +34,8 @@ const ended = (reason: string, message: string) => ({ phase: 'Failed', reason, m
 
 const cases: readonly [what: string, pod: Pod, reason: string][] = [
   ['evicted', pod('trainer', ended('Evicted', 'The node was low on resource: memory.')), 'Evicted'],
-  ['refused by its node', pod('trainer', ended('UnexpectedAdmissionError', 'no GPU')), 'UnexpectedAdmissionError'],
-  ['ended with its node', pod('coordinator', ended('Terminated', 'node shutdown')), 'Terminated'],
+  ['rejected by its node', pod('trainer', ended('UnexpectedAdmissionError', 'no GPU')), 'UnexpectedAdmissionError'],
+  ['terminated by a node shutdown', pod('coordinator', ended('Terminated', 'node shutdown')), 'Terminated'],
   ['lost with its node', pod('trainer', running, at(-40)), 'NodeLost'],
   ['lost with its node and a volume', pod('broker', running, at(-40)), 'NodeLost'],
 ];
@@ -50,7 +50,7 @@ for (const [what, gone, reason] of cases) {
     const found = partitionByLiveness([gone], now);
     const alone = (changes: SomeFacts) => reconcile(someFacts({ ...found, ...changes }));
 
-    it('is reported as replaced, and counts for nothing', () => {
+    it('marks the job Degraded for ten minutes, without affecting the trainer count', () => {
       const { status, replicas } = reconcile(someFacts({ gone: found.gone }));
       assert.equal(condition(status, 'Degraded'), `True ${reason}`);
       assert.equal(condition(status, 'Running'), 'True Training');
@@ -59,7 +59,7 @@ for (const [what, gone, reason] of cases) {
       assert.equal(condition(later.status, 'Degraded'), 'False AllWell');
     });
 
-    it('is not waited for at the end of its job, nor by a suspension', () => {
+    it('does not delay the cleanup or suspension of its job', () => {
       const says = null;
       const zero = { trainer: 0, coordinator: 0, broker: 0 };
       const { status } = reconcile(someFacts({ says: { state: 'Succeeded' } }));
@@ -73,7 +73,7 @@ for (const [what, gone, reason] of cases) {
   });
 }
 
-it('a pod that has time left to end is waited for', () => {
+it('a terminating pod counts as live until shortly after its grace period', () => {
   const { pods, gone } = partitionByLiveness([pod('trainer', running, at(-20)), pod('trainer', running, at(20))], now);
   assert.deepEqual([pods.length, gone.length], [2, 0]);
 });
@@ -90,7 +90,7 @@ describe('a job whose broker is lost with its node', () => {
     assert.deepEqual(replicas, { broker: 1, coordinator: 1, trainer: 2 });
   });
 
-  it('waits for it, however often trainers have looked for it', () => {
+  it('does not fail, however often its trainers restart with BrokerLost', () => {
     const problem = { reason: 'BrokerLost', message: 'not reachable for 600 s' };
     const trainer = aPod('trainer', {
       isReady: false,
@@ -121,7 +121,7 @@ describe('trainers that are evicted one after the other', () => {
     assert.equal(stateWith(evicted(overLimit, 7, at(-3600))), 'Gathering', 'each got on for an hour');
   });
 
-  it('do not when their nodes had other reasons', () => {
+  it('do not fail their job if node pressure caused the evictions', () => {
     assert.equal(stateWith(evicted('The node was low on resource: memory.', 20)), 'Gathering');
   });
 });
@@ -134,7 +134,7 @@ it('a deleted and terminated pod is not reported', () => {
   assertMatches(crashed?.problem.message, /code 143: Error$/);
 });
 
-it('a pod whose volumes are not mounted reports it after a while', () => {
+it('a pod whose volumes stay unmounted is reported with a kubectl describe hint', () => {
   const conditions = [{ type: 'PodReadyToStartContainers', status: 'False' }];
   const problemAfter = (seconds: number) =>
     partitionByLiveness([pod('coordinator', { phase: 'Pending', conditions, startTime: at(-seconds) })], now).pods[0]
@@ -146,14 +146,14 @@ it('a pod whose volumes are not mounted reports it after a while', () => {
   );
 });
 
-it('a pod is lost thirty seconds after its time to end', () => {
+it('a terminating pod counts as lost 30 seconds after its grace period ends', () => {
   const lost = [-29.999, -30].map(
     (seconds) => partitionByLiveness([pod('trainer', running, at(seconds))], now).gone.length,
   );
   assert.deepEqual(lost, [0, 1]);
 });
 
-it('pods that are gone come newest first, by the last thing that was reported of them', () => {
+it('terminated pods are sorted newest first, by their last reported timestamp', () => {
   const evicted = ended('Evicted', 'no room');
   const terminated = { exitCode: 1, finishedAt: at(-10) };
   const pods = [
@@ -185,7 +185,7 @@ it('a lost pod is reported while it is listed, with a remedy only if it has a vo
   ]);
 });
 
-it('only an evicted pod counts as over its limit', () => {
+it('only an evicted pod counts as having exceeded its resource limit', () => {
   const pods = ['Evicted', 'OutOfcpu'].map((reason) => pod('trainer', ended(reason, 'usage exceeds the limit')));
   assert.deepEqual(
     partitionByLiveness(pods, now).gone.map(({ isOverLimit }) => isOverLimit),

@@ -15,22 +15,22 @@ function operator(namespace: string, variable: { readonly value?: string }, repl
 }
 
 for (const [what, other, isLeft] of [
-  ["the team's own", operator('team', {}), true],
-  ["the team's own, which serves a list", operator('team', { value: 'lab, team' }), true],
-  ['one that is scaled to nothing', operator('team', {}, 0), false],
-  ['one that runs there and serves others', operator('team', { value: 'lab' }), false],
-  ['one that claims the namespace from elsewhere', operator('lab', { value: 'team' }), false],
+  ['an operator installed there', operator('team', {}), true],
+  ['an operator installed there that serves several namespaces', operator('team', { value: 'lab, team' }), true],
+  ['an operator that is scaled to zero', operator('team', {}, 0), false],
+  ['an operator installed there that serves only other namespaces', operator('team', { value: 'lab' }), false],
+  ['an operator that claims it from another namespace', operator('lab', { value: 'team' }), false],
 ] as const) {
-  it(`a namespace is ${isLeft ? '' : 'not '}left to ${what}`, () => {
+  it(`an operator ${isLeft ? 'cedes' : 'does not cede'} a namespace to ${what}`, () => {
     assert.equal(isLeftToOther('team', 'thaw-system', [other]), isLeft);
   });
 }
 
-it('an operator does not give way to itself', () => {
+it('an operator does not cede a namespace to itself', () => {
   assert.equal(isLeftToOther('team', 'team', [operator('team', {})]), false);
 });
 
-it('one operator of the team is enough, and without any the namespace is served', () => {
+it('an operator cedes a namespace if any other operator is installed there, and otherwise serves it', () => {
   assert.equal(isLeftToOther('team', 'thaw-system', [operator('lab', {}), operator('team', {})]), true);
   assert.equal(isLeftToOther('team', 'thaw-system', []), false);
 });

@@ -14,26 +14,26 @@ function endWith(reason: string, pod: Partial<PodFacts> = {}, changes: SomeFacts
 }
 
 for (const [what, reason, isEnd] of [
-  ['a wrong job', 'JobInvalid', true],
+  ['an invalid job spec', 'JobInvalid', true],
   ['a missing source', 'SourceNotFound', true],
   ['a full disk', 'StorageFailed', false],
   ['a lost broker', 'BrokerLost', false],
   ['another coordinator that took over', 'TermSuperseded', false],
-  ['a reason of Kubernetes', 'OOMKilled', false],
+  ['a Kubernetes OOM kill', 'OOMKilled', false],
 ] as const) {
   it(`a job ${isEnd ? 'fails' : 'continues'} when its coordinator ended because of ${what}`, () => {
     assert.equal(endWith(reason), isEnd ? `Failed ${reason}: so it ended` : null);
   });
 }
 
-it('a job continues unless its coordinator itself has ended, and no other one works', () => {
+it('a JobInvalid exit fails a job only if it is from the current coordinator and none is running', () => {
   assert.equal(endWith('JobInvalid', { isRunning: true }), null, 'started again');
   assert.equal(endWith('JobInvalid', { isDeleting: true }), null, 'replaced');
   assert.equal(endWith('JobInvalid', {}, { says: {} }), null, 'another one answers');
   assert.equal(endWith('JobInvalid', { role: 'trainer' }), null, 'a trainer');
 });
 
-it('a job fails when a trainer has ended soon seven times in a row, and none takes part', () => {
+it('a job fails when a trainer crashes soon after starting seven times in a row and none is ready', () => {
   const failing = { role: 'trainer', isReady: false, restarts: 6, exitedSoonAfterStart: true } as const;
   const ended = (pod: Partial<PodFacts>, reason = 'EngineUnavailable', trainersReady = 0): string | null => {
     const problem = { reason, message: 'no library' };
@@ -54,25 +54,25 @@ it('a job fails when a trainer has ended soon seven times in a row, and none tak
   }
 });
 
-it('a condition that is not true ends nothing', () => {
+it('a Failed condition with status False does not end a job', () => {
   const job = aJob({}, { conditions: [{ type: 'Failed', status: 'False' }] } as never);
   assert.equal(outcomeOf(someFacts({ job })), null);
 });
 
-it('a job fails in the second in which its deadline is reached', () => {
+it('a job fails as soon as it reaches activeDeadlineSeconds', () => {
   const after = (activeSeconds: number) =>
     outcomeOf(someFacts({ job: aJob({ activeDeadlineSeconds: 100 }, { conditions: [], activeSeconds } as never) }));
   assert.deepEqual([after(99), after(100)?.reason], [null, 'DeadlineExceeded']);
   assertMatches(after(150)?.message, /activeDeadlineSeconds.*100/);
 });
 
-it('a cancelled job ends at once where it has no coordinator that could store anything', () => {
+it('a cancelled job ends immediately if it has no coordinator to save a checkpoint', () => {
   const job = annotated({ [annotations.cancelled]: '' });
   const [without, withOne] = [0, 1].map((coordinator) => outcomeOf(someFacts({ job, replicas: { coordinator } })));
   assertMatches([without, withOne], [{ type: 'Failed', reason: 'Cancelled', message: /user/ }, null]);
 });
 
-it('a job fails when the last seven trainers were evicted for their limit, whatever became of other pods', () => {
+it('a job fails when seven trainers in a row are evicted for exceeding their resource limit', () => {
   const over = aGonePod('trainer', { isOverLimit: true, problem: { reason: 'Evicted', message: 'too large' } });
   const six = Array(6).fill(over);
   const endAfter = (...gone: GonePod[]) => outcomeOf(someFacts({ gone, pods: [], says: null }))?.message;
@@ -81,7 +81,7 @@ it('a job fails when the last seven trainers were evicted for their limit, whate
   assert.equal(endAfter(...six, aGonePod('trainer'), over), undefined);
 });
 
-it('the reason that a user gives, and the end that a status holds, are kept word for word', () => {
+it("a user's cancellation reason and an outcome already in the status are preserved verbatim", () => {
   const job = annotated({ [annotations.cancelled]: 'enough' });
   assert.equal(outcomeOf(someFacts({ job, replicas: { coordinator: 0 } }))?.message, 'enough');
   const end = { type: 'Failed', reason: 'NonFinite', message: 'the loss is NaN' };

@@ -20,7 +20,7 @@ describe('a trial of a sweep', () => {
   const says = { state: 'Suspended', trainersReady: 0, standing };
   const pausing = reconcile(someFacts({ job: aTrial(pauseAt(3)), says }));
 
-  it('loses its pods at the pause point, and reports its score', () => {
+  it('is scaled to zero at the pause point, and reports its score', () => {
     assert.deepEqual([pausing.replicas.trainer, pausing.request], [0, null]);
     assert.equal(pausing.status.state, 'Suspending');
     assert.deepEqual(pausing.status.paused, { at: pauseAt(3), epochs: 3, value: 0.9, loss: 0.4, isTrained: false });
@@ -28,7 +28,7 @@ describe('a trial of a sweep', () => {
     assert.deepEqual([status.state, status.paused, replicas.coordinator], ['Paused', pausing.status.paused, 0]);
   });
 
-  it('has no metrics in its status where it has none', () => {
+  it('omits the score from its paused status if it has no validation result', () => {
     const unjudged = { ...says, standing: { ...standing, hasValue: false } };
     const { status } = reconcile(someFacts({ job: aTrial(pauseAt(3)), says: unjudged }));
     assert.deepEqual(status.paused, { at: pauseAt(3), isTrained: false });
@@ -38,7 +38,7 @@ describe('a trial of a sweep', () => {
     ['to a later epoch', pauseAt(9)],
     ['to its end', null],
   ] as const) {
-    it(`continues ${what} when its annotation changes`, () => {
+    it(`continues ${what} when its pause annotation changes`, () => {
       const { status, replicas } = reconcile(someFacts({ ...noPods, job: aTrial(next, pausing.status) }));
       assert.deepEqual([status.paused, replicas.coordinator], [undefined, 1]);
       const resumed = reconcile(someFacts({ job: aTrial(next), says: { ...says, standing: null } }));
@@ -46,7 +46,7 @@ describe('a trial of a sweep', () => {
     });
   }
 
-  it('has a coordinator that knows where it pauses next', () => {
+  it('passes its next pause point to the coordinator in THAW_JOB_OVERRIDES', () => {
     const name = 'THAW_JOB_OVERRIDES';
     const container = { name: 'coordinator', env: [{ name, value: `{"pause":${pauseAt(3)}}` }] };
     const held = { spec: { template: { spec: { containers: [container] } } } } as unknown as Deployment;

@@ -30,18 +30,18 @@ function waitingFor(reason: string, message: string, name = 'coordinator'): Cont
   return { name, restartCount: 0, state: { waiting: { reason, message } } };
 }
 
-describe('why a pod does not run', () => {
-  it('is what the scheduler reports', () => {
+describe('the reported reason why a pod is not running', () => {
+  it("is the scheduler's message for an unschedulable pod", () => {
     const message = '0/1 nodes are available: 1 Insufficient cpu.';
     assert.deepEqual(problem(unscheduled(message)), { reason: 'Unschedulable', message });
   });
 
-  it('is the quota that a scheduling gate waits for', () => {
+  it('is WaitingForQuota for a pod with a scheduling gate', () => {
     const message = 'Scheduling is blocked due to non-empty scheduling gates';
     assert.deepEqual(problem(unscheduled(message, 'SchedulingGated')), { reason: 'WaitingForQuota', message });
   });
 
-  it('names the field with which trainers ask for less', () => {
+  it("names the field that lowers a trainer's memory request", () => {
     const trainer = { ...metadata, labels: { [labels.role]: 'trainer' } };
     const status = unscheduled('0/1 nodes are available: 1 Insufficient memory.');
     const containers = [{ name: 'trainer', resources: { requests: { cpu: '1', memory: '2Gi' } } }];
@@ -55,7 +55,7 @@ describe('why a pod does not run', () => {
     assert.match(found?.message ?? '', /memory\.; .*memory: 2Gi.*spec\.trainers\.resources\.requests\.memory /);
   });
 
-  it('is a claim that its user has to make, and not the one that the operator makes', () => {
+  it('names a missing user-provided PVC, but not the workspace PVC that the operator creates', () => {
     const lacking = (claimName: string) => {
       const status = unscheduled(`0/1 nodes are available: persistentvolumeclaim "${claimName}" not found. not found`);
       const spec = { volumes: [{ persistentVolumeClaim: { claimName } }] };
@@ -78,19 +78,19 @@ describe('why a pod does not run', () => {
     });
   });
 
-  it('is what the kubelet reports about its image', () => {
+  it("is the kubelet's image pull error", () => {
     const [reason, message] = ['ErrImageNeverPull', 'Container image "thaw:none" is not present'];
     const containerStatuses = [aSidecar, waitingFor(reason, message)];
     assert.deepEqual(problem({ containerStatuses }), { reason, message });
   });
 
-  it('is the error that Thaw ended with, by its code', () => {
+  it('is the code and message of the Thaw error in the log', () => {
     const log = '{"level":30}\nerror [SourceNotFound] spec.data.source: file:nowhere does not exist\n{"level":30}';
     const message = 'spec.data.source: file:nowhere does not exist';
     assert.deepEqual(problem(ended(1, log)), { reason: 'SourceNotFound', message });
   });
 
-  it('is the last log lines of a program that ended otherwise', () => {
+  it('is the last log lines if the container exited without a Thaw error', () => {
     assertMatches(problem(ended(3, 'one\ntwo')), {
       reason: 'ContainerFailed',
       message: /code 3: one \/ two$/,
@@ -104,7 +104,7 @@ describe('why a pod does not run', () => {
     assertMatches(problem(ended(137, '{"level":30,"msg":"directive"}'))?.message, /code 137: Error$/);
   });
 
-  it('is memory, of the container where it has a limit, else of its node', () => {
+  it("is OutOfMemory, and names the container's limit or else the node", () => {
     const killed = ended(137, '', 'OOMKilled');
     assertMatches(problem(killed), {
       reason: 'OutOfMemory',
@@ -114,7 +114,7 @@ describe('why a pod does not run', () => {
     assert.match(problem(killed, { containers })?.message ?? '', /limit.* 2Gi/);
   });
 
-  it('is a container that others have added, where that keeps the pod from beginning', () => {
+  it('names an injected init container that blocks the pod from starting', () => {
     const found = problem({
       containerStatuses: [waitingFor('PodInitializing', '')],
       initContainerStatuses: [waitingFor('ImagePullBackOff', 'no such image', 'istio-init')],
@@ -122,21 +122,21 @@ describe('why a pod does not run', () => {
     assert.deepEqual(found, { reason: 'ImagePullBackOff', message: 'container istio-init: no such image' });
   });
 
-  it('is the eviction, whatever its containers reported as they ended', () => {
+  it('is the eviction, regardless of how the containers exited', () => {
     const message = 'Pod ephemeral local storage usage exceeds the total limit of containers 1Gi. ';
     const found = problem({ ...ended(137, 'one'), phase: 'Failed', reason: 'Evicted', message });
     assert.deepEqual(found, { reason: 'Evicted', message });
   });
 });
 
-it('a Deployment reports which quota refuses its pods', () => {
+it('a Deployment reports the quota that rejects its pods', () => {
   const message = 'pods "x" is forbidden: exceeded quota: small, requested: pods=1, used: pods=0, limited: pods=0';
   const conditions = [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message }];
   const refused: Deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: {}, status: { conditions } };
   assert.deepEqual(deploymentFacts(refused), { replicas: 1, refusal: { reason: 'QuotaExceeded', message } });
 });
 
-it('a quota that wants limits is answered with the fields of the job', () => {
+it('a quota that requires resource limits is reported with the job fields to set', () => {
   const message =
     'pods "a" is forbidden: failed quota: q: must specify limits.cpu for: broker; limits.memory for: broker';
   const status = { conditions: [{ type: 'ReplicaFailure', status: 'True', message }] };
@@ -159,13 +159,13 @@ it('a pod reports since when it is ready, and whether its last container ran for
   assert.deepEqual(factsAfter('2026-01-01T00:10:00Z'), [7000, 2, false]);
 });
 
-it('an error keeps all its lines, and a message is cut at a thousand characters', () => {
+it("a pod's error message keeps all its lines, and is truncated to 1000 characters", () => {
   assert.equal(problem(ended(1, 'error [JobInvalid] one\ntwo\n'))?.message, 'one\ntwo');
   assert.equal(problem(unscheduled('x'.repeat(1000)))?.message, 'x'.repeat(1000));
   assert.equal(problem(unscheduled('x'.repeat(1001)))?.message, `${'x'.repeat(999)}…`);
 });
 
-it('a Deployment is refused only by a failure that holds', () => {
+it("a Deployment's pods count as rejected only if ReplicaFailure is True", () => {
   const refusal = (type: string, status: string) => {
     const conditions = [{ type, status, message: 'a webhook says no' }];
     return deploymentFacts({ apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: {}, status: { conditions } })
@@ -177,7 +177,7 @@ it('a Deployment is refused only by a failure that holds', () => {
   );
 });
 
-it('nothing is wrong with a pod that starts, or whose sidecar runs again', () => {
+it('no problem is reported for a starting pod or a restarted sidecar', () => {
   for (const reason of ['CrashLoopBackOff', 'ContainerCreating', 'PodInitializing']) {
     assert.equal(problem({ containerStatuses: [waitingFor(reason, '')] }), null, reason);
   }
@@ -185,12 +185,12 @@ it('nothing is wrong with a pod that starts, or whose sidecar runs again', () =>
   assert.equal(problem({ containerStatuses: [sidecar, { name: 'coordinator', restartCount: 0 }] }), null);
 });
 
-it('a pod that has a node awaits no workspace', () => {
+it('a pod that is already scheduled is not waiting for the workspace', () => {
   const spec = { nodeName: 'node-7', volumes: [{ persistentVolumeClaim: { claimName: 'thaw' } }] };
   assert.equal(podFacts({ apiVersion: 'v1', kind: 'Pod', metadata, spec }).awaitsWorkspace, false);
 });
 
-it('no remedy is named that would not help', () => {
+it('a scheduling failure gets only the remedies that apply to its cause', () => {
   const trainer = { ...metadata, labels: { [labels.role]: 'trainer' } };
   const said = (message: string) => {
     const spec = { volumes: [{ persistentVolumeClaim: { claimName: 'own' } }] };
@@ -204,7 +204,7 @@ it('no remedy is named that would not help', () => {
   );
 });
 
-it('volumes are missed after twenty seconds, unless the pod has its sandbox', () => {
+it('a pod without a sandbox is reported as WaitingForVolume after 20 seconds', () => {
   const reason = (sandbox: string, now: number) => {
     const conditions = [{ type: 'PodReadyToStartContainers', status: sandbox }];
     const status = { phase: 'Pending', startTime: '1970-01-01T00:00:00Z', conditions };
@@ -221,7 +221,7 @@ it("the last three lines of a long log are shown, without TensorFlow's startup m
   assertMatches(problem(ended(3, log))?.message, /code 3: two \/ three \/ four$/);
 });
 
-it('a pod is ready by its condition Ready alone', () => {
+it("a pod's readiness depends only on its Ready condition", () => {
   const isReady = (status: string) => {
     const conditions = [
       { type: 'PodScheduled', status: 'True' },
@@ -232,7 +232,7 @@ it('a pod is ready by its condition Ready alone', () => {
   assert.deepEqual(['True', 'False'].map(isReady), [true, false]);
 });
 
-it('a container that ended well has no problem, and one that printed two errors has the last, with its braces', () => {
+it('exit code 0 is not a problem, and a failure reports the last logged error, including any braces', () => {
   assert.equal(problem(ended(0, 'done')), null);
   const log = 'error [BrokerLost] away\nerror [JobInvalid] found\nflip: {}\n{"level":30}';
   assert.deepEqual(problem(ended(1, log)), { reason: 'JobInvalid', message: 'found\nflip: {}' });

@@ -48,93 +48,165 @@ const to = (kind: 'start' | 'giveBack' | 'withdraw' | 'decline', name = 'more-1'
 const suspended = { job: aJob({ suspend: true }) };
 const pending = Array.from({ length: 2 }, () => aPod('trainer', { isReady: false, isRunning: false }));
 
-describe('the quota of a job', () => {
+describe('the Kueue quota of a job', () => {
   const cases: readonly [what: string, situation: Situation, step: QueueStep | null][] = [
-    ['stays while it fits', { replicas: 2 }, null],
-    ['is asked to grow by what is missing', { replicas: 5 }, add(3)],
-    ['is not asked to grow before the job trains', { replicas: 5, first: { hasStarted: false } }, 'start'],
-    ['is not asked to grow while the job is prepared', { replicas: 5, working: 0 }, null],
-    ['is asked for once', { replicas: 4, more: [waiting] }, null],
+    ['is unchanged while it matches the trainer count', { replicas: 2 }, null],
+    ['is extended by a request for the missing trainers', { replicas: 5 }, add(3)],
+    ['is not extended before the first Workload has started', { replicas: 5, first: { hasStarted: false } }, 'start'],
+    ['is not extended while the job is preparing', { replicas: 5, working: 0 }, null],
+    ['is not requested twice for the same trainers', { replicas: 4, more: [waiting] }, null],
     [
-      'is not asked to grow for a suspended job',
+      'is not extended for a suspended job',
       { replicas: 5, facts: { job: aJob({ suspend: true, trainers: { ...aJob().spec.trainers, replicas: 5 } }) } },
       null,
     ],
-    ['is asked to grow further behind the older request', { replicas: 5, more: [waiting] }, add(1)],
-    ['loses its newest request first', { replicas: 4, more: [waiting, waiting] }, to('withdraw', 'more-2')],
-    ['loses a request that is too large', { replicas: 3, more: [{ state: 'reserved' }] }, to('withdraw')],
-    ['is not in use before its pods run', { replicas: 4, more: [{ hasStarted: false }] }, null],
+    ['is extended by a second request if the pending request is too small', { replicas: 5, more: [waiting] }, add(1)],
     [
-      'is in use when they do',
+      'is reduced by withdrawing the newest pending request first',
+      { replicas: 4, more: [waiting, waiting] },
+      to('withdraw', 'more-2'),
+    ],
+    [
+      'is reduced by withdrawing a request that is too large',
+      { replicas: 3, more: [{ state: 'reserved' }] },
+      to('withdraw'),
+    ],
+    [
+      'is not marked as started for extra trainers before their pods run',
+      { replicas: 4, more: [{ hasStarted: false }] },
+      null,
+    ],
+    [
+      'is marked as started for extra trainers once their pods run',
       { replicas: 4, working: 4, more: [{ hasStarted: false }], says: { trainersReady: 2 } },
       to('start'),
     ],
     [
-      'is in use when there is no work for more',
+      'is marked as started if the job cannot use the extra trainers',
       { replicas: 4, more: [{ hasStarted: false }], says: { trainersMax: 2 } },
       to('start'),
     ],
-    ['is kept while pods are in it', { replicas: 1, working: 4, more: [{}] }, null],
+    ['is kept while surplus trainer pods still use it', { replicas: 1, working: 4, more: [{}] }, null],
     [
-      'is not in use by pods that only wait',
+      'is not marked as started for pending pods',
       { replicas: 4, more: [{ hasStarted: false }], facts: { pods: [...someFacts().pods, ...pending] } },
       null,
     ],
-    ['loses an addition that is just what it has too much', { replicas: 2, more: [{}] }, to('withdraw')],
-    ['is declined once', { replicas: 4, more: [{ isElsewhere: true, isActive: false }] }, null],
-    ['is kept while all of it is evicted', { replicas: 4, working: 4, first: evicted, more: [evicted] }, null],
-    ['is kept for pods that are to come', { replicas: 2, more: [{}], facts: { replicas: { trainer: 4 } } }, null],
-    ['shrinks in its newest part', { replicas: 5, working: 5, more: [{}, {}] }, shrink('more-2', 1)],
-    ['loses an addition that is empty', { replicas: 1, working: 1, more: [{}] }, to('withdraw')],
-    ['shrinks below what was admitted first', { replicas: 1, working: 1 }, shrink('first', 1)],
-    ['grows again after that', { replicas: 2, working: 1, first: { trainers: 1 } }, add(1)],
-    ['is kept after an eviction until its pods are gone', { replicas: 4, working: 3, more: [evicted] }, null],
-    ['goes back into the queue then', { replicas: 4, more: [evicted] }, to('giveBack')],
-    ['is declined on other nodes', { replicas: 4, more: [{ isElsewhere: true }] }, to('decline')],
-    ['is not asked for again after that', { replicas: 4, more: [{ ...waiting, isActive: false }] }, null],
-    ['loses an addition that somebody has finished', { replicas: 4, more: [{ state: 'finished' }] }, to('withdraw')],
-    ['does not grow where a check has placed the pods', { replicas: 4, first: { canGrow: false } }, null],
-    ['does not shrink there either', { replicas: 1, working: 1, first: { canGrow: false } }, null],
-    ['loses its requests when the job is evicted', { replicas: 4, first: evicted, more: [waiting] }, to('withdraw')],
-    ['is kept while an evicted job stores its state', { replicas: 4, working: 4, first: evicted, more: [{}] }, null],
     [
-      'goes with the trainers of a suspended job',
+      'is reduced by withdrawing an extra Workload that equals the surplus',
+      { replicas: 2, more: [{}] },
+      to('withdraw'),
+    ],
+    [
+      'is not declined again for a deactivated extra Workload',
+      { replicas: 4, more: [{ isElsewhere: true, isActive: false }] },
+      null,
+    ],
+    [
+      'is kept while pods remain after all Workloads are evicted',
+      { replicas: 4, working: 4, first: evicted, more: [evicted] },
+      null,
+    ],
+    [
+      'is kept for replicas whose pods do not exist yet',
+      { replicas: 2, more: [{}], facts: { replicas: { trainer: 4 } } },
+      null,
+    ],
+    [
+      'is reduced by shrinking the newest extra Workload',
+      { replicas: 5, working: 5, more: [{}, {}] },
+      shrink('more-2', 1),
+    ],
+    ['is reduced by withdrawing an unused extra Workload', { replicas: 1, working: 1, more: [{}] }, to('withdraw')],
+    ['can shrink below the initial admission', { replicas: 1, working: 1 }, shrink('first', 1)],
+    ['can be extended again after shrinking', { replicas: 2, working: 1, first: { trainers: 1 } }, add(1)],
+    ['is kept after an eviction until its pods are gone', { replicas: 4, working: 3, more: [evicted] }, null],
+    [
+      'of an evicted extra Workload is released once its pods are gone',
+      { replicas: 4, more: [evicted] },
+      to('giveBack'),
+    ],
+    [
+      'is declined if an extra Workload is admitted on other nodes',
+      { replicas: 4, more: [{ isElsewhere: true }] },
+      to('decline'),
+    ],
+    [
+      'is not requested again after an extra Workload is deactivated',
+      { replicas: 4, more: [{ ...waiting, isActive: false }] },
+      null,
+    ],
+    [
+      'is reduced by withdrawing an extra Workload that was marked as finished',
+      { replicas: 4, more: [{ state: 'finished' }] },
+      to('withdraw'),
+    ],
+    ['is not extended if an admission check placed the pods', { replicas: 4, first: { canGrow: false } }, null],
+    [
+      'does not shrink if an admission check placed the pods',
+      { replicas: 1, working: 1, first: { canGrow: false } },
+      null,
+    ],
+    [
+      'has its pending requests withdrawn when the job is evicted',
+      { replicas: 4, first: evicted, more: [waiting] },
+      to('withdraw'),
+    ],
+    ['is kept while an evicted job saves a checkpoint', { replicas: 4, working: 4, first: evicted, more: [{}] }, null],
+    [
+      'for extra trainers is withdrawn once a suspended job has no trainers',
       { replicas: 4, working: 0, more: [{}], facts: suspended },
       to('withdraw'),
     ],
     [
-      'goes with the trainers of a job that is over',
+      'for extra trainers is withdrawn once a finished job has no trainers',
       { replicas: 4, working: 0, more: [{}], says: { state: 'Succeeded' } },
       to('withdraw'),
     ],
-    ['goes when the job names no queue any more', { replicas: 4, working: 4, more: [{}], queue: null }, to('withdraw')],
+    [
+      'for extra trainers is withdrawn when the queue label is removed',
+      { replicas: 4, working: 4, more: [{}], queue: null },
+      to('withdraw'),
+    ],
   ];
   for (const [what, situation, step] of cases) {
     it(what, () => assert.deepEqual(decided(situation).queueStep, step));
   }
 });
 
-describe('a job that asks for more trainers', () => {
+describe('a queued job that requests more trainers', () => {
   const cases: readonly [what: string, situation: Situation, scale: number | null, pods: number, said: RegExp][] = [
-    ['trains on while it asks', { replicas: 4 }, null, 2, /^WaitingForQuota: 2 of 2 .*; requesting more$/],
     [
-      'says why it waits',
+      'keeps training while it requests quota',
+      { replicas: 4 },
+      null,
+      2,
+      /^WaitingForQuota: 2 of 2 .*; requesting more$/,
+    ],
+    [
+      'reports why the request is waiting',
       { replicas: 4, more: [waiting] },
       null,
       2,
       /^WaitingForQuota: .*; request for 2 more: waits in the queue team: insufficient/,
     ],
-    ['gets those that are admitted', { replicas: 6, more: [{}, waiting] }, 4, 4, /^TrainersStarting: 2 of 4/],
-    ['releases those that are evicted', { replicas: 4, working: 4, more: [evicted] }, 2, 4, /^TrainersLeaving/],
+    ['scales up to the admitted trainers', { replicas: 6, more: [{}, waiting] }, 4, 4, /^TrainersStarting: 2 of 4/],
     [
-      'gets none on other nodes, and says what helps',
+      'releases the trainers whose quota is evicted',
+      { replicas: 4, working: 4, more: [evicted] },
+      2,
+      4,
+      /^TrainersLeaving/,
+    ],
+    [
+      'does not use quota on other nodes, and reports a remedy',
       { replicas: 4, more: [{ isElsewhere: true }] },
       null,
       2,
       /Workload more-1.* other nodes; .* 4 trainers, suspend/,
     ],
     [
-      'says that somebody has stopped its request',
+      'reports that its request was deactivated',
       { replicas: 4, more: [{ ...waiting, isActive: false }] },
       null,
       2,
@@ -151,14 +223,14 @@ describe('a job that asks for more trainers', () => {
     });
   }
 
-  it('is suspended to release quota that its minimum needs', () => {
+  it('is suspended if an eviction leaves quota for fewer than trainers.min', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4, min: 3 } });
     assert.deepEqual(decided({ replicas: 4, working: 4, more: [evicted], facts: { job } }).request, {
       kind: 'suspend',
     });
   });
 
-  it('trains on where its minimum is left after an eviction', () => {
+  it('scales down and keeps training if an eviction leaves quota for trainers.min', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4, min: 2 } });
     const { request } = decided({ replicas: 4, working: 4, more: [evicted], facts: { job } });
     assert.deepEqual(request, { kind: 'scale', replicas: 2 });

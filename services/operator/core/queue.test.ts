@@ -31,7 +31,7 @@ function decided(queue: QueueFacts, changes: SomeFacts = {}): Decision {
 }
 
 describe('a job that waits in a queue', () => {
-  it('has no pods and nothing else, and reports why in the words of Kueue', () => {
+  it("has no pods or other objects, and reports Kueue's reason for the wait", () => {
     const { needsObjects, replicas, status } = decided(inQueue({}), noPods);
     assert.deepEqual([needsObjects, replicas], [false, { broker: 0, coordinator: 0, trainer: 0 }]);
     assert.equal(conditionText(status, 'Running'), `False ${problem.reason}: ${problem.message}`);
@@ -43,7 +43,7 @@ describe('a job that waits in a queue', () => {
     assert.deepEqual([needsObjects, replicas], [true, { broker: 1, coordinator: 1, trainer: 0 }]);
   });
 
-  it('has all its trainers once it has left the queue, whatever its Workload reports', () => {
+  it('runs all its trainers once the queue label is removed, regardless of its Workload', () => {
     for (const workload of [{}, { ...admitted, trainers: 1 }]) {
       const { status, request } = decided(inQueue(workload, null));
       assert.deepEqual([status.state, status.trainers.readyOfWanted, request], ['Training', '2/2', null]);
@@ -71,7 +71,7 @@ describe('a job that waits in a queue', () => {
   });
 });
 
-describe('a Workload', () => {
+describe('a Kueue Workload', () => {
   const services = [aPod('broker'), aPod('coordinator', { isReady: false })];
   const preparing = { pods: services, says: null, replicas: { trainer: 0 } };
   const gathering = (...running: boolean[]): SomeFacts => ({
@@ -87,32 +87,42 @@ describe('a Workload', () => {
   });
 
   const cases: readonly [what: string, queue: QueueFacts, facts: SomeFacts, step: QueueStep | null][] = [
-    ['is made for a job that names a queue', inQueue(null), noPods, 'ask'],
-    ['is made once the pods are gone that had begun without one', inQueue(null), {}, null],
-    ['is not made for a suspended job', inQueue(null), { ...noPods, job: suspended }, null],
-    ['is not made for a job that is over', inQueue(null), over, null],
-    ['is not made for a job that has left its queue', inQueue(null, null), noPods, null],
-    ['waits as it is while its job stays the same', inQueue({}), noPods, null],
-    ['follows its job as long as it waits', inQueue({ matchesSpec: false }), noPods, 'renew'],
-    ['stays as it is once there is room', inQueue({ state: 'reserved', matchesSpec: false }), noPods, null],
-    ['says that its job trains', inQueue({ state: 'admitted' }), {}, 'start'],
-    ['says so once', inQueue(admitted), {}, null],
+    ['is created for a job with a queue label', inQueue(null), noPods, 'ask'],
+    ['is not created while pods that started without it still exist', inQueue(null), {}, null],
+    ['is not created for a suspended job', inQueue(null), { ...noPods, job: suspended }, null],
+    ['is not created for a finished job', inQueue(null), over, null],
+    ['is not created for a job without a queue label', inQueue(null, null), noPods, null],
+    ['is not updated while it matches its job', inQueue({}), noPods, null],
+    ['is updated if its job changes while it is pending', inQueue({ matchesSpec: false }), noPods, 'renew'],
+    ['is not updated once quota is reserved', inQueue({ state: 'reserved', matchesSpec: false }), noPods, null],
+    ['is marked PodsReady when its job trains', inQueue({ state: 'admitted' }), {}, 'start'],
+    ['is marked PodsReady only once', inQueue(admitted), {}, null],
     ['is not ready without a coordinator', unready, { ...preparing, pods: [aPod('broker')] }, null],
     ['is not ready without a broker', unready, { ...preparing, pods: [aPod('coordinator')] }, null],
     ['is ready while the coordinator prepares the data', unready, preparing, 'start'],
-    ['stalls while no trainer is scheduled', inQueue(admitted), gathering(false, false), 'stall'],
-    ['stalls below trainers.min', inQueue(admitted), { ...gathering(true, false), job: needsTwo }, 'stall'],
+    ['loses PodsReady while no trainer is scheduled', inQueue(admitted), gathering(false, false), 'stall'],
+    ['loses PodsReady below trainers.min', inQueue(admitted), { ...gathering(true, false), job: needsTwo }, 'stall'],
     ['is ready again while trainers load the model', unready, gathering(true, false), 'start'],
-    ['does not say so after the end', inQueue({ state: 'admitted' }), { says: { state: 'Succeeded' } }, null],
-    ['keeps its room until the last pod is gone', inQueue({ state: 'evicted' }), {}, null],
-    ['goes back into the queue then', inQueue({ state: 'evicted' }), noPods, 'giveBack'],
-    ['goes when its user suspends the job', inQueue(admitted), { ...noPods, job: suspended }, 'withdraw'],
-    ['stays where somebody has stopped it', inQueue({ isActive: false }), { ...noPods, job: suspended }, null],
-    ['goes when the job names no queue any more', inQueue(admitted, null), {}, 'withdraw'],
-    ['is over with its job', inQueue(admitted), over, 'finish'],
-    ['is over only once', inQueue({ state: 'finished' }), over, null],
-    ['is made anew for a job that is not over', inQueue({ state: 'finished' }), noPods, 'withdraw'],
-    ['is not made anew before its pods are gone', inQueue({ state: 'finished' }), {}, null],
+    [
+      'is not marked PodsReady after its job has ended',
+      inQueue({ state: 'admitted' }),
+      { says: { state: 'Succeeded' } },
+      null,
+    ],
+    ['keeps its quota after an eviction until the last pod is gone', inQueue({ state: 'evicted' }), {}, null],
+    ['is requeued after an eviction once all pods are gone', inQueue({ state: 'evicted' }), noPods, 'giveBack'],
+    ['is deleted when the user suspends the job', inQueue(admitted), { ...noPods, job: suspended }, 'withdraw'],
+    [
+      'is kept for a suspended job if it was deactivated',
+      inQueue({ isActive: false }),
+      { ...noPods, job: suspended },
+      null,
+    ],
+    ['is deleted when the queue label is removed', inQueue(admitted, null), {}, 'withdraw'],
+    ['is marked Finished when its job ends', inQueue(admitted), over, 'finish'],
+    ['is marked Finished only once', inQueue({ state: 'finished' }), over, null],
+    ['is deleted if it is Finished but its job is not', inQueue({ state: 'finished' }), noPods, 'withdraw'],
+    ['that is Finished before its job is kept until the pods are gone', inQueue({ state: 'finished' }), {}, null],
   ];
   for (const [what, queue, facts, step] of cases) {
     it(what, () => assert.equal(decided(queue, facts).queueStep, step));

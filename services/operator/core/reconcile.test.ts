@@ -18,7 +18,7 @@ function after(facts: Facts, changes: SomeFacts, seconds: number): Facts {
   return { ...next, job: { ...next.job, status } };
 }
 
-describe('a job that starts', () => {
+describe('a starting job', () => {
   it('gets a workspace once its broker runs, and only if its coordinator waits for one', () => {
     const needs = (isRunning: boolean, awaitsWorkspace: boolean, job = aJob()): boolean => {
       const pods = [aPod('broker', { isRunning }), aPod('coordinator', { isRunning: false, awaitsWorkspace })];
@@ -31,7 +31,7 @@ describe('a job that starts', () => {
     );
   });
 
-  it('gets its objects, coordinator and broker first, trainers once the coordinator has taken the job', () => {
+  it('starts its coordinator and broker first, and its trainers once the coordinator has accepted the job', () => {
     const nothing = { deployments: new Map(), pods: [], says: null } as const;
     const first = reconcile({ ...someFacts(nothing), deployments: new Map() });
     assert.equal(first.needsObjects, true);
@@ -43,7 +43,7 @@ describe('a job that starts', () => {
     assert.deepEqual(gathering.replicas, { broker: 1, coordinator: 1, trainer: 2 });
   });
 
-  it('reports why it does not run, whoever is to blame', () => {
+  it('reports why it is not running, whether the cause is a pod, a quota or missing trainers', () => {
     const blocked = (changes: SomeFacts): string => condition(reconcile(someFacts(changes)).status, 'Running');
     const problem = { reason: 'ImagePullBackOff', message: 'no such image' };
     const pod = aPod('coordinator', { isReady: false, isRunning: false, problem });
@@ -57,7 +57,7 @@ describe('a job that starts', () => {
     assert.equal(blocked({ says: { state: 'Gathering', trainersReady: 0 } }), 'False Gathering');
   });
 
-  it('waits for its data also while the coordinator looks for them again', () => {
+  it('still reports NotUploaded while a restarted coordinator checks for the data again', () => {
     const again = (reason: string): string => {
       const pod = aPod('coordinator', { isReady: false, restarts: 2, problem: { reason, message: 'why' } });
       return condition(reconcile(someFacts({ says: null, pods: [aPod('broker'), pod] })).status, 'Running');
@@ -77,16 +77,16 @@ describe('a job that starts', () => {
   });
 });
 
-describe('the reason in a list of jobs', () => {
+describe("a job's status.reason", () => {
   const short = { reason: 'Unschedulable', message: '1 Insufficient cpu' };
   const pending = aPod('trainer', { isReady: false, isRunning: false, problem: short });
   const pods = [aPod('broker'), aPod('coordinator'), aPod('trainer'), pending];
   const cases: readonly [what: string, facts: SomeFacts, state: string, reason: string | undefined][] = [
-    ['is none while all train', {}, 'Training', undefined],
-    ['is why there are fewer trainers', { pods, says: { trainersReady: 1 } }, 'Training', 'Unschedulable'],
-    ['is none where the state says it', { says: { state: 'Gathering' } }, 'Gathering', undefined],
-    ['is why it failed', { says: { state: 'Failed', reason: 'NonFinite' } }, 'Failed', 'NonFinite'],
-    ['is none after a good end', { says: { state: 'Succeeded' } }, 'Complete', undefined],
+    ['is unset while all trainers train', {}, 'Training', undefined],
+    ['explains why trainers are missing', { pods, says: { trainersReady: 1 } }, 'Training', 'Unschedulable'],
+    ['is unset if it would repeat the state', { says: { state: 'Gathering' } }, 'Gathering', undefined],
+    ['is the error code of a failed job', { says: { state: 'Failed', reason: 'NonFinite' } }, 'Failed', 'NonFinite'],
+    ['is unset for a completed job', { says: { state: 'Succeeded' } }, 'Complete', undefined],
   ];
   for (const [what, facts, state, reason] of cases) {
     it(what, () => {
@@ -96,8 +96,8 @@ describe('the reason in a list of jobs', () => {
   }
 });
 
-describe('a job with the name of one that was deleted', () => {
-  it('starts when the last pod of that one is gone', () => {
+describe('a job with the same name as a deleted job', () => {
+  it('does not start until the last pod of the deleted job is gone', () => {
     const earlier = ['digits-99999-coordinator-x'];
     const { needsObjects, replicas, status } = reconcile({
       ...someFacts({ earlier, pods: [], says: null }),
@@ -121,18 +121,18 @@ describe('unschedulable trainers', () => {
   };
   const one = { kind: 'scale', replicas: 1 };
 
-  it('are not waited for before training, and keep their pods', () => {
+  it('do not delay the start of training, and keep their pods', () => {
     assert.deepEqual(asked([placed, pending]), [one, 2]);
     assert.deepEqual(asked([placed, pending], { trainersAsked: 1 }), [null, 2]);
     assert.deepEqual(asked([placed, pending], { trainersAsked: 1, state: 'Training' }), [{ ...one, replicas: 2 }, 2]);
   });
 
-  it('are not waited for either where a quota holds their pods back', () => {
+  it('do not delay the start of training if a quota blocks their pods', () => {
     const held = { ...pending, problem: { reason: 'WaitingForQuota', message: 'Scheduling is blocked' } };
     assert.deepEqual(asked([placed, held]), [one, 2]);
   });
 
-  it('are waited for where the job starts with no fewer', () => {
+  it('delay the start if trainers.min needs them, as do trainers that are still starting', () => {
     assert.deepEqual(asked([placed, pending], {}, 2), [null, 2]);
     assert.deepEqual(asked([pending, pending]), [one, 2]);
     assert.deepEqual(asked([placed, placed]), [null, 2], 'these start');
@@ -141,8 +141,8 @@ describe('unschedulable trainers', () => {
   });
 });
 
-describe('scaling', () => {
-  it('asks the coordinator and adds pods at once', () => {
+describe('trainer scaling', () => {
+  it('sends the new count to the coordinator and adds pods immediately', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4 } });
     const { request, replicas, status } = reconcile(someFacts({ job }));
     assert.deepEqual(request, { kind: 'scale', replicas: 4 });
@@ -151,7 +151,7 @@ describe('scaling', () => {
     assert.equal(status.trainers.readyOfWanted, '2/4');
   });
 
-  it('takes pods away only when the coordinator has let their trainers go', () => {
+  it('removes pods only after the coordinator has released their trainers', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 1 } });
     const replicas = (changes: SomeFacts): number => reconcile(someFacts({ job, ...changes })).replicas.trainer;
     assert.equal(replicas({}), 2, 'it is asked first');
@@ -165,7 +165,7 @@ describe('scaling', () => {
     assert.equal(replicas({ says: { trainersAsked: 1, trainersWanted: 1, trainersReady: 1 }, pods }), 1);
   });
 
-  it('takes away those that the first pass no longer needs, and leaves the object as it is', () => {
+  it("removes the pods above the coordinator's trainersMax, without a scale request", () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 3 } });
     const pods = [aPod('coordinator'), aPod('trainer'), aPod('trainer', { isReady: false })];
     const says = { trainersAsked: 3, trainersMax: 1, trainersWanted: 1, trainersReady: 1 };
@@ -174,7 +174,7 @@ describe('scaling', () => {
     assert.equal(condition(status, 'Resizing'), 'False AsWanted');
   });
 
-  it('writes the number that the coordinator advises into an object with autoscale, once it has the last one', () => {
+  it("with autoscale adopts the coordinator's advice once the previous count has been applied", () => {
     const advice = { trainers: 6, savedSeconds: 600, limit: 'decoding' };
     const rescale = (trainers: object, says: object = {}) =>
       reconcile(
@@ -196,14 +196,14 @@ describe('scaling', () => {
     assert.deepEqual([request, replicas], [null, { broker: 1, coordinator: 1, trainer: 2 }]);
   });
 
-  it('never counts more trainers than there are pods', () => {
+  it('never reports more ready trainers than there are live pods', () => {
     const facts = someFacts({ pods: [aPod('coordinator'), aPod('trainer'), aPod('trainer', { isDeleting: true })] });
     assert.equal(reconcile(facts).status.trainers.ready, 1);
   });
 });
 
-describe('a coordinator that is replaced', () => {
-  it('leaves trainers alone, and Running unknown until another one answers', () => {
+describe('an unreachable coordinator', () => {
+  it('leaves the trainer count unchanged and sets Running to Unknown', () => {
     const gone = { ...someFacts(), coordinator: { ...someFacts().coordinator, isReachable: false } };
     const { replicas, status } = reconcile({ ...gone, pods: gone.pods.filter(({ role }) => role === 'trainer') });
     assert.equal(replicas.trainer, 2);
@@ -211,15 +211,15 @@ describe('a coordinator that is replaced', () => {
     assert.equal(status.state, 'Unreachable');
   });
 
-  it('is not mistaken for a starting one by an operator that has not reached it yet', () => {
+  it('of a running job is not reported as starting by a newly started operator', () => {
     const { status } = reconcile(after(someFacts(), { says: null }, 1));
     assert.deepEqual([status.state, condition(status, 'Running')], ['Unreachable', 'Unknown CoordinatorUnreachable']);
   });
 });
 
-describe('suspending', () => {
+describe('suspending a job', () => {
   const job = aJob({ suspend: true });
-  it('stores first, then takes trainers, coordinator and broker away in this order', () => {
+  it('saves a checkpoint first, then stops trainers, coordinator and broker in that order', () => {
     const first = reconcile(someFacts({ job }));
     assert.deepEqual([first.request, first.replicas.trainer], [{ kind: 'suspend' }, 2]);
     assert.equal(condition(first.status, 'Suspended'), 'False Suspending');
@@ -239,35 +239,35 @@ describe('suspending', () => {
     );
   });
 
-  it('takes one away at once that has never run', () => {
+  it('stops the coordinator immediately if the job has never run', () => {
     const { replicas } = reconcile(
       someFacts({ job, says: null, pods: [aPod('coordinator')], replicas: { trainer: 0 } }),
     );
     assert.deepEqual(replicas, { trainer: 0, coordinator: 0, broker: 1 });
   });
 
-  it('does not wait forever for a state that nobody stores', () => {
+  it('stops the trainers after a minute if the coordinator does not respond', () => {
     const waiting = after(after(someFacts(), { job }, 1), { job, says: null }, 30);
     assert.equal(reconcile(waiting).replicas.trainer, 2);
     assert.equal(reconcile(after(someFacts({ job }), { job, says: null }, 61)).replicas.trainer, 0);
   });
 
-  it('takes the trainers of a job that has run when its state is stored, or after a minute', () => {
+  it('stops the trainers once the checkpoint is saved, or after a minute', () => {
     const asked = after(someFacts(), { job }, 1);
     const trainers = (state: string, seconds: number) =>
       reconcile(after(asked, { job, says: { state } }, seconds)).replicas.trainer;
     assert.deepEqual([trainers('Suspended', 1), trainers('Storing', 59), trainers('Storing', 60)], [0, 2, 0]);
   });
 
-  it('continues when it is resumed', () => {
+  it('is undone by a resume request and restored trainers when spec.suspend is cleared', () => {
     const { request, replicas } = reconcile(someFacts({ replicas: { trainer: 0 }, says: { state: 'Suspended' } }));
     assert.deepEqual([request, replicas.trainer], [{ kind: 'resume' }, 2]);
   });
 });
 
-describe('the end', () => {
+describe('a job that ends', () => {
   const says = { state: 'Succeeded', weightsDigest: 'sha256:12' };
-  it('is reported once, with the result, and never taken back', () => {
+  it('reports its result, and stays Complete after its pods are gone', () => {
     const ended = reconcile(someFacts({ says }));
     assert.equal(condition(ended.status, 'Complete'), 'True Trained');
     assert.equal(ended.status.result?.weightsDigest, 'sha256:12');
@@ -278,20 +278,20 @@ describe('the end', () => {
     assert.equal(later.status.completionTime, ended.status.completionTime);
   });
 
-  it('frees trainers immediately, and the coordinator after it has lingered', () => {
+  it('stops its trainers immediately, and its coordinator after a delay', () => {
     assert.deepEqual(reconcile(someFacts({ says })).replicas, { trainer: 0, coordinator: 1, broker: 1 });
     const later = after(someFacts({ says }), { says, pods: [aPod('coordinator'), aPod('broker')] }, 30);
     assert.deepEqual(reconcile(later).replicas, { trainer: 0, coordinator: 0, broker: 1 });
   });
 
-  it('removes the object after its time, and only when every pod is gone', () => {
+  it('is deleted after ttlSecondsAfterFinished, and only when every pod is gone', () => {
     const job = aJob({ ttlSecondsAfterFinished: 100 });
     const over = (seconds: number, pods = [] as Facts['pods']) =>
       reconcile(after(someFacts({ job, says }), { job, says: null, pods }, seconds)).isExpired;
     assert.deepEqual([over(99), over(100), over(100, [aPod('broker')])], [false, true, false]);
   });
 
-  it('comes with the deadline, in which suspensions do not count', () => {
+  it('at its deadline does not count suspended time toward the deadline', () => {
     const job = aJob({ activeDeadlineSeconds: 100 });
     const ran = after(someFacts({ job }), { job: aJob({ activeDeadlineSeconds: 100, suspend: true }) }, 60);
     const paused = { ...ran, pods: [], deployments: new Map() };
@@ -308,7 +308,7 @@ describe('the end', () => {
     assert.equal(condition(late(41), 'Failed'), 'True DeadlineExceeded');
   });
 
-  it('comes when its user cancels it, after the coordinator has stored what there is', () => {
+  it('by cancellation sends a cancel request, and is Cancelled once the coordinator confirms', () => {
     const job = aJob();
     const cancelled = { ...job, metadata: { ...job.metadata, annotations: { [annotations.cancelled]: 'enough' } } };
     assert.deepEqual(reconcile(someFacts({ job: cancelled })).request, { kind: 'cancel', reason: 'enough' });
@@ -316,7 +316,7 @@ describe('the end', () => {
     assert.deepEqual([condition(status, 'Failed'), status.state], ['True Cancelled', 'Cancelled']);
   });
 
-  it('comes when it is cancelled and its coordinator cannot store anything', () => {
+  it('by cancellation is Cancelled after a minute if the coordinator does not confirm', () => {
     const job = aJob();
     const cancelled = { ...job, metadata: { ...job.metadata, annotations: { [annotations.cancelled]: 'enough' } } };
     for (const says of [null, {}]) {
@@ -328,7 +328,7 @@ describe('the end', () => {
   });
 });
 
-it('a running job is described in a line of kubectl get', () => {
+it("a running job's status has the columns of kubectl get", () => {
   const { state, progress, trainers, startTime } = reconcile(someFacts()).status;
   assert.equal(startTime, new Date(startedAt + 60_000).toISOString());
   assert.deepEqual(
@@ -337,7 +337,7 @@ it('a running job is described in a line of kubectl get', () => {
   );
 });
 
-it('the first pass over the data counts in kubectl get, before any step is done', () => {
+it('kubectl get shows feature extraction progress before the first training step', () => {
   const progress = {
     phase: 'features',
     phaseRatio: 0.157,

@@ -11,7 +11,7 @@ import { statusOf, timeText } from './status.ts';
 const second = 1000;
 const at = (seconds: number): string => new Date(startedAt + seconds * second).toISOString();
 
-test('a job has run for the time before its last suspension and since it started again', () => {
+test("a job's active time is the time before its last suspension plus the time since it resumed", () => {
   const now = startedAt + 100 * second;
   assert.equal(activeSeconds(undefined, now), 0);
   assert.equal(activeSeconds({ activeSeconds: 30, activeSince: at(90) }, now), 40);
@@ -23,13 +23,13 @@ test('a job has run for the time before its last suspension and since it started
   assert.deepEqual(activeTime({ activeSince: at(89.4) }, false, now), { activeSeconds: 11 });
 });
 
-test('times are short enough for a column', () => {
+test('durations are formatted compactly for a kubectl column', () => {
   assert.deepEqual([0, 59, 60, 89, 90, 3569, 3570, 4790, 7200].map(timeText), [
     ...['0s', '59s', '1m', '1m', '2m', '59m', '1h', '1h20m', '2h'],
   ]);
 });
 
-test('storing a state may take a minute, counted from when it was asked for', () => {
+test('a checkpoint on suspension is overdue one minute after it was requested', () => {
   const condition = { type: 'Suspended', status: 'False', reason: 'Suspending', lastTransitionTime: at(0) };
   const facts = (seconds: number) => {
     const job = aJob({}, { conditions: [condition] } as never);
@@ -43,7 +43,7 @@ test('storing a state may take a minute, counted from when it was asked for', ()
   assert.equal(isOverdue(facts(99), 'Running', 'Suspending'), false);
 });
 
-test('a condition keeps its time until its status changes', () => {
+test('a condition keeps its lastTransitionTime until its status changes', () => {
   const first = conditionsOf(someFacts({ now: startedAt }), null);
   const running = first.find(({ type }) => type === 'Running');
   assert.deepEqual([running?.status, running?.reason, running?.lastTransitionTime], ['True', 'Training', at(0)]);
@@ -55,7 +55,7 @@ test('a condition keeps its time until its status changes', () => {
   assert.deepEqual([timeOf({ state: 'Evaluating' }), timeOf({ state: 'Gathering' })], [at(0), at(5)]);
 });
 
-test('the status of a running job has its progress in words, that of a finished one its result', () => {
+test("a running job's status has formatted progress, and a finished job's status has its result", () => {
   const { progress, trainers, state, reason, startTime } = statusOf(someFacts(), null);
   assert.deepEqual(progress, {
     ...{ stage: 'head', epoch: 2, step: 40, percent: 25, now: 'steps', loss: '0.5000', metrics: { loss: '0.5000' } },
@@ -93,7 +93,7 @@ test('the status of a running job has its progress in words, that of a finished 
   assert.deepEqual([over.completionTime, over.reason], [at(60), undefined]);
 });
 
-test('a job that ends while it has no coordinator keeps its metrics, and has no time left', () => {
+test('a job that ends without a coordinator keeps its metrics and drops its remaining time', () => {
   const facts = someFacts();
   const status = statusOf(facts, null);
   const unheard = { ...facts, job: { ...facts.job, status }, coordinator: { reported: null, isReachable: false } };
@@ -102,7 +102,7 @@ test('a job that ends while it has no coordinator keeps its metrics, and has no 
   assert.deepEqual([progress?.loss, progress?.now, progress?.estimatedRemaining], ['0.5000', undefined, undefined]);
 });
 
-test('progress names the phases that people know, and the time left in whole seconds if there is any', () => {
+test('progress shows only known phases, and the remaining time if it rounds to at least a second', () => {
   const shown = (changes: Partial<CoordinatorProgress>) => {
     const progress = { ...(someFacts().coordinator.reported?.progress as CoordinatorProgress), ...changes };
     return statusOf(someFacts({ says: { progress } }), null).progress ?? assert.fail('no progress');
@@ -113,7 +113,7 @@ test('progress names the phases that people know, and the time left in whole sec
   assert.deepEqual(left, [undefined, '1s']);
 });
 
-test('the minute of a cancelled job starts when it is cancelled, however long it has waited before', () => {
+test('the cancellation timeout starts at the cancellation, however long the job waited before', () => {
   const conditions = conditionsOf(someFacts({ now: startedAt, says: { state: 'Gathering' } }), null);
   const job = annotated({ 'thaw.dev/cancelled': '' }, aJob({}, { conditions } as never));
   const [running] = conditionsOf(someFacts({ job, now: startedAt + 500 * second }), null);
@@ -135,7 +135,7 @@ test('a status omits empty fields: no metrics before the first, and no advice or
   assert.deepEqual([failed.progress, failed.result, failed.activeSince], [reached, undefined, undefined]);
 });
 
-test('the times, the result and what is served outlive the coordinator', () => {
+test("a job's times, result and serving status are kept after its coordinator is gone", () => {
   const outcome = { type: 'Complete', reason: 'Trained', message: '' } as const;
   const serving = { isServed: true, reason: 'it is the first', before: '' };
   const status = statusOf(someFacts({ says: { weightsDigest: 'sha256:w', serving } }), outcome);

@@ -20,18 +20,18 @@ it('a job reports what its coordinator waits for, and gets no trainers meanwhile
   assert.deepEqual(decided('BrokerUnreachable'), ['Preparing', 'BrokerUnreachable', 'kubectl apply -n team', 0]);
 });
 
-it('a broker that is only starting is no trouble', () => {
+it('an unreachable broker is not reported while its pod is starting', () => {
   assert.equal(decided('BrokerUnreachable', false)[1], 'Preparing');
 });
 
-it('nor is one that has been ready for a moment only', () => {
+it('an unreachable broker is not reported just after its pod became ready', () => {
   const facts = someFacts({ replicas: { trainer: 0 } });
   const pods = [aPod('coordinator', { isReady: false }), aPod('broker', { readyAt: facts.now - 2000 })];
   const coordinator = { reported: null, isReachable: false, waitsFor: { reason: 'BrokerUnreachable', message: '' } };
   assert.equal(reconcile({ ...facts, pods, coordinator }).status.reason, undefined);
 });
 
-it('a broker that has been ready for ten seconds should have been reached', () => {
+it('an unreachable broker is reported once its pod has been ready for ten seconds', () => {
   const facts = someFacts({ replicas: { trainer: 0 } });
   const coordinator = { reported: null, isReachable: false, waitsFor: { reason: 'BrokerUnreachable', message: '' } };
   const reasonAfter = (milliseconds: number) =>
@@ -39,10 +39,10 @@ it('a broker that has been ready for ten seconds should have been reached', () =
   assert.deepEqual([9999, 10_000].map(reasonAfter), ['Starting', 'BrokerUnreachable']);
 });
 
-it('missing data are reported also while the broker starts', () => {
+it('missing data is reported even while the broker starts', () => {
   assert.equal(decided('NotUploaded', false)[1], 'NotUploaded');
 });
 
-it('a job is pending until its coordinator runs, whatever its broker does', () => {
+it('a job is Pending until its coordinator runs, even if its broker is ready', () => {
   assert.equal(reconcile(someFacts({ pods: [aPod('broker')], says: null })).status.state, 'Pending');
 });

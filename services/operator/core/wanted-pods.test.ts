@@ -13,14 +13,14 @@ for (const [what, job] of [
   ['suspended', aJob({ suspend: true })],
   ['cancelled', cancelled],
 ] as const) {
-  it(`a job that is ${what} keeps its pods while its coordinator is unreachable, and nothing is asked`, () => {
+  it(`a ${what} job keeps its pods and sends no request while its coordinator is unreachable`, () => {
     const facts = someFacts({ job });
     const wanted = wantedPods({ ...facts, coordinator: { ...facts.coordinator, isReachable: false } }, null);
     assert.deepEqual(wanted, { replicas: { broker: 1, coordinator: 1, trainer: 2 }, request: null });
   });
 }
 
-it('a pod that is not ready stays until the coordinator has the lower number, and counts no more trainers', () => {
+it('an unready trainer pod is removed only once the coordinator has scaled down to the new count', () => {
   const pods = [aPod('trainer'), aPod('trainer', { isReady: false })];
   const trainers = (trainersAsked: number, trainersReady: number) =>
     wantedPods(someFacts({ job: withTrainers(1), pods, says: { trainersAsked, trainersReady } }), null).replicas
@@ -28,7 +28,7 @@ it('a pod that is not ready stays until the coordinator has the lower number, an
   assert.deepEqual([trainers(2, 1), trainers(1, 2), trainers(1, 1)], [2, 2, 1]);
 });
 
-it('trainers that have no pod are waited for, unless a quota refuses them', () => {
+it('a starting job waits for trainers that have no pod yet, unless a quota rejects them', () => {
   const starting = aPod('trainer', { isReady: false, problem: { reason: 'Unschedulable', message: 'earlier' } });
   const facts = someFacts({ job: withTrainers(5), pods: [starting, starting, starting], says: { state: 'Gathering' } });
   const refusal = { reason: 'QuotaExceeded', message: '' };
@@ -39,13 +39,13 @@ it('trainers that have no pod are waited for, unless a quota refuses them', () =
   );
 });
 
-it('a suspended job whose coordinator is gone waits for nobody to store its state', () => {
+it('a suspended job without a coordinator stops its broker without waiting for a checkpoint', () => {
   const job = aJob({ suspend: true }, reconcile(someFacts()).status);
   const facts = someFacts({ job, pods: [aPod('broker')], says: null, replicas: { coordinator: 0, trainer: 0 } });
   assert.equal(wantedPods(facts, null).replicas.broker, 0);
 });
 
-it('a job that is over gets no objects, workspace or trainers, and is not done while pods are wanted', () => {
+it('a finished job gets no new objects, workspace or rescaling, and is not done until scaled to zero', () => {
   const job = aJob({ trainers: { ...aJob().spec.trainers, autoscale: {} } });
   const says = { state: 'Succeeded', advice: { trainers: 6, savedSeconds: 600, limit: 'decoding' } };
   const pods = [aPod('broker'), aPod('coordinator', { awaitsWorkspace: true })];
@@ -54,7 +54,7 @@ it('a job that is over gets no objects, workspace or trainers, and is not done w
   assert.equal(reconcile(someFacts({ says, pods: [] })).isDone, false);
 });
 
-it('a cancelled job gets no workspace, and one without a time to live stays forever', () => {
+it('a cancelled job gets no workspace, and a finished job without a TTL never expires', () => {
   const pods = [aPod('broker'), aPod('coordinator', { awaitsWorkspace: true })];
   assert.equal(reconcile(someFacts({ job: cancelled, pods })).needsWorkspace, false);
   const { status } = reconcile(someFacts({ says: { state: 'Succeeded' } }));

@@ -50,58 +50,58 @@ function placed(workload: Workload, flavor: string, podSetUpdates: readonly PodS
 
 describe("a job's Kueue state", () => {
   const cases: readonly [what: string, workload: Workload, state: string, said: string | RegExp][] = [
-    ['nothing yet', aWorkload(), 'waiting', /^WaitingForQuota: .*queue team$/],
+    ['has no conditions yet', aWorkload(), 'waiting', /^WaitingForQuota: .*queue team$/],
     [
-      'no room',
+      'lacks quota',
       aWorkload([isNot('QuotaReserved', full)]),
       'waiting',
       new RegExp(`^WaitingForQuota: .*queue team: ${full}$`),
     ],
     [
-      'preempted',
+      'was preempted',
       aWorkload([reserved, is('Admitted'), is('Evicted', 'Preempted', 'for b')]),
       'evicted',
       'Preempted: for b',
     ],
-    ['evicted without a reason', aWorkload([reserved, is('Evicted', '', 'why')]), 'evicted', 'Evicted: why'],
+    ['was evicted without a reason', aWorkload([reserved, is('Evicted', '', 'why')]), 'evicted', 'Evicted: why'],
     [
-      'a check that gives no words',
+      'has an admission check without a message',
       { ...aWorkload(), status: { conditions: [reserved], admissionChecks: [{ name: 'nodes', state: 'Retry' }] } },
       'reserved',
       /^WaitingForQuota: .*queue team: nodes: Retry$/,
     ],
     [
-      'back in the queue',
+      'was requeued',
       aWorkload([is('Evicted', 'Preempted', 'for b'), isNot('QuotaReserved', full)]),
       'waiting',
       new RegExp(`^WaitingForQuota: .*queue team: ${full}$`),
     ],
     [
-      'stopped by a person',
+      'was deactivated',
       aWorkload([is('Evicted', 'Deactivated', 'The workload is deactivated')], { active: false }),
       'waiting',
       'Deactivated: The workload is deactivated',
     ],
   ];
   for (const [what, workload, state, said] of cases) {
-    it(what, () => {
+    it(`is ${state} if its Workload ${what}`, () => {
       const found = queueFacts(queued(), workload)?.workload;
       assertMatches([found?.state, `${found?.problem.reason}: ${found?.problem.message}`], [state, said]);
     });
   }
 
-  it('names the check that others have yet to agree to', () => {
+  it('names the pending admission check', () => {
     const admissionChecks = [{ name: 'nodes', state: 'Pending', message: 'two nodes are started' }];
     const found = queueFacts(queued(), { ...aWorkload(), status: { conditions: [reserved], admissionChecks } });
     assert.equal(found?.workload?.state, 'reserved');
     assert.match(found?.workload?.problem.message ?? '', /team: nodes: two nodes are started$/);
   });
 
-  it('is of no interest to a job without a queue', () => assert.equal(queueFacts(aJob(), undefined), null));
+  it('is null for a job without a queue', () => assert.equal(queueFacts(aJob(), undefined), null));
 });
 
-describe('a Workload', () => {
-  it('counts the pods of every role, and is renewed when the job asks for others', () => {
+describe('a Kueue Workload', () => {
+  it("counts the pods of every role, and is outdated if the job's size, queue or priority changes", () => {
     const made = aWorkload();
     assert.deepEqual(Object.fromEntries(made.spec.podSets.map(({ name, count }) => [name, count])), {
       broker: 1,
@@ -142,7 +142,7 @@ describe('a Workload', () => {
     assert.deepEqual([trainers(smaller), trainers(withQuotaReleased(smaller, now))], [1, 2]);
   });
 
-  it('returns to the queue at once only if Kueue expects that', () => {
+  it('is marked Requeued after a preemption or node failure, but not after a PodsReady timeout', () => {
     const requeued = (reason: string) =>
       withQuotaReleased(aWorkload([is('Evicted', reason)]), now).status?.conditions?.find(
         ({ type }) => type === 'Requeued',
@@ -150,7 +150,7 @@ describe('a Workload', () => {
     assert.deepEqual(['Preempted', 'NodeFailures', 'PodsReadyTimeout'].map(requeued), ['True', 'True', 'False']);
   });
 
-  it('gives every condition a time, which stays as long as its status does', () => {
+  it("keeps a condition's lastTransitionTime until its status changes", () => {
     const [earlier, later] = ['2025-01-01T00:00:00Z', now.toISOString()];
     const timeAfter = (held: ObjectCondition) =>
       started(aWorkload([held]), now).status?.conditions?.[0]?.lastTransitionTime;
@@ -158,7 +158,7 @@ describe('a Workload', () => {
     assert.deepEqual([dated, { ...dated, status: 'False' }, is('PodsReady')].map(timeAfter), [earlier, later, later]);
   });
 
-  it('has the labels by which the operator and people find it, and goes with its job', () => {
+  it("has the operator's and Kueue's job labels, and is owned by its job", () => {
     const { uid } = aJob().metadata;
     const { labels, ownerReferences } = aWorkload().metadata;
     assert.deepEqual(labels, {
@@ -177,13 +177,13 @@ describe('a Workload', () => {
   });
 });
 
-describe('an addition', () => {
+describe('an extra Workload for more trainers', () => {
   const urgent = queued({ [kueueLabels.queue]: 'team', [kueueLabels.priorityClass]: 'urgent' });
   const first = placed(workloadOf(urgent, settings, 7), 'spot');
   const addition = additionTo(first, { name: 'more-1', trainers: 3, nodeLabels: { pool: 'spot' } });
   const booked = [{ name: 'trainer', annotations: { booking: 'one' } }];
 
-  it('asks for trainers alone, with the queue, the priority and the nodes of the first Workload', () => {
+  it('requests only trainers, with the queue, priority and nodes of the first Workload', () => {
     const { podSets, ...terms } = addition.spec;
     const { podSets: _all, ...firstTerms } = first.spec;
     const asked = podSets.map(({ name, count, template }) => [name, count, template.spec.nodeSelector?.pool]);
@@ -192,27 +192,27 @@ describe('an addition', () => {
   });
 
   const cases: readonly [what: string, addition: Workload, isElsewhere: boolean][] = [
-    ['is nowhere while it waits', addition, false],
-    ['can be used in the same flavor', placed(addition, 'spot'), false],
-    ['can be used after a check that changes no pod', placed(addition, 'spot', [{ name: 'trainer' }]), false],
-    ['cannot be used in another flavor', placed(addition, 'reserved'), true],
-    ['cannot be used on nodes that a check has booked for it', placed(addition, 'spot', booked), true],
+    ['is not considered misplaced while it is pending', addition, false],
+    ["is usable in the first Workload's flavor", placed(addition, 'spot'), false],
+    ['is usable after an admission check that changes no pod', placed(addition, 'spot', [{ name: 'trainer' }]), false],
+    ['is unusable in another flavor', placed(addition, 'reserved'), true],
+    ['is unusable on nodes that an admission check booked for it', placed(addition, 'spot', booked), true],
   ];
   for (const [what, one, isElsewhere] of cases) {
     it(what, () => assert.equal(queueFacts(urgent, first, [one])?.additions[0]?.isElsewhere, isElsewhere));
   }
 
-  it('is of no use to trainers that a check has placed', () => {
+  it('is not possible if an admission check placed the first trainers', () => {
     const canGrow = (workload: Workload) => queueFacts(urgent, workload)?.workload?.canGrow;
     assert.deepEqual([canGrow(first), canGrow(placed(first, 'spot', booked))], [true, false]);
     assert.equal(canGrow(placed(first, 'spot', [{ name: 'broker', annotations: { booking: 'one' } }])), true);
   });
 
-  it('is not elsewhere while the first Workload has no quota', () => {
+  it('is not considered misplaced while the first Workload has no quota', () => {
     assert.equal(queueFacts(urgent, aWorkload(), [placed(addition, 'spot')])?.additions[0]?.isElsewhere, false);
   });
 
-  it('is still seen when the job has left its queue', () => {
+  it("is still tracked after the job's queue label is removed", () => {
     assert.equal(queueFacts(aJob(), undefined, [addition])?.additions.length, 1);
   });
 });
@@ -244,7 +244,7 @@ it('an admitted Workload has quota for the admitted trainers, and reports when t
   );
 });
 
-it('an addition is elsewhere as soon as one of its resources has another flavor', () => {
+it('an extra Workload is misplaced if any resource has a different flavor than in the first Workload', () => {
   const withCards = (gpu: string): Workload => {
     const podSetAssignments = [{ name: 'trainer', flavors: { cpu: 'spot', gpu } }];
     return { ...aWorkload(), status: { admission: { podSetAssignments } } };

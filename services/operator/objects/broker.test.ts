@@ -33,7 +33,7 @@ function podOf(coordinator: JobSpec['coordinator'], changes: Partial<Settings> =
   return (pod as unknown as { readonly spec: { readonly template: { readonly spec: PodSpec } } }).spec.template.spec;
 }
 
-it('a broker is admitted wherever its coordinator is', () => {
+it("a broker inherits its coordinator's scheduling settings and pull secrets, but not its sidecars", () => {
   const coordinator: JobSpec['coordinator'] = {
     nodeSelector: { pool: 'cpu' },
     tolerations: [{ key: 'dedicated', operator: 'Exists' }],
@@ -58,13 +58,13 @@ it('a broker is admitted wherever its coordinator is', () => {
   assert.deepEqual(podOf(undefined).containers[0]?.resources.limits, {});
 });
 
-it('where the cluster chooses the users of pods, none is named', () => {
+it('a broker pod sets no runAsUser or fsGroup if podUsers is cluster', () => {
   assert.equal(podOf(undefined).securityContext.fsGroup, 65_532);
   const { runAsUser, fsGroup } = podOf(undefined, { podUsers: 'cluster' }).securityContext;
   assert.deepEqual([runAsUser, fsGroup], [undefined, undefined]);
 });
 
-it('a broker has a volume of the size and the class of the settings, and sees only its own secrets', () => {
+it("a broker's volume has the configured size and storage class, and it mounts only its own secrets", () => {
   const [claim, , pods] = brokerObjects(aJob(), { ...settings, brokerSize: '3Gi', storageClass: 'fast' }).map(Object);
   assert.deepEqual(claim.spec, {
     accessModes: ['ReadWriteOnce'],

@@ -5,7 +5,7 @@ import { reconcile } from '../core/reconcile.ts';
 import { aJob, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
 import { eventsOf } from './job-event.ts';
 
-it('kubectl describe reports the life of a job, and warns of what is wrong', () => {
+it('a job emits Normal events for its lifecycle and Warning events for problems', () => {
   let before: FineTuneJobStatus | undefined;
   const told = (changes: SomeFacts): string[] => {
     const job = aJob({}, before);
@@ -27,7 +27,7 @@ it('kubectl describe reports the life of a job, and warns of what is wrong', () 
   assert.deepEqual(told({ says: { state: 'Succeeded' } }), ['Normal Trained']);
 });
 
-it('a reason that comes back is reported again, with the time of its return', () => {
+it('a recurring reason creates a new event with a new timestamp', () => {
   const problem = { reason: 'Unschedulable', message: 'no room' };
   const { status } = reconcile(
     someFacts({ says: null, pods: [aPod('broker', { isReady: false, isRunning: false, problem })] }),
@@ -37,7 +37,7 @@ it('a reason that comes back is reported again, with the time of its return', ()
   assert.equal(again.lastTimestamp, '1970-01-01T01:00:00.000Z');
 });
 
-it('a job that was cancelled, as the losers of a sweep are, is no warning', () => {
+it('a cancelled job emits a Normal event, not a Warning', () => {
   const { status } = reconcile(someFacts({ says: { state: 'Cancelled' } }));
   assert.deepEqual(eventsOf(aJob(), status, new Date(0)).map((event) => Object(event).type), ['Normal']); // biome-ignore format: one line
 });
@@ -47,7 +47,7 @@ function eventFor(changes: Partial<Condition>) {
   return Object(eventsOf(aJob(), { conditions: [condition] }, new Date(255))[0]);
 }
 
-it('an event names its job, and has the first thousand characters of the message', () => {
+it('an event references its job, and truncates the message to 1000 characters', () => {
   const { apiVersion, kind, metadata } = aJob();
   const at = '1970-01-01T00:00:00.255Z';
   assert.deepEqual(eventFor({ message: 'x'.repeat(1001) }), {
@@ -58,7 +58,7 @@ it('an event names its job, and has the first thousand characters of the message
   });
 });
 
-it('the steps of an ordinary life are no warnings, unless a pod fails or nobody answers', () => {
+it('routine lifecycle reasons are Normal events, and Degraded or Unknown conditions are Warnings', () => {
   const ordinary = [
     ...['Preparing', 'Gathering', 'Exporting', 'Testing', 'Chosen', 'Suspending', 'Suspended', 'Paused', 'Cancelling'],
     ...['EarlierJobEnding', 'WaitingForQuota', 'TrainersStarting', 'TrainersLeaving', 'NewCredentials', 'Scheduled'],
@@ -68,7 +68,7 @@ it('the steps of an ordinary life are no warnings, unless a pod fails or nobody 
   assert.deepEqual([eventFor({ type: 'Degraded' }).type, eventFor({ status: 'Unknown' }).type], ['Warning', 'Warning']);
 });
 
-it('a condition is reported again only with another reason', () => {
+it('a condition emits another event only when its reason changes', () => {
   const statusWith = (state: string) => reconcile(someFacts({ says: { state } })).status;
   const job = aJob({}, statusWith('Preparing'));
   assert.deepEqual(

@@ -12,7 +12,7 @@ import { workspaceObjects } from './workspace.ts';
 
 const settings = settingsOf({ image: 'thaw', trainerImage: 'thaw-trainer' }, 'thaw-system');
 
-test('what the settings leave open has defaults, and what they name wrongly is refused', () => {
+test('omitted operator settings have defaults, and invalid settings are rejected', () => {
   assert.deepEqual(settings, {
     ...{ image: 'thaw', trainerImage: 'thaw-trainer', imagePullSecrets: [], namespace: 'thaw-system' },
     ...{
@@ -36,7 +36,7 @@ test('what the settings leave open has defaults, and what they name wrongly is r
   for (const data of wrong) assert.throws(() => settingsOf(data, 'n'), { code: 'SettingInvalid' });
 });
 
-test('what the settings name is taken', () => {
+test('explicit operator settings override the defaults', () => {
   const given = {
     ...{ image: 'a', trainerImage: 'b', storageClass: 'fast', workspaceSize: '5Gi', brokerSize: '2Gi' },
     ...{ workspaceAccess: 'ReadWriteOnce', podUsers: 'cluster', brokerStorageClass: 'blocks' },
@@ -79,7 +79,7 @@ function coordinatorOf(changes: Parameters<typeof aJob>[0] = {}) {
   };
 }
 
-test('a coordinator finds its job, its workspace and the addresses on which it listens', () => {
+test('a coordinator is configured with its job file, workspace, credentials and listen addresses', () => {
   const { container, config, service, job } = coordinatorOf();
   const values = Object.fromEntries(container.env.map(({ name, value, valueFrom }) => [name, value ?? valueFrom]));
   const wanted = {
@@ -111,7 +111,7 @@ test('a coordinator finds its job, its workspace and the addresses on which it l
   assert.equal(coordinatorAddress(job), 'digits-0a1b2-coordinator.team.svc:7000');
 });
 
-test('a pod is replaced soon after its node is lost, and has what its user asks for', () => {
+test("a coordinator pod tolerates a lost node for 30 s, and has the job's resources and tolerations", () => {
   const coordinator = { resources: { requests: { memory: '1Gi' }, limits: { cpu: 2 } }, tolerations: [{ key: 'own' }] };
   const { spec, container } = coordinatorOf({ coordinator });
   assert.deepEqual(
@@ -127,7 +127,7 @@ test('a pod is replaced soon after its node is lost, and has what its user asks 
   assert.deepEqual(readable, ['job', 'certificates']);
 });
 
-test('a coordinator that is started again knows where its trial pauses now', () => {
+test("a restarted coordinator gets its trial's current pause point", () => {
   const { job, deployment } = coordinatorOf();
   assert.equal(overridesTemplate(job, deployment), null);
   assert.equal(overridesTemplate(job, undefined), null);
@@ -151,7 +151,7 @@ test('a restarted coordinator may change the engine only if the annotation is tr
   assert.equal(patchFor('false'), null);
 });
 
-test('each pod can be reached by those who need it, and everybody reads metrics', () => {
+test('network policies admit only the roles that need each port, and leave metrics open to all', () => {
   type Rule = { ports: { port: number }[]; from?: { podSelector: { matchLabels: Record<string, string> } }[] };
   const rules = policyObjects(aJob(), settings).map((policy) => {
     const { podSelector, ingress } = (policy as unknown as { spec: { podSelector: Rule['from']; ingress: Rule[] } })
@@ -172,7 +172,7 @@ test('each pod can be reached by those who need it, and everybody reads metrics'
   ]);
 });
 
-test('only the operator of the named namespace reaches a coordinator, and metrics name nobody', () => {
+test("a coordinator's network policy admits only the operator of the configured namespace", () => {
   const operatorIn = (namespace: string) => ({
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
     podSelector: { matchLabels: { 'app.kubernetes.io/name': 'thaw-operator' } },
@@ -187,7 +187,7 @@ test('only the operator of the named namespace reaches a coordinator, and metric
   ]);
 });
 
-test('a Deployment starts without pods, never has two versions of one, and finds them by uid and role', () => {
+test('a Deployment starts with zero replicas, uses Recreate, and selects pods by job UID and role', () => {
   const { job, deployment, service } = coordinatorOf();
   const matchLabels = { 'thaw.dev/job-uid': job.metadata.uid, 'thaw.dev/role': 'coordinator' };
   const { template: _template, ...spec } = deployment.spec;
@@ -200,7 +200,7 @@ test('a Deployment starts without pods, never has two versions of one, and finds
   assert.deepEqual(Object(service).spec.selector, matchLabels);
 });
 
-test('only the claim that jobs share by default is made', () => {
+test('the operator creates the default shared workspace PVC, but not a PVC that the job names', () => {
   const [claim] = workspaceObjects(aJob(), { ...settings, storageClass: 'fast', workspaceSize: '5Gi' });
   const labels = { 'app.kubernetes.io/managed-by': 'thaw-operator', 'app.kubernetes.io/part-of': 'thaw' };
   assert.deepEqual(claim?.metadata, { name: 'thaw', namespace: 'team', labels }, 'no job owns it');
@@ -212,11 +212,11 @@ test('only the claim that jobs share by default is made', () => {
   assert.deepEqual(workspaceObjects(aJob({ workspace: { pvc: 'own' } }), settings), []);
 });
 
-test('the files of a role have the names that `thaw certs` gives them', () => {
+test("a role's certificate files have the same names as in `thaw certs`", () => {
   assert.deepEqual(certificateKeys('trainer'), ['ca.pem', 'trainer.pem', 'trainer-key.pem']);
 });
 
-test('the job file of a coordinator is the whole job, and cannot be changed under it', () => {
+test("the coordinator's ConfigMap contains the whole job and is immutable", () => {
   const { job, config } = coordinatorOf();
   const { immutable, data } = Object(config);
   const { apiVersion, kind, spec } = job;
@@ -226,7 +226,7 @@ test('the job file of a coordinator is the whole job, and cannot be changed unde
   );
 });
 
-test('Services lead to the ports of their own pods', () => {
+test('the broker and coordinator Services select their own pods and ports', () => {
   const services = [brokerObjects, coordinatorObjects].map((objectsOf) => Object(objectsOf(aJob(), settings)[1]).spec);
   assert.deepEqual(
     services.map(({ selector, ports }) => [selector['thaw.dev/role'], ports]),
@@ -237,7 +237,7 @@ test('Services lead to the ports of their own pods', () => {
   );
 });
 
-test("claims leave their class to the cluster unless one is set, and the workspace has the settings' access", () => {
+test('PVCs use the default storage class unless one is set, and the workspace uses workspaceAccess', () => {
   const shared = { ...settings, workspaceAccess: 'ReadWriteMany' } as const;
   const specs = [workspaceObjects, brokerObjects].map((objectsOf) => Object(objectsOf(aJob(), shared)[0]).spec);
   assert.deepEqual(specs, [

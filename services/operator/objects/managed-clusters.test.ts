@@ -72,9 +72,13 @@ describe("a trainer's disk request, limit and cache budget", () => {
     ['follow the estimate', {}, ['12288Mi', undefined, 10]],
     ["replace Autopilot's default", { admit: autopilot, estimate: { total: 3, cache: 1 } }, ['3072Mi', '3072Mi', 1]],
     ["stay within Autopilot's maximum", { admit: autopilot }, ['10240Mi', '10240Mi', 8]],
-    ['do so for a job of 0.3.0', { admit: autopilot, estimate: { total: 12 } }, ['10240Mi', '10240Mi', 5]],
     [
-      'ask Autopilot for what a trainer cannot do without',
+      "stay within Autopilot's maximum for a job of release 0.3.0",
+      { admit: autopilot, estimate: { total: 12 } },
+      ['10240Mi', '10240Mi', 5],
+    ],
+    [
+      "exceed Autopilot's maximum if the trainer needs more even without a cache",
       { admit: autopilot, estimate: { total: 20, cache: 9 } },
       ['11264Mi', '11264Mi', 0],
     ],
@@ -152,7 +156,7 @@ it('a coordinator requests its measured memory, but never more than its limits',
   assert.deepEqual(requests({ template: inTemplate('coordinator', { limits }) }, 1), limits);
 });
 
-it("the manual's settings for spot nodes spread a job's trainers instead of packing them", async () => {
+it("the documented settings for spot nodes spread a job's trainers instead of packing them", async () => {
   const [, text = ''] = /### Spot nodes\n.*?```yaml\n(.*?)```/s.exec(await read('docs/kubernetes.md')) ?? [];
   const job = jobWith(parse(text).trainers);
   const { metadata, spec } = Object(trainerObjects(job, settingsWith())[0]?.spec.template);

@@ -26,7 +26,7 @@ it("every pod selects nodes with the operator's CPU architecture, unless the use
   );
 });
 
-it('the pods that mount a workspace have its label, and no others', () => {
+it('only pods that mount a workspace have the workspace label', () => {
   const claims = (changes: Parameters<typeof aJob>[0]) =>
     templates(changes).map(({ metadata }) => metadata?.labels?.['thaw.dev/workspace']);
   assert.deepEqual(claims({ workspace: { pvc: 'own' } }), [undefined, 'own', undefined]);
@@ -34,7 +34,7 @@ it('the pods that mount a workspace have its label, and no others', () => {
   assert.deepEqual(templates({ workspace: { pvc: 'own' } })[1]?.spec?.affinity, workspaceAffinity('own'));
 });
 
-it('each role has its image, its program, its ports, its folders and its time to end', () => {
+it('each role has its image, command, ports, mounts, readiness probe and grace period', () => {
   const shown = templates({}).map(({ spec }) => {
     const [{ image, command, ports = [], volumeMounts = [], readinessProbe } = assert.fail('no container')] =
       spec?.containers ?? [];
@@ -71,7 +71,7 @@ it('each role has its image, its program, its ports, its folders and its time to
   ]);
 });
 
-it("each role sees its own key alone, and the job's claim where it needs that", () => {
+it('each role mounts only its own private key, and the workspace PVC if it needs it', () => {
   const sources = templates({
     workspace: { pvc: 'own' },
     trainers: { ...trainers, cache: { shared: 'file:team' } },
@@ -88,7 +88,7 @@ it("each role sees its own key alone, and the job's claim where it needs that", 
   ]);
 });
 
-it('the account and the variables of a role reach its pod, and those of the coordinator no broker', () => {
+it("serviceAccountName and envFrom apply to their role's pod, and the broker inherits no envFrom", () => {
   const fields = (name: string) => ({ serviceAccountName: name, envFrom: [{ secretRef: { name } }] });
   const [, ...others] = templates({ coordinator: fields('reader'), trainers: { ...trainers, ...fields('sharer') } });
   assert.deepEqual(
@@ -98,7 +98,7 @@ it('the account and the variables of a role reach its pod, and those of the coor
   assert.equal(templates({ coordinator: fields('reader') })[0]?.spec?.containers[0]?.envFrom, undefined);
 });
 
-it('every pod has the users of the settings, and only trainers may be evicted by the autoscaler', () => {
+it("every pod's runAsUser follows podUsers, and only trainers are safe to evict for the autoscaler", () => {
   const users = (podUsers: 'thaw' | 'cluster') =>
     workloadOf(aJob(), { ...settings, podUsers }, null).spec.podSets.map(
       ({ template }) => Object(template.spec).securityContext.runAsUser,

@@ -4,7 +4,7 @@ import type { KubernetesObject } from './kubernetes.ts';
 import { pullSecretsOf, withPullSecrets } from './pull-secrets.ts';
 import { settingsOf } from './settings.ts';
 
-test('pods of jobs pull with the Secrets of the settings, unless the job names its own', () => {
+test("job pods use the operator's imagePullSecrets, unless the job sets its own", () => {
   const data = { image: 'a', trainerImage: 'b', imagePullSecrets: 'one, two' };
   const settings = settingsOf(data, 'thaw-system');
   const secretsIn = (kind: string, spec: object): unknown => {

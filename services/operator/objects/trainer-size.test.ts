@@ -15,12 +15,16 @@ function jobWith(trainers: Partial<JobSpec['trainers']>) {
   return aJob({ trainers: { ...aJob().spec.trainers, ...trainers } });
 }
 
-describe('a trainer asks its node', () => {
+describe('a trainer requests', () => {
   const all = { cpu: 4, memory: '6272Mi', 'ephemeral-storage': '3072Mi' };
   const cases: readonly [what: string, resources: JobSpec['trainers']['resources'], expected: Quantities][] = [
-    ['for what it takes', undefined, all],
-    ['for no memory where its user has said how much', { requests: { memory: '9Gi' } }, { ...all, memory: '9Gi' }],
-    ['for what its limit says, where it has one alone', { limits: { memory: '9Gi' } }, without(all, 'memory')],
+    ['its estimated CPU, memory and disk', undefined, all],
+    ["the user's memory value instead of the estimate", { requests: { memory: '9Gi' } }, { ...all, memory: '9Gi' }],
+    [
+      'no memory explicitly if the user sets only a memory limit',
+      { limits: { memory: '9Gi' } },
+      without(all, 'memory'),
+    ],
   ];
   for (const [what, resources, expected] of cases) {
     it(what, () => {
@@ -29,12 +33,12 @@ describe('a trainer asks its node', () => {
     });
   }
 
-  it('for whole mebibytes, and for nothing that its user has asked for', () => {
+  it('whole mebibytes, and no estimate for a resource that the user sets', () => {
     const size = trainerSize(jobWith({ resources: { requests: { cpu: 1 } } }), { ...needs, memoryBytes: 2 ** 20 + 1 });
     assert.deepEqual(size.resources, { requests: { memory: '130Mi', 'ephemeral-storage': '3072Mi' } });
   });
 
-  it('for one GPU, or for the GPU slice that the user names', () => {
+  it('one GPU, or the GPU slice that the user names', () => {
     const asked = (limits?: Quantities) =>
       trainerSize(jobWith({ gpus: 1, ...(limits && { resources: { limits } }) }), needs).resources.limits;
     assert.deepEqual(asked(), { 'nvidia.com/gpu': 1 });
@@ -47,11 +51,11 @@ describe('a trainer asks its node', () => {
   });
 });
 
-describe('the caches of a trainer', () => {
+describe("a trainer's cache budgets", () => {
   const fill = (resources: JobSpec['trainers']['resources']) =>
     trainerSize(jobWith({ ...(resources && { resources }) }), needs).environment;
 
-  it('fill what its pod has asked for them', () => {
+  it("follow the estimate, or the pod's memory and disk limits if set", () => {
     assert.deepEqual(fill(undefined), { THAW_FEATURE_BYTES: String(gibibyte) });
     const limits = { memory: '40Gi', 'ephemeral-storage': '8Gi' };
     assert.deepEqual(fill({ limits }), {
@@ -60,18 +64,18 @@ describe('the caches of a trainer', () => {
     });
   });
 
-  it('have whole bytes of what is requested, before the coordinator has read the job', () => {
+  it("are whole-byte fractions of the pod's requests until the coordinator reports an estimate", () => {
     const job = jobWith({ resources: { requests: { memory: 1003, 'ephemeral-storage': 2001 } } });
     assert.deepEqual(trainerSize(job, null).environment, { THAW_FEATURE_BYTES: '250', THAW_DISK_BYTES: '1000' });
   });
 
-  it('leave the memory without which there is no training', () => {
+  it('leave enough of the memory limit for training', () => {
     assert.deepEqual(fill({ limits: { memory: '5.5Gi' } }), { THAW_FEATURE_BYTES: String(384 * 2 ** 20) });
     assert.deepEqual(fill({ limits: { memory: '4Gi' } }), { THAW_FEATURE_BYTES: '0' });
   });
 });
 
-describe('a Deployment whose coordinator has read the job', () => {
+describe("a trainer Deployment resized to the coordinator's estimate", () => {
   const settings = { trainerImage: 'thaw', workspaceAccess: 'ReadWriteOnce', podUsers: 'thaw' } as Settings;
   const resized = (trainers: Partial<JobSpec['trainers']>) => {
     const job = jobWith(trainers);
@@ -84,12 +88,12 @@ describe('a Deployment whose coordinator has read the job', () => {
     return { requests: container?.resources?.requests, features };
   };
 
-  it('asks for what trainers take', () => {
+  it('requests the estimated CPU, memory and disk', () => {
     const requests = { cpu: 4, memory: '6272Mi', 'ephemeral-storage': '3072Mi' };
     assert.deepEqual(resized({}), { requests, features: String(gibibyte) });
   });
 
-  it('keeps the values from a template', () => {
+  it("keeps the values from the job's pod template", () => {
     const own = {
       name: 'trainer',
       resources: { requests: { memory: '1Gi' } },

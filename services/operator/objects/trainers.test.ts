@@ -18,14 +18,14 @@ function sharing(shared: string, workspaceAccess: Settings['workspaceAccess'] = 
   return { mount, isBeside: JSON.stringify(spec.affinity).includes('thaw.dev/workspace') };
 }
 
-it('trainers see one folder of the workspace, where features are shared', () => {
+it('trainers mount only the workspace subfolder of the shared feature cache', () => {
   const mount = { name: 'features', mountPath: '/workspace/cache/team', subPath: 'cache/team' };
   assert.deepEqual(sharing('file:./cache/team/'), { mount, isBeside: true });
   assert.deepEqual(sharing('file:cache/team', 'ReadWriteMany'), { mount, isBeside: false });
   assert.deepEqual(sharing('file:cache/team', 'ReadWriteOnce', 'own'), { mount, isBeside: false });
 });
 
-it('a folder whose name starts with two dots is in the workspace', () => {
+it('a shared cache folder whose name starts with two dots is inside the workspace', () => {
   assert.deepEqual(sharing('file:..data').mount, {
     name: 'features',
     mountPath: '/workspace/..data',
@@ -33,7 +33,7 @@ it('a folder whose name starts with two dots is in the workspace', () => {
   });
 });
 
-it('all of the workspace, what leads out of it and volumes of their own are not mounted for trainers', () => {
+it('trainers get no mount for a shared cache at the workspace root, outside the workspace or in S3', () => {
   for (const shared of [
     'file:.',
     'file:a/..',
@@ -57,7 +57,7 @@ it('a trainer receives the grace period from its pod template', () => {
   assert.deepEqual(given, ['0', '30', '30']);
 });
 
-it('a trainer finds its coordinator, its certificates and its cache, and goes by the name of its pod', () => {
+it('a trainer is configured with its coordinator, certificates and cache, and is named after its pod', () => {
   const [pods] = trainerObjects(aJob(), { trainerImage: 'thaw-trainer' } as Settings);
   const { image, command, env, readinessProbe } = Object(pods?.spec.template?.spec.containers[0]);
   assert.deepEqual(
@@ -81,7 +81,7 @@ it('a trainer finds its coordinator, its certificates and its cache, and goes by
   }
 });
 
-it("trainers prefer each other's nodes, unless the template has its own rules between pods", () => {
+it('trainers prefer the same node, unless the template sets pod affinity or spread constraints', () => {
   const matchLabels = { 'thaw.dev/job-uid': aJob().metadata.uid, 'thaw.dev/role': 'trainer' };
   const podAffinityTerm = { labelSelector: { matchLabels }, topologyKey: 'kubernetes.io/hostname' };
   const podAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] };
@@ -99,7 +99,7 @@ it("trainers prefer each other's nodes, unless the template has its own rules be
   }
 });
 
-it("packing disables the scheduler's default spreading, but not the template's", () => {
+it("packing trainers disables the scheduler's default spreading, but not the template's", () => {
   const skews = (spec: object) => {
     const [pods] = trainerObjects(aJob({ trainers: { ...aJob().spec.trainers, template: { spec } } }), {} as Settings);
     return Object(pods?.spec.template?.spec).topologySpreadConstraints?.map((one: { maxSkew: number }) => one.maxSkew);

@@ -12,13 +12,13 @@ function anOperator() {
   return { ...ending, own, happened, lease };
 }
 
-test('an operator that waits for the lease ends at once on a signal', async () => {
+test('an operator that is waiting for the lease exits immediately on SIGTERM', async () => {
   const { own, happened } = anOperator();
   own.emit('SIGTERM');
   assert.deepEqual(await happened(), [[{ reason: 'SIGTERM' }], ['aborted'], ['exit', 0]]);
 });
 
-test('an operator at work stops it before it gives the lease up', async () => {
+test('on a signal, the active operator stops its work before it releases the lease', async () => {
   for (const reason of ['SIGTERM', 'SIGINT'] as const) {
     const { own, hold, lease, happened } = anOperator();
     hold(lease);
@@ -27,7 +27,7 @@ test('an operator at work stops it before it gives the lease up', async () => {
   }
 });
 
-test('a lease that is lost is left alone, because it may be that of another operator', async () => {
+test('an operator that has lost the lease exits with code 1 without releasing it', async () => {
   const { hold, lease, endWithoutLease, happened } = anOperator();
   hold(lease);
   await endWithoutLease();

@@ -36,12 +36,12 @@ async function podsAfterLook(replicas: Partial<Record<PodRole, number>>) {
   };
 }
 
-it('the first pods of a role get their placement together with their size or pause point', async () => {
+it('a role scaled up from zero gets its node placement along with its resources or pause point', async () => {
   const expected = { pools: ['spot', 'spot'], overrides: `{"pause":${pause}}`, processors: 3, disk: '2048Mi' };
   assert.deepEqual(await podsAfterLook({ coordinator: 0, trainer: 0 }), expected);
 });
 
-it('the template of a role that has pods stays, because a change would replace them', async () => {
+it('the pod template of a running role is not changed, because that would replace its pods', async () => {
   const expected = {
     pools: [undefined, undefined],
     overrides: '',
@@ -51,7 +51,7 @@ it('the template of a role that has pods stays, because a change would replace t
   assert.deepEqual(await podsAfterLook({ trainer: 1 }), expected);
 });
 
-it('nothing is written for a job that has the pods it should', async () => {
+it('nothing is written for a job that already has the desired pods', async () => {
   const api = new ApiServer();
   await makeObjects(api, aJob(), { settings: settingsOf({ image: 'a', trainerImage: 'b' }, 'n'), key: someKey });
   api.writes.length = 0;

@@ -35,7 +35,7 @@ async function aLink(context: TestContext) {
   return { job, key, coordinator, links, after, heard: (status: JobStatus) => after(() => coordinator.report(status)) };
 }
 
-it("the coordinator's status becomes the facts, with trainersAsked defaulted for 0.1.0", async (context) => {
+it("a coordinator's status is parsed, with a default trainersAsked for release 0.1.0", async (context) => {
   const { heard } = await aLink(context);
   const progress = { phase: 'features', stageName: 'head', epochInStage: 1, step: 9, ratio: 0.5, remainingSeconds: 7 };
   const words = {
@@ -67,7 +67,7 @@ it('a waiting or disconnected coordinator is unreachable, keeps its last status 
   assert.deepEqual(again, { reported, isReachable: true });
 });
 
-it('a request is sent once for each state of the coordinator, and again after a refusal', async (context) => {
+it('a request is sent once per coordinator state, and again after a rejection', async (context) => {
   const { job, coordinator, links, heard } = await aLink(context);
   const askedTwice = async (what: Parameters<typeof links.send>[1]): Promise<string[]> => {
     await links.send(job, what);
@@ -87,7 +87,7 @@ it('a request is sent once for each state of the coordinator, and again after a 
   assert.deepEqual(await askedTwice({ kind: 'resume' }), []);
 });
 
-it('silence means nothing for three seconds, and a link ends with its pod or its job', async (context) => {
+it('a coordinator link counts as connecting for three seconds, and ends with its pod or job', async (context) => {
   let now = 5000;
   context.mock.method(performance, 'now', () => now);
   const { job, key, links, heard } = await aLink(context);

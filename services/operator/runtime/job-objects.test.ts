@@ -12,7 +12,7 @@ import { makeObjects, writeCredentials } from './job-objects.ts';
 const key = operatorKey(Buffer.alloc(32, 1));
 const now = new Date(startedAt);
 
-it('a Secret is replaced without being read, and one that cannot be replaced is named', async () => {
+it("a job's Secret is replaced without being read, and a failed replacement names the Secret", async () => {
   const done: string[] = [];
   const remove = async (path: string) => void done.push(`removed ${path}`);
   const create = async ({ kind }: KubernetesObject) => done.push(`made ${kind}`) > 0;
@@ -22,7 +22,7 @@ it('a Secret is replaced without being read, and one that cannot be replaced is 
   await assert.rejects(writeCredentials(keeping, aJob(), { key, now }), /digits-0a1b2-credentials .*finalizer/);
 });
 
-it("a job's Deployments record the key of its credentials", async () => {
+it("a job's Deployments are annotated with the fingerprint of the operator key", async () => {
   const made: KubernetesObject[] = [];
   const api = { create: async (object: KubernetesObject) => made.push(object) > 0 } as unknown as KubernetesApi;
   await makeObjects(api, aJob(), { settings: settingsOf({ image: 'a', trainerImage: 'b' }, 'thaw-system'), key });
@@ -33,7 +33,7 @@ it("a job's Deployments record the key of its credentials", async () => {
   );
 });
 
-it('a job gets its policies before any pod, and all its pods pull with the Secrets of the settings', async () => {
+it("a job's network policies are created before its Deployments, which all get the pull secrets", async () => {
   const api = new ApiServer();
   const settings = settingsOf({ image: 'a', trainerImage: 'b', imagePullSecrets: 'registry' }, 'thaw-system');
   await makeObjects(api, aJob(), { settings, key });

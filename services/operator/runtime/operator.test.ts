@@ -100,7 +100,7 @@ it('a job gets its Secret, its objects, a workspace when needed, and trainers of
   assert.deepEqual([api.writes.filter((write) => /Secret/.test(write)).length, coordinator.asked], [1, []]);
 });
 
-it('a job that has only some of its Deployments gets the others', async (context) => {
+it("a job's missing Deployment is recreated", async (context) => {
   const { api, job, start, deployment } = await aCluster(context);
   await makeObjects(api, job, { settings, key: someKey });
   api.delete(deployment('trainer') as Deployment);
@@ -109,7 +109,7 @@ it('a job that has only some of its Deployments gets the others', async (context
   assert.equal(api.all('Deployment').length, 3);
 });
 
-it('a job that scales itself takes the advised number, and its coordinator is asked for it', async (context) => {
+it('an autoscaled job adopts the advised trainer count, and sends it to its coordinator', async (context) => {
   const trainers = { ...aJob().spec.trainers, autoscale: {} };
   const { api, job, start, untilReplicas, current } = await aCluster(context, { trainers });
   await makeObjects(api, job, { settings, key: someKey });
@@ -121,7 +121,7 @@ it('a job that scales itself takes the advised number, and its coordinator is as
   assert.deepEqual([current()?.spec.trainers.replicas, coordinator.asked], [5, ['Scale {"replicas":5}']]);
 });
 
-it('after the end the coordinator lingers, then the objects go, and the job when its time is up', async (context) => {
+it("a finished job's coordinator and objects are removed after 20 s, and the job after its TTL", async (context) => {
   const cluster = await aCluster(context, { ttlSecondsAfterFinished: 60 });
   const { api, job, current, pass, replicas } = cluster;
   const coordinator = await scriptedCoordinator(context, job);
@@ -141,7 +141,7 @@ it('after the end the coordinator lingers, then the objects go, and the job when
   assert.equal(current(), undefined);
 });
 
-it('a job waits for the pods of a deleted one of its name, and for no others', async (context) => {
+it('a job waits only for the pods of a deleted job with the same name and namespace', async (context) => {
   const { api, job, start, current } = await aCluster(context);
   const like = (changes: object): FineTuneJob => ({ ...job, metadata: { ...job.metadata, uid: 'old', ...changes } });
   api.put(aPod(like({}), 'trainer'));
@@ -167,7 +167,7 @@ it('a queued job has no objects until Kueue admits it, and then gets pods on the
   assert.deepEqual([pool('coordinator'), pool('broker')], ['spot', undefined]);
 });
 
-it('the pods of a job with the credentials of another key are ended, and start again with new ones', async (context) => {
+it('a job with credentials from another operator key is stopped and restarted with new credentials', async (context) => {
   const { api, job, start, untilReplicas, deployment, replicas } = await aCluster(context);
   await makeObjects(api, job, { settings, key: operatorKey(Buffer.alloc(32, 2)) });
   for (const one of api.all('Deployment')) api.change(one, { spec: { replicas: 1 } });
@@ -184,7 +184,7 @@ it('the pods of a job with the credentials of another key are ended, and start a
   }
 });
 
-it('a job that another operator has taken over is left to that one', async (context) => {
+it('a job that another operator has taken over is no longer modified', async (context) => {
   const { api, job, start, deployment } = await aCluster(context, { suspend: true });
   await makeObjects(api, job, { settings, key: someKey });
   await start();
@@ -198,7 +198,7 @@ it('a job that another operator has taken over is left to that one', async (cont
   assert.deepEqual(api.writes, []);
 });
 
-it('a refusal is reported in the status, and tried again after two seconds, then after four', async (context) => {
+it('a rejected API request is reported in the status, and retried after two seconds, then four', async (context) => {
   const { api, job, start, current, pass } = await aCluster(context);
   api.change(job, { metadata: inQueue });
   api.refuses = (request) => (request === 'create Workload' ? new ApiRefusal(403, 'Forbidden', 'not allowed') : null);
@@ -214,10 +214,10 @@ it('a refusal is reported in the status, and tried again after two seconds, then
 });
 
 for (const [what, fail, reason] of [
-  ['settings that cannot be used are reported', () => settingsOf({}, 'thaw-system'), 'SettingInvalid'],
+  ['invalid settings are reported', () => settingsOf({}, 'thaw-system'), 'SettingInvalid'],
   ['a broken connection is not reported', () => Promise.reject(new Error('socket hang up')), undefined],
-  ['an error of the operator is not reported', () => Promise.reject(new ThawError('Internal', 'a bug')), undefined],
-  ['an object that is gone is not reported', () => Promise.reject(new ApiRefusal(404, 'NotFound', 'gone')), undefined],
+  ['an internal operator error is not reported', () => Promise.reject(new ThawError('Internal', 'a bug')), undefined],
+  ['a NotFound error is not reported', () => Promise.reject(new ApiRefusal(404, 'NotFound', 'gone')), undefined],
   ['a conflict is not reported', () => Promise.reject(new ApiRefusal(409, 'Conflict', 'modified')), undefined],
 ] as const) {
   it(`${what} in the status`, async (context) => {
@@ -231,7 +231,7 @@ for (const [what, fail, reason] of [
   });
 }
 
-it("jobs that are being deleted, of other namespaces, or of a team's own operator are left alone", async (context) => {
+it("the operator skips jobs being deleted, in other namespaces, or served by a team's own operator", async (context) => {
   const { api, job, start, pass } = await aCluster(context, { suspend: true });
   api.put({
     ...job,
@@ -261,7 +261,7 @@ it('a recurring job has a run instead of pods, and shows its status immediately'
   assert.deepEqual([current()?.status?.state, current()?.status?.repeat?.lastRun], ['Queued', run?.metadata.name]);
 });
 
-it('a job neither counts the pods of another one nor takes its Deployments for its own', async (context) => {
+it('a job ignores the pods and Deployments of another job', async (context) => {
   const { api, job, start, current } = await aCluster(context, { suspend: true });
   const other = { ...job, metadata: { ...job.metadata, name: 'other', uid: 'another' } };
   await makeObjects(api, other, { settings, key: someKey });

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { aJob } from '../testing/some-facts.ts';
 import { refusedJobs } from './refused-jobs.ts';
 
-it('a refused job waits twice as long each time, up to a minute, and not once it has changed', () => {
+it("a rejected job's retry delay doubles up to a minute, and resets when the job changes", () => {
   let now = 0;
   const refused = refusedJobs(() => now);
   const job = aJob();

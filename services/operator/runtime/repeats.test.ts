@@ -30,7 +30,7 @@ function anEndedRun(name: string, owner = job): JobObject {
   return { ...job, metadata: { ...job.metadata, ...run.metadata, uid: name }, status } as JobObject;
 }
 
-it('a run is started once and changed once, however late the watch is', async () => {
+it("a recurring job's run is created once and patched once, even if the watch lags", async () => {
   const { api, names, look } = aCluster();
   assert.equal((await look(job)).repeat?.lastRun, 'digits-260101-000000');
   await look(job, 1);
@@ -41,7 +41,7 @@ it('a run is started once and changed once, however late the watch is', async ()
   assert.equal(api.all<FineTuneJob>('FineTuneJob')[0]?.spec.suspend, true);
 });
 
-it("the oldest of a job's own runs are deleted, in whatever order they are listed", async () => {
+it('a recurring job deletes only its own oldest runs, regardless of list order', async () => {
   const own = ['digits-251231-020000', 'digits-251229-020000', 'digits-251230-020000'].map((name) => anEndedRun(name));
   const foreign = anEndedRun('digits-251201-020000', { ...job, metadata: { ...job.metadata, uid: 'another' } });
   const { names, look } = aCluster(...own, foreign);

@@ -27,7 +27,7 @@ function aWriter() {
   return { clock, written, events, writer };
 }
 
-test('progress is written every ten seconds, and what people wait for at once', async () => {
+test('progress is written at most every ten seconds, and a state change immediately', async () => {
   const { clock, written, writer } = aWriter();
   const status = statusOf(someFacts(), null);
   const job = aJob({}, status);
@@ -67,7 +67,7 @@ test('a new stage and new messages are written immediately, except for the messa
   assert.equal(await isWritten(training, next), true);
 });
 
-test('a job whose objects are refused waits, and reports why', async () => {
+test('a job whose objects are rejected by the API server stays Pending and reports why', async () => {
   const { written, events, writer } = aWriter();
   const now = new Date(0);
   await writer.refused(aJob(), { reason: 'Forbidden', message: 'pods "a" is forbidden: exceeded quota: b' }, now);
@@ -79,14 +79,14 @@ test('a job whose objects are refused waits, and reports why', async () => {
   assert.deepEqual(events, ['QuotaExceeded', 'Refused']);
 });
 
-test('objects have paths by their kind, in a namespace, in all, or in the cluster', () => {
+test('API paths depend on the object kind and the optional namespace and name', () => {
   assert.equal(pathOf('Pod', 'team', 'a b'), '/api/v1/namespaces/team/pods/a%20b');
   assert.equal(pathOf('FineTuneJob', null), '/apis/thaw.dev/v1alpha1/finetunejobs');
   assert.equal(pathOf('Deployment', 'team'), '/apis/apps/v1/namespaces/team/deployments');
   assert.throws(() => pathOf('Node', null), /kind Node/);
 });
 
-test('a refusal leaves the rest of a status alone, and the time since when the job has not run', async () => {
+test("an API rejection changes only the reason and message in a job's status", async () => {
   const { written, writer } = aWriter();
   const before = statusOf(someFacts({ says: { state: 'Gathering' } }), null);
   await writer.refused(aJob({}, before), { reason: 'Forbidden', message: 'no' }, new Date(0));

@@ -62,7 +62,7 @@ function aServer(refuses: string | null = null) {
 
 const aMoment = () => new Promise((resolve) => setTimeout(resolve, 20));
 
-it('a trial is in the status before its job is made, and another operator continues from there', async () => {
+it('a trial is recorded in the status before its job is created, and a new operator does not repeat it', async () => {
   const server = aServer();
   server.begin().resync();
   await server.settled;
@@ -75,7 +75,7 @@ it('a trial is in the status before its job is made, and another operator contin
   assert.equal(server.calls.filter((call) => call.startsWith('create')).length, 1);
 });
 
-it('a quota on jobs is the reason that the sweep gives', async () => {
+it('a sweep reports QuotaExceeded if a quota rejects its trial job', async () => {
   const server = aServer('exceeded quota: small');
   server.begin().resync();
   await server.settled;
@@ -109,7 +109,7 @@ it("a sweep that is being deleted, or is another operator's, is left alone", asy
   assert.deepEqual([deleted.api.writes, foreign.api.writes], [[], []]);
 });
 
-it('a refused trial is tried again after two seconds, and then the refusal is no longer reported', async (context) => {
+it('a rejected trial job is retried after two seconds, and success clears the reported error', async (context) => {
   const { api, time, loop, status } = aCluster(context);
   api.refuses = (request) => (request === 'create FineTuneJob' ? new ApiRefusal(403, '', 'a webhook says no') : null);
   await api.until(() => status()?.reason === 'Refused');
@@ -124,7 +124,7 @@ it('a refused trial is tried again after two seconds, and then the refusal is no
   assert.notEqual(status()?.reason, 'Refused');
 });
 
-it('an event reports that a sweep runs, and none that its trial waits', async (context) => {
+it('a sweep emits an event when it starts training, but not while its trial is pending', async (context) => {
   const { api, status } = aCluster(context);
   const told = () => api.all<KubernetesObject & { reason: string }>('Event').map(({ reason }) => reason);
   await api.until(() => api.all('FineTuneJob').length > 0);
@@ -146,14 +146,14 @@ it('a sweep that is cancelled cancels the job of its trial', async (context) => 
   assert.notEqual(api.all('FineTuneJob')[0]?.metadata.annotations?.[annotations.cancelled], undefined);
 });
 
-it('a sweep whose job is a path reports it, and has no trials', async (context) => {
+it('a sweep whose spec.job is a file path reports JobInvalid and creates no trials', async (context) => {
   const { api, status } = aCluster(context, { spec: { job: 'digits.yaml' } });
   await api.until(status);
   assert.deepEqual([status()?.reason, api.all('FineTuneJob')], ['JobInvalid', []]);
   assert.ok(status()?.conditions.some(({ message }) => message.includes('spec.job: found the path digits.yaml')));
 });
 
-it('a job of another namespace takes no name from a trial, and a sweep that is gone is left alone', async (context) => {
+it('a same-named job in another namespace does not block a trial, and a deleted sweep causes no writes', async (context) => {
   const { api, sweep, status } = aCluster(context);
   api.put({ ...aJob(), metadata: { ...aJob().metadata, name: 'digits-sweep-1', namespace: 'elsewhere' } } as JobObject);
   await api.until(status);
@@ -173,7 +173,7 @@ for (const [code, reason, told] of [
   [404, 'NotFound', 'Starting'],
   [409, 'Conflict', 'Starting'],
 ] as const) {
-  it(`a sweep reports ${told} after the answer ${reason} to a new trial`, async (context) => {
+  it(`a sweep reports ${told} when creating a trial job fails with ${reason}`, async (context) => {
     const { api, status } = aCluster(context);
     let tries = 0;
     api.refuses = (request) =>
@@ -185,7 +185,7 @@ for (const [code, reason, told] of [
   });
 }
 
-it('a sweep is read once for each version of it', async () => {
+it("a sweep's spec is parsed once per generation", async () => {
   const reader = sweepReader();
   const version = (generation: number) =>
     overlaid(example, { metadata: { ...metadata, generation }, spec: { job: 'a.yaml' } }) as SweepObject;
@@ -194,7 +194,7 @@ it('a sweep is read once for each version of it', async () => {
   assert.deepEqual([again === first, next === first, (await reader.read(version(2))) === next], [true, false, false]);
 });
 
-it('halving is refused on a cluster where a stage counts steps, and an error has no line of a file', async () => {
+it('a cluster sweep rejects halving if a stage sets steps, and its errors have no file position', async () => {
   const said = async (spec: object) =>
     Object(await sweepReader().read(overlaid(example, { metadata, spec }) as SweepObject)).message;
   const stages = [

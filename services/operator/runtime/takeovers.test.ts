@@ -30,7 +30,7 @@ function aCluster() {
   };
 }
 
-it('a job is foreign until its Secret is replaced, and then lets its new operator in', async () => {
+it("a takeover marks the job with the new operator's key, and adds a network policy for that operator", async () => {
   const { operator, made } = aCluster();
   const one = operator('one');
   await one.begin(job);
@@ -43,7 +43,7 @@ it('a job is foreign until its Secret is replaced, and then lets its new operato
   assert.deepEqual(made, ['digits-0a1b2-coordinator-from-one']);
 });
 
-it('an operator leaves a job to the one that took it, until that one has written nothing for five minutes', async () => {
+it('an operator cedes a job that another operator took over, until it is unchanged for five minutes', async () => {
   const { operator, time } = aCluster();
   const [one, two] = [operator('one'), operator('two')];
   await one.begin(job);
@@ -59,7 +59,7 @@ it('an operator leaves a job to the one that took it, until that one has written
   assert.deepEqual([lostAfter(400), lostAfter(299), lostAfter(1), one.isForeign(later)], [true, true, false, true]);
 });
 
-it('a job that was forgotten is not lost to whoever has its name next', async () => {
+it('forgetting a job clears its takeover state for the next job with that name', async () => {
   const { operator } = aCluster();
   const one = operator('one');
   await one.begin(job);
@@ -70,7 +70,7 @@ it('a job that was forgotten is not lost to whoever has its name next', async ()
   assert.equal(one.isLost(job), false);
 });
 
-it('the five minutes start when a job is taken, however long nothing was written before', async () => {
+it('the five-minute takeover timeout starts at the takeover, however long the job was unchanged before', async () => {
   const { operator, time } = aCluster();
   const one = operator('one');
   await one.begin(job);
@@ -82,7 +82,7 @@ it('the five minutes start when a job is taken, however long nothing was written
   assert.equal(one.isLost(job), true);
 });
 
-it('a job is foreign while any Deployment lacks the mark, also one without a coordinator', async () => {
+it('a job needs a takeover while any Deployment lacks the key annotation, even without a coordinator', async () => {
   const { operator, held } = aCluster();
   const one = operator('one');
   await one.finish(job);
@@ -99,7 +99,7 @@ it('a job is foreign while any Deployment lacks the mark, also one without a coo
   assert.equal(one.isForeign(job), false);
 });
 
-it('a job whose Deployments are gone is lost to nobody', async () => {
+it('a job without Deployments does not count as taken over', async () => {
   const { operator, held } = aCluster();
   const one = operator('one');
   await one.begin(job);

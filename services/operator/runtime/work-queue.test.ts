@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { settled } from '../testing/api-server.ts';
 import { workQueue } from './work-queue.ts';
 
-it('a key has one worker at a time and waits once, and no more work than there are workers', async () => {
+it('the work queue runs each key serially, deduplicates waiting keys, and limits concurrency', async () => {
   const begun: string[] = [];
   const ends = new Map<string, () => void>();
   const work = (key: string) =>

@@ -60,7 +60,7 @@ function said(workload: Workload | undefined, wanted: string): string {
   return `${status} ${reason}: ${message}`;
 }
 
-it('nothing is asked for a job without a queue, and a cluster without Kueue is asked once a minute', async (context) => {
+it('a job without a queue causes no Kueue request, and a missing Kueue is rechecked once a minute', async (context) => {
   const { api, time, workloads } = aKueue(context);
   assert.deepEqual([await workloads.facts(aJob()), api.reads], [null, []]);
   api.refuses = () => new ApiRefusal(403, 'Forbidden', 'no right to list');
@@ -109,7 +109,7 @@ it('Kueue is notified when a job starts, needs less quota, releases it, and ends
   }
 });
 
-it('more trainers are asked for on the nodes of the first ones, in Workloads that are numbered on', async (context) => {
+it('extra trainers are requested on the same nodes, in sequentially numbered Workloads', async (context) => {
   const { api, workloads, step, admit } = aKueue(context);
   const additions = async () => (await workloads.facts(queued))?.additions.map(({ name }) => name.slice(13));
   assert.deepEqual(await step({ kind: 'add', trainers: 3 }), []);
@@ -133,7 +133,7 @@ it('more trainers are asked for on the nodes of the first ones, in Workloads tha
   assert.deepEqual(await additions(), ['more-1', 'more-9', 'more-11']);
 });
 
-it('pods are sent to the nodes of their own flavors, while the job is admitted and names a queue', async (context) => {
+it("pods get their own flavor's node selector only while the job is admitted and has a queue label", async (context) => {
   const { api, workloads, step, admit } = aKueue(context);
   const pool = async (job: FineTuneJob, role: 'trainer' | 'broker') => {
     const template = (await workloads.template(job, role, undefined)) as { spec: { nodeSelector: { pool?: string } } };

@@ -9,11 +9,11 @@ const mean: ChainedLayer = ['mean', 'GlobalAveragePooling2D'];
 const dense: ChainedLayer = ['fc', 'Dense', { units: 5 }];
 
 const networks: readonly (readonly [what: string, cut: string, ...layers: ChainedLayer[]])[] = [
-  ['the map that is averaged', 'map', conv('map'), mean, dense],
-  ['a map of one pixel', 'map', conv('map', 2), reshape('flat', 4), dense],
-  ['a flattened map', 'flat', conv('map'), reshape('flat', 16), dense],
+  ['the feature map before global pooling', 'map', conv('map'), mean, dense],
+  ['a 1 x 1 feature map', 'map', conv('map', 2), reshape('flat', 4), dense],
+  ['a flattened feature map', 'flat', conv('map'), reshape('flat', 16), dense],
   [
-    'a flattened map after an earlier mean',
+    'a flattened feature map, despite earlier global pooling',
     'flat',
     conv('map'),
     mean,
@@ -24,19 +24,26 @@ const networks: readonly (readonly [what: string, cut: string, ...layers: Chaine
   ['the input of a convolution named classifier', 'map', conv('map'), conv('classifier.1'), mean],
   ['the input of a convolution before a softmax', 'map', conv('map'), conv('last'), mean, ['softmax', 'Softmax']],
   ['normalized logits', 'norm', conv('map'), mean, dense, ['norm', 'LayerNormalization'], ['softmax', 'Softmax']],
-  ['the last convolution of any other name', 'last', conv('map'), conv('last'), mean],
-  ['the output, where that is normalized', 'norm', conv('map'), mean, dense, ['norm', 'LayerNormalization']],
+  ['the last convolution if it is not named classifier', 'last', conv('map'), conv('last'), mean],
   [
-    'the map before a classifier that reads a normalization',
+    'the output if the model ends with a normalization',
+    'norm',
+    conv('map'),
+    mean,
+    dense,
+    ['norm', 'LayerNormalization'],
+  ],
+  [
+    'the normalized feature map before pooling and classifier',
     'norm',
     conv('map'),
     ['norm', 'LayerNormalization'],
     mean,
     dense,
   ],
-  ['the map before a classifier with a softmax', 'map', conv('map'), mean, dense, ['softmax', 'Softmax']],
+  ['the feature map before a classifier with a softmax', 'map', conv('map'), mean, dense, ['softmax', 'Softmax']],
   [
-    'the output, where that is wider than the last linear layer',
+    'the output if it is wider than the last linear layer',
     'wide',
     conv('map'),
     mean,

@@ -6,7 +6,7 @@ import type { OnnxInput, OnnxModel } from './onnx-model.ts';
 const pixels = (...shape: (number | null)[]): OnnxInput => ({ name: 'x', dataType: 1, shape });
 const found = (...inputs: readonly OnnxInput[]) => imageInput({ inputs } as OnnxModel, 'net.onnx');
 
-test('channels are last only where they cannot be first, and a size needs both height and width', () => {
+test('an input is channels-last only if it cannot be channels-first, and a fixed size needs both sides', () => {
   for (const [input, areChannelsLast, size] of [
     [pixels(1, 3, 4, 6), false, [4, 6]],
     [pixels(null, 4, 6, 3), true, [4, 6]],

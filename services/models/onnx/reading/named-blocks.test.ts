@@ -73,7 +73,7 @@ test('recovers a node’s module from each exporter’s names', () => {
   for (const [node, module] of nodes) assert.equal(moduleOf({ ...plain, ...node }), module);
 });
 
-test('only layers with weights and a module are in a block', () => {
+test('only layers with weights and a known module are assigned to a block', () => {
   const graph = layerChain(
     [2],
     ['a.0.fc1', 'Dense', { units: 2 }],

@@ -31,7 +31,7 @@ test('reads only the output’s dependencies, and does not treat weights as inpu
   );
 });
 
-test('the opset is the default domain’s, under either of its names', () => {
+test('the opset version comes from the default domain, named either "" or ai.onnx', () => {
   for (const domain of ['', 'ai.onnx']) {
     assert.equal(
       decoded({ outputs: named('y') }, [

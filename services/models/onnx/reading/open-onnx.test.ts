@@ -58,7 +58,7 @@ async function opened(
   return openModelSource('file:net.onnx', { baseDirectory, inputShape });
 }
 
-test('a classifier becomes the layers that a person would write, and is cut before its pooling', async (context) => {
+test('an ONNX classifier is imported as standard layers, and is cut before its pooling', async (context) => {
   const { graph, defaultCut, preprocessing } = await opened(context, classifier);
   assert.deepEqual(
     graph.layers.map(({ path: own, kind }) => `${own.replace('backbone/', '')} ${kind}`),
@@ -80,7 +80,7 @@ test('a classifier becomes the layers that a person would write, and is cut befo
   assert.deepEqual(defaultFormats(graph), ['onnx', 'safetensors']);
 });
 
-test('is written back with the names of its input, weights and nodes, and weights in their shapes', async (context) => {
+test('a re-exported ONNX model keeps its input, node and weight names, and its weight shapes', async (context) => {
   const { graph, weights } = await opened(context, classifier);
   const model = { graph, weights, task: 'regression', preprocessing: { channelOrder: 'rgb' }, temperature: 1 } as const;
   const [source, written] = [anOnnxFile(classifier), Buffer.concat(onnxFile(onnxProgram(model), {}))].map((file) => {
@@ -129,7 +129,7 @@ test('rejects a stage that would backpropagate through a dilated convolution', a
   assert.throws(() => partitionFor(graph, ['backbone/near/kernel']), { code: 'NotSupported', message });
 });
 
-test('the size is the job’s, else the file’s, else that of preprocessor_config.json', async (context) => {
+test('the input size comes from the job, else the ONNX file, else preprocessor_config.json', async (context) => {
   const open = { ...classifier, input: [0, 0, 0, 0] };
   const files = { 'preprocessor_config.json': JSON.stringify({ size: 12, image_mean: [0.5, 0.5, 0.5] }) };
   const sizeOf = async (wishes: FileOptions, beside: Beside) =>
@@ -210,7 +210,7 @@ const refusals: readonly (readonly [FileOptions, RegExp, Beside?])[] = [
   [{ ...placed, input: [1, 3, 6, 6] }, /\(Add\): found the shapes (?!.*exported)/],
 ];
 
-test('errors name the file, the finding and the remedy', async (context) => {
+test('ONNX import errors name the file and the problem', async (context) => {
   for (const [wishes, message, beside] of refusals) {
     await assert.rejects(opened(context, wishes, beside), (thrown: Error) => {
       assert.match(thrown.message, /^spec\.model\.source: file:net\.onnx/);
@@ -220,7 +220,7 @@ test('errors name the file, the finding and the remedy', async (context) => {
   }
 });
 
-test('external data is read from disk and from the web, and uploaded to a cluster', async (context) => {
+test('external data is read from disk and over HTTP, and is listed among the files to upload', async (context) => {
   const files = { 'net.onnx': anOnnxFile(withDataFile), 'net.onnx.data': data };
   const { digest } = await opened(context, classifier);
   assert.equal((await opened(context, withDataFile, { files })).digest, digest);

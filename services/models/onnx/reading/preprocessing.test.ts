@@ -30,7 +30,7 @@ test('a processor with another interpolation causes no warning, and a corrupt on
   await assert.rejects(factsOf('pytorch', {}, path.join(folder, 'damaged')), { code: 'ModelInvalid' });
 });
 
-test('a processor with steps or defaults of its own gives no preprocessing', async (context) => {
+test('an image processor with custom steps or defaults gives a warning and no preprocessing', async (context) => {
   const folder = await temporaryFolder(context);
   for (const [fields, name] of [
     [{ image_processor_type: 'MobileViTImageProcessor' }, 'MobileViT'],

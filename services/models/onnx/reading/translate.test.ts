@@ -41,18 +41,18 @@ test('pooling after a ReLU is zero-padded, as in ResNet', () => {
   assert.deepEqual(kinds, ['ReLU', 'ZeroPadding2D', 'MaxPooling2D']);
 });
 
-test('an input with an empty name is left out', () => {
+test('an optional node input with an empty name is treated as absent', () => {
   assert.deepEqual(kindsOf(['y', 'Clip', ['x', '', 'high'].join(' ')]), ['Clip']);
 });
 
-test('a layer of which only the shape is read is left out, with its weights', () => {
+test('a layer whose output is used only for its shape is pruned with its weights', () => {
   const { graph, weights: kept } = networkOf(
     modelOf(['y', 'Conv', 'x kernel'], ['size', 'Size', 'y'], ['scaled', 'Mul', 'x size']),
   );
   assert.deepEqual([graph.layers.map(({ kind }) => kind), kept.size], [['InputLayer', 'Rescaling'], 0]);
 });
 
-test('an error keeps its code, and identifies an unnamed node by its output', () => {
+test('an import error keeps its code, and identifies an unnamed node by its output', () => {
   const nameless = (model: OnnxModel) => ({ ...model, nodes: model.nodes.map((node) => ({ ...node, name: '' })) });
   const endless = modelOf(['times', 'Constant', '', { value_ints: [2 ** 32] }], ['y', 'Tile', 'x times']);
   for (const [model, code, message] of [
@@ -85,7 +85,7 @@ test('an Add after MatMul or Gemm becomes a bias, but not after a Conv that pass
   assert.deepEqual(passedOn, ['Conv2D', 'Arithmetic', 'Multiply']);
 });
 
-test('adding another matmul or a table larger than the channels is not a bias', () => {
+test('an Add of two convolutions or of a per-position table is not folded into a bias', () => {
   assert.deepEqual(kindsOf(['y', 'Conv', 'x kernel'], ['z', 'Conv', 'x kernel'], ['sum', 'Add', 'y z']), [
     'Conv2D',
     'Conv2D',

@@ -34,7 +34,7 @@ test('a 2 x 3 window takes its relative position biases for each head from a lar
   for (const unfit of [table(1, 1), table(2, 3)]) assert.equal(read(unfit), unfit);
 });
 
-test('adapters are named as transformers 5 names the matrices of a block', () => {
+test('Swin adapters use the module names of transformers 5', () => {
   const modules = torchModules(ofTransformers);
   assert.deepEqual(
     ['query', 'key', 'value', 'output', 'mlp1', 'mlp2'].map((layer) => modules.get(`block_0_${layer}`)?.name),
@@ -51,7 +51,7 @@ test('window attention counts two matmuls over the position pairs of each window
   assert.deepEqual(products, [2 * windows * places * places * width]);
 });
 
-test('transformers uses square windows and no shift if one window covers either axis', () => {
+test('a transformers Swin uses square windows and no shift if one window covers either axis', () => {
   const { build } = readTorchConfig({ ...config, depths: [2] }, 'it');
   for (const [rows, columns, side] of [
     [2, 6, 2],

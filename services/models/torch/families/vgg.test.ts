@@ -7,13 +7,13 @@ const modulesOf = (name: string, side: number): string[] =>
   Array.from(torchModules(timmModel(name)({ height: side, width: side, classes: 2 })).values(), (one) => one.name);
 const features = (...numbers: readonly number[]): string[] => numbers.map((number) => `features.${number}`);
 
-test('modules have their PyTorch indices, which also count activations and pooling', () => {
+test('VGG modules have their PyTorch indices, which also count activations and pooling', () => {
   const head = ['pre_logits.fc1', 'pre_logits.fc2', 'head.fc'];
   assert.deepEqual(modulesOf('vgg11', 224), [...features(0, 3, 6, 8, 11, 13, 16, 18), ...head]);
   assert.deepEqual(modulesOf('vgg11_bn', 224).slice(0, 8), features(0, 1, 4, 5, 8, 9, 11, 12));
 });
 
-test('below 224 pixels the model ends before its fully connected layers, and ignores their weights', () => {
+test('below 224 pixels VGG ends before its fully connected layers, and ignores their weights', () => {
   assert.equal(modulesOf('vgg11', 223).at(-1), 'features.18');
   const { unused } = timmModel('vgg11')({ height: 224, width: 223 });
   const names = ['pre_logits.fc1.weight', 'head.fc.bias', 'features.0.bias'];

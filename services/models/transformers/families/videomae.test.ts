@@ -40,7 +40,7 @@ test('position embeddings are sinusoids of the patch index', () => {
   assertNear(folded(new Map()).get('videomae.embeddings.position_embeddings.weight')?.data ?? [], waves);
 });
 
-test('older files have the biases of queries and values under other names, and none of keys', () => {
+test('older VideoMAE files load their q_bias and v_bias, and get a zero key bias', () => {
   const within = 'videomae.encoder.layer.0.attention.attention';
   const filled = (value: number) => ({ shape: [4], data: new Float32Array(4).fill(value) });
   const tensors = folded(new Map().set(`${within}.q_bias`, filled(1)).set(`${within}.v_bias`, filled(2)));

@@ -55,7 +55,7 @@ function afterFirstNight(): Nights {
   return nights;
 }
 
-it('starts the first run at once, as a job that trains', () => {
+it('a recurring job starts its first run immediately, as a non-recurring job', () => {
   const nights = new Nights();
   assert.equal(nights.look('01T12:00:00').begin, 'digits-260101-120000');
   assert.equal(nights.look('01T12:00:02').begin, null);
@@ -65,7 +65,7 @@ it('starts the first run at once, as a job that trains', () => {
   assert.deepEqual([state, trainers.readyOfWanted], ['Training', '2/2']);
 });
 
-it('waits for the time of its schedule in its time zone, and reports when that is and what is served', () => {
+it("a recurring job follows its schedule's time zone, and reports the next run and the served run", () => {
   const nights = afterFirstNight();
   const { begin, status } = nights.look('02T00:59:59');
   assert.deepEqual([begin, status.state, status.result?.weightsDigest], [null, 'Scheduled', 'of digits-260101-120000']);
@@ -74,7 +74,7 @@ it('waits for the time of its schedule in its time zone, and reports when that i
   assert.equal(nights.look('02T01:00:01').begin, 'digits-260102-010001');
 });
 
-it('has one run at a time, and one for all the times that it has missed', () => {
+it('a recurring job has one run at a time, and starts a single run for all missed schedule times', () => {
   const nights = afterFirstNight();
   nights.look('02T01:00:00');
   assert.equal(nights.look('05T09:00:00').begin, null);
@@ -84,7 +84,7 @@ it('has one run at a time, and one for all the times that it has missed', () => 
   assert.equal(nights.look('05T11:00:00').begin, null);
 });
 
-it('keeps the newest runs and the served one', () => {
+it('a recurring job keeps its newest runs and the served run', () => {
   const nights = afterFirstNight();
   for (const day of ['02', '03', '04']) {
     nights.look(`${day}T01:00:00`);
@@ -96,7 +96,7 @@ it('keeps the newest runs and the served one', () => {
   assert.equal(nights.job.status?.repeat?.served, names[0]);
 });
 
-it('forgets nothing when its runs are deleted, and takes no older run for the newest', () => {
+it("a recurring job's status is unchanged when its newest run is deleted", () => {
   const nights = afterFirstNight();
   nights.look('02T01:00:00');
   nights.succeed(true);
@@ -105,7 +105,7 @@ it('forgets nothing when its runs are deleted, and takes no older run for the ne
   assert.deepEqual(nights.look('02T03:00:00'), { begin: null, change: null, remove: [], status });
 });
 
-it('continues after a run that has failed, and reports it until another one has succeeded', () => {
+it('a recurring job continues after a failed run, and is Degraded until a run succeeds', () => {
   const nights = afterFirstNight();
   const degraded = (time: string) => conditionOf(nights.look(time), 'Degraded')?.reason;
   nights.look('02T01:00:00');
@@ -119,7 +119,7 @@ it('continues after a run that has failed, and reports it until another one has 
   assert.equal(degraded('03T02:00:00'), 'AllWell');
 });
 
-it('starts one run for each time that it is asked to', () => {
+it('a recurring job starts one run per new value of the run-now annotation', () => {
   const nights = afterFirstNight();
   nights.change({}, { annotations: { 'thaw.dev/run-now': 'a' } });
   assert.equal(nights.look('01T14:00:00').begin, 'digits-260101-140000');
@@ -129,7 +129,7 @@ it('starts one run for each time that it is asked to', () => {
   assert.equal(nights.look('01T16:00:00').begin, null, 'taking the annotation away asks for nothing');
 });
 
-it('passes a change on to the run in progress, and leaves it alone otherwise', () => {
+it('a recurring job patches its active run only when its spec changes', () => {
   const nights = new Nights();
   nights.look('01T12:00:00');
   assert.equal(nights.look('01T12:00:02').change, null);
@@ -138,7 +138,7 @@ it('passes a change on to the run in progress, and leaves it alone otherwise', (
   assert.deepEqual([spec.suspend, spec.trainers.replicas], [true, 5]);
 });
 
-it('starts nothing while it is suspended', () => {
+it('a suspended recurring job starts no runs', () => {
   const nights = afterFirstNight();
   nights.change({ suspend: true });
   const { begin, status } = nights.look('03T12:00:00');
@@ -148,7 +148,7 @@ it('starts nothing while it is suspended', () => {
   );
 });
 
-it('ends for good when it is cancelled, after its run', () => {
+it('a cancelled recurring job cancels its active run, then ends permanently', () => {
   const nights = new Nights();
   nights.look('01T12:00:00');
   nights.change({}, { annotations: { 'thaw.dev/cancelled': 'enough' } });
@@ -164,11 +164,11 @@ it('ends for good when it is cancelled, after its run', () => {
 });
 
 for (const [what, repeat, metadata, message] of [
-  ['a schedule without times', { schedule: '0 2 31 2 *' }, {}, /^spec\.repeat\.schedule: found "0 2 31 2 \*"/],
+  ['a schedule that never fires', { schedule: '0 2 31 2 *' }, {}, /^spec\.repeat\.schedule: found "0 2 31 2 \*"/],
   ['an unknown time zone', { timeZone: 'Berlin' }, {}, /^spec\.repeat\.timeZone: found "Berlin"/],
-  ['a name without room for a time', {}, { name: 'a'.repeat(27) }, /found 27 characters; expected at most 26/],
+  ['a name too long for a timestamp suffix', {}, { name: 'a'.repeat(27) }, /found 27 characters; expected at most 26/],
 ] as const) {
-  it(`says why ${what} has no runs`, () => {
+  it(`a recurring job with ${what} starts no runs and reports JobInvalid`, () => {
     const nights = new Nights();
     nights.change({ repeat: { ...nights.job.spec.repeat, ...repeat } }, metadata);
     const { begin, status } = nights.look('01T12:00:00');
@@ -177,13 +177,13 @@ for (const [what, repeat, metadata, message] of [
   });
 }
 
-it('accepts the longest name that fits with a timestamp', () => {
+it('a recurring job accepts the longest name that fits with a timestamp suffix', () => {
   const nights = new Nights();
   nights.change({}, { name: 'a'.repeat(26) });
   assert.equal(nights.look('01T12:00:00').begin?.length, 40);
 });
 
-it('makes runs that belong to it and wait in its queue, and have none of its other labels', () => {
+it('runs are owned by their recurring job and inherit only its Kueue labels', () => {
   const queueing = { 'kueue.x-k8s.io/queue-name': 'night', 'kueue.x-k8s.io/priority-class': 'low' };
   const nights = new Nights();
   nights.change({}, { labels: { ...queueing, 'app.kubernetes.io/managed-by': 'Helm' } });
@@ -199,7 +199,7 @@ it('makes runs that belong to it and wait in its queue, and have none of its oth
   });
 });
 
-it('takes a limit from the run in progress that its user has taken from the job', () => {
+it('a limit removed from a recurring job is also removed from its active run', () => {
   const nights = new Nights();
   nights.look('01T12:00:00');
   nights.change({ trainers: { ...nights.job.spec.trainers, replicas: 5, min: 3, max: undefined } });
@@ -216,7 +216,7 @@ it('takes a limit from the run in progress that its user has taken from the job'
   });
 });
 
-it('cancels its run once, and does not count that as a failure of the run', () => {
+it('a recurring job cancels its run only once, and is not marked Degraded by that', () => {
   const nights = new Nights();
   nights.look('01T12:00:00');
   const cancelled = { 'thaw.dev/cancelled': '' };
@@ -232,7 +232,7 @@ it('cancels its run once, and does not count that as a failure of the run', () =
   );
 });
 
-it('deletes no run that is in progress, however old it is', () => {
+it('a recurring job never deletes an active run, however old it is', () => {
   const nights = afterFirstNight();
   nights.look('02T01:00:00');
   const [first = assert.fail('no run')] = nights.runs;
@@ -242,7 +242,7 @@ it('deletes no run that is in progress, however old it is', () => {
   assert.deepEqual(nights.look('04T02:00:00').remove, []);
 });
 
-it('shows the conditions that its run has, under the name of the run', () => {
+it("a recurring job shows its run's conditions, prefixed with the run's name", () => {
   const nights = new Nights();
   nights.look('01T12:00:00');
   const conditions = [{ type: 'Running', status: 'False', reason: 'Forbidden', message: 'no' }];
@@ -255,7 +255,7 @@ it('shows the conditions that its run has, under the name of the run', () => {
   assert.equal(conditionText(status, 'Running'), 'False Forbidden: digits-260101-120000: no');
 });
 
-it('reports between runs how the last one failed, and nothing of one that was deleted in progress', () => {
+it("between runs, a recurring job reports the last run's failure but not a run deleted while active", () => {
   const [failed, deleted] = [new Nights(), new Nights()];
   for (const nights of [failed, deleted]) nights.look('01T12:00:00');
   failed.say({ state: 'Failed', reason: 'NonFinite', message: 'the loss is NaN' });
@@ -267,7 +267,7 @@ it('reports between runs how the last one failed, and nothing of one that was de
   );
 });
 
-it('shows no result of one run when another one is served', () => {
+it('a recurring job drops its result when the served model comes from a different run', () => {
   const nights = afterFirstNight();
   nights.look('02T01:00:00');
   nights.say({ state: 'Succeeded', serving: { isServed: false, reason: 'worse', before: 'digits-251231-010000' } });
@@ -275,7 +275,7 @@ it('shows no result of one run when another one is served', () => {
   assert.deepEqual([repeat?.served, result], ['digits-251231-010000', undefined]);
 });
 
-it('records when a run starts, and no next time or end while it is in progress', () => {
+it("a recurring job records its active run's start time, and no next run time or end", () => {
   const nights = new Nights();
   const { conditions: _conditions, ...status } = nights.look('01T12:00:00').status;
   const selector = `thaw.dev/job-uid=${nights.job.metadata.uid},thaw.dev/role=trainer`;
@@ -290,7 +290,7 @@ it('records when a run starts, and no next time or end while it is in progress',
   assert.deepEqual([reason, progress?.step, repeat?.lastEnd], ['TrainersStarting', 40, undefined]);
 });
 
-it('keeps a request for a run that comes while it is suspended', () => {
+it('a run-now request on a suspended recurring job takes effect when it resumes', () => {
   const nights = afterFirstNight();
   nights.change({ suspend: true }, { annotations: { 'thaw.dev/run-now': 'a' } });
   nights.look('01T14:00:00');
@@ -298,14 +298,14 @@ it('keeps a request for a run that comes while it is suspended', () => {
   assert.equal(nights.look('01T15:00:00').begin, 'digits-260101-150000');
 });
 
-it('starts no run when it is cancelled between two', () => {
+it('a recurring job that is cancelled between runs starts no further run', () => {
   const nights = afterFirstNight();
   nights.change({}, { annotations: { 'thaw.dev/cancelled': '' } });
   const { begin, status } = nights.look('03T12:00:00');
   assert.deepEqual([begin, status.state], [null, 'Cancelled']);
 });
 
-it("passes the user's shared feature cache on to its runs", () => {
+it('a recurring job passes its shared feature cache on to its runs', () => {
   const job = aJob({ trainers: { ...aJob().spec.trainers, cache: { shared: 's3://team/features' } } });
   assert.equal(repeatedRun(job, 'run').spec.trainers.cache?.shared, 's3://team/features');
 });

@@ -132,7 +132,7 @@ function ended(job: FineTuneJob, type: 'Complete' | 'Failed', reason: string, va
 }
 
 describe('a sweep on a cluster', () => {
-  it('trains every trial of a grid, tests only the best one, and ends the others', async () => {
+  it('trains every trial of a grid, tests only the best trial, and cancels the others', async () => {
     const cluster = new Cluster(aSweep(), (number) => (number === 3 ? 0.9 : 0.5));
     const status = await cluster.play();
     assert.deepEqual(
@@ -154,7 +154,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual([status.best?.job, status.trials[0]?.test], ['rates-4', { loss: 1, accuracy: 0.6 }]);
   });
 
-  it('compares trials on the way, and lets the best ones continue', async () => {
+  it('with successive halving compares trials at each rung and continues only the best', async () => {
     const cluster = new Cluster(aSweep({ halving: { factor: 2, epochs: 2 }, atOnce: 2 }));
     const status = await cluster.play();
     assert.equal(status.best?.job, 'rates-4');
@@ -183,7 +183,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual([all.state, all.reason], ['Failed', 'SweepFailed']);
   });
 
-  it('leaves out values that make no job together', async () => {
+  it('skips parameter combinations that give an invalid job', async () => {
     const parameters = { 'data.views': { values: [1, 2] }, 'data.augment': { values: [[{ flip: {} }], []] } };
     const { state, trials } = await new Cluster(aSweep({ parameters })).play();
     const failures = trials.flatMap(({ failure }) => failure ?? []);
@@ -191,7 +191,7 @@ describe('a sweep on a cluster', () => {
     assert.match(failures[0] ?? '', /^\[JobInvalid\] data\.views: 2: found 2 without augment/);
   });
 
-  it('continues without such values where a trial of them was stored as running', async () => {
+  it('skips an invalid parameter combination even if its trial was stored as running', async () => {
     const parameters = { 'data.views': { values: [1, 2] }, 'data.augment': { values: [[{ flip: {} }], []] } };
     const { begunWith, trials = [], ...status } = await new Cluster(aSweep({ parameters })).play();
     const before = trials.map(({ failure: _why, ...trial }) => ({
@@ -205,7 +205,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual([state, after.filter(({ failure }) => failure !== undefined).length], ['Complete', 1]);
   });
 
-  it('makes a trial again whose job is gone, and takes none from somebody else', async () => {
+  it("recreates a trial's deleted job, and does not adopt an unrelated job with the same name", async () => {
     const cluster = new Cluster(aSweep({ atOnce: 1 }));
     await cluster.look();
     const values = cluster.jobs.get('rates-1')?.spec.train.seed;
@@ -218,7 +218,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual([status.reason, changes], ['NameTaken', []]);
   });
 
-  it('is suspended with its trials, and continues with them', async () => {
+  it('suspends and resumes its trials when it is suspended and resumed', async () => {
     const cluster = new Cluster(aSweep({ atOnce: 2 }));
     for (let i = 0; i < 2; i++) await cluster.look();
     cluster.sweep = aSweep({ atOnce: 2, suspend: true }, cluster.sweep.status);
@@ -232,7 +232,7 @@ describe('a sweep on a cluster', () => {
     assert.equal((await cluster.play()).state, 'Complete');
   });
 
-  it('ends with all its trials where its user cancels it', async () => {
+  it('cancels all its trials when the user cancels it', async () => {
     const cluster = new Cluster(aSweep({ atOnce: 2 }));
     for (let i = 0; i < 2; i++) await cluster.look();
     const { metadata } = cluster.sweep;
@@ -283,7 +283,7 @@ describe('a running sweep', () => {
     assert.equal((await cluster.play()).state, 'Complete');
   });
 
-  it('continues a sweep that 0.2.0 started, unless that release found it changed', async () => {
+  it('continues if release 0.2.0 started it, unless that release marked its spec as changed', async () => {
     const cluster = new Cluster(aSweep({ atOnce: 1 }));
     const started = { ...(await cluster.look()).status, begunWith: `sha256:${'0'.repeat(64)}` };
     cluster.sweep = aSweep({ atOnce: 1 }, { ...started, reason: 'Changed' });
@@ -292,7 +292,7 @@ describe('a running sweep', () => {
     assert.equal((await cluster.play()).state, 'Complete');
   });
 
-  it('identifies its spec without the defaults of this release', async () => {
+  it("records a digest of its spec that excludes this release's defaults", async () => {
     const spec = { job: { task: 'imageClassification', model: 'file:m', data: 'file:d' }, parameters: seeds };
     const { status } = await new Cluster({ ...aSweep(), spec: spec as never }).look();
     assert.equal(status.begunWith, `spec:${digestOfJson({ ...spec, halving: null })}`);
@@ -308,7 +308,7 @@ describe('an inactive sweep', () => {
     assert.deepEqual((await cluster.look({ jobs: new Map() })).status, status);
   });
 
-  it('has failed when the test of its best trial has', async () => {
+  it('is Failed if the test of its best trial failed', async () => {
     const cluster = new Cluster(aSweep(two));
     while ((await cluster.look()).status.winner === undefined) cluster.train();
     cluster.jobs.set('rates-2', ended(cluster.jobs.get('rates-2') as FineTuneJob, 'Failed', 'OutOfMemory'));
@@ -317,7 +317,7 @@ describe('an inactive sweep', () => {
     assert.deepEqual([state, reason, conditions.at(-1)?.message], ['Failed', 'OutOfMemory', message]);
   });
 
-  it('is suspended once each of its trials is, or is over', async () => {
+  it('is Suspended once every trial is suspended or finished', async () => {
     const cluster = new Cluster(aSweep(two));
     await cluster.look();
     cluster.sweep = aSweep({ ...two, suspend: true }, cluster.sweep.status);
@@ -334,7 +334,7 @@ describe('an inactive sweep', () => {
 });
 
 describe('a sweep of two trials', () => {
-  it('reports how many train, since when, and which one is tested', async () => {
+  it('reports its state and active trial count in each phase, then its times and the chosen trial', async () => {
     const cluster = new Cluster(aSweep(two));
     const told: string[] = [];
     let status: FineTuneSweepStatus;
@@ -351,7 +351,7 @@ describe('a sweep of two trials', () => {
     assertMatches(loser?.[annotations.cancelled], /another trial/);
   });
 
-  it('makes jobs that wait in its queue, and gives the reason for which the first one does not run', async () => {
+  it('creates trial jobs in its Kueue queue, and reports why the first job is not running', async () => {
     const sweep = aSweep(two);
     const queue = { 'kueue.x-k8s.io/queue-name': 'night' };
     const cluster = new Cluster({ ...sweep, metadata: { ...sweep.metadata, labels: { ...queue, other: 'label' } } });
@@ -369,7 +369,7 @@ describe('a sweep of two trials', () => {
     );
   });
 
-  it('makes its best trial again, to train to its end, when the job of that is gone', async () => {
+  it('recreates the deleted job of its best trial, without a pause point', async () => {
     const cluster = new Cluster(aSweep(two));
     while ((await cluster.look()).status.winner === undefined) cluster.train();
     cluster.jobs.clear();
@@ -401,7 +401,7 @@ describe('a sweep of two trials', () => {
 });
 
 describe('the jobs of a sweep', () => {
-  it('are left alone while they have what they should', async () => {
+  it('are not modified while they are up to date', async () => {
     const cluster = new Cluster(aSweep(two));
     await cluster.look();
     const { status, changes } = await cluster.look();
@@ -422,7 +422,7 @@ describe('the jobs of a sweep', () => {
     );
   });
 
-  it('all end when it is cancelled during the test of the best one, and no other job does', async () => {
+  it('are all cancelled if the sweep is cancelled during the final test, unlike unrelated jobs', async () => {
     const cluster = new Cluster(aSweep(two));
     while ((await cluster.look()).status.winner === undefined) cluster.train();
     cluster.train();

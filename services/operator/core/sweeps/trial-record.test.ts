@@ -26,7 +26,7 @@ const trial: Trial = {
   ...{ settings: { 'train.seed': 7, 'train.l2': 0.5 }, places: { 'train.seed': 0.5, 'train.l2': 0.25 } },
 };
 
-test('a trial comes back from its record with the same values', () => {
+test('a trial round-trips through its status record', () => {
   const record = recordOf(trial);
   // `places` is in the alphabetical order of the fields.
   assert.deepEqual([record.places, record.settings], [[0.25, 0.5], 'seed 7, l2 0.5']);
@@ -45,7 +45,7 @@ function jobWith(conditions: readonly Partial<Condition>[], paused?: object): Fi
   return { ...aJob(), status: { conditions, ...(paused && { paused }) } as never };
 }
 
-test('a trial counts once its job is fully suspended at the pause point', () => {
+test("a trial's score is recorded only once its job is fully suspended at the pause point", () => {
   const at = pauseText(plan, nextPause(plan, trial));
   const suspended = [{ type: 'Suspended', status: 'True' }] as const;
   const paused = { at, epochs: 3, value: 0.75, loss: 0.5, isTrained: false };
@@ -67,7 +67,7 @@ test('a trial counts once its job is fully suspended at the pause point', () => 
   assert.deepEqual(after(undefined), ['running', 0, undefined]);
 });
 
-test('a trial that is tested is compared by its last validation, and fails without one', () => {
+test('with testAll, a trial is scored by its last validation, and fails without one', () => {
   const testing = { ...plan, rules: { ...plan.rules, testAll: true } };
   const after = (metrics: object) => {
     const status = { conditions: [{ type: 'Complete', status: 'True' }], progress: { metrics } };
@@ -82,13 +82,13 @@ test('a trial that is tested is compared by its last validation, and fails witho
   assertMatches(after({}).failure, /no validation/);
 });
 
-test("a trial pauses to be compared by its sweep's metric, and a grid record has no `places`", () => {
+test("a pause point names the sweep's metric, and a grid trial's record has no `places`", () => {
   assert.equal(pauseText(plan, { stage: 1, epochs: 3 }), '{"stage":1,"epochs":3,"comparedBy":"accuracy"}');
   const record = { number: 2, state: 'running', settings: 'seed 7, l2 0.5', standings: [] };
   assert.deepEqual(recordOf({ ...trial, places: {} }), record);
 });
 
-test('the trials of a grid take its values in their order', () => {
+test('grid trials take the parameter values in the listed order', () => {
   const grid = text.replace(/ {2}search.*\n {2}trials.*\n/, '').replace(/ {4}train\.l2.*\n/, '');
   const ofGrid = sweepPlan(parseSweep({ text: grid, fileName: 'rates.yaml', named: null, set: [] }), shape);
   const seeds = [1, 2, 4].map(

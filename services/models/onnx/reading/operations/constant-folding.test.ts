@@ -16,7 +16,7 @@ const stored = (dataType: number, value: number) => ({ tensor: aTensor({ dims: [
 const square = [[1, 2, 3], [4, 5, 6], [7, 8, 9]]; // biome-ignore format: a matrix
 
 // biome-ignore format: a table
-testCases('constants are made of attributes, shapes and ranges', [
+testCases('Constant, ConstantOfShape and Range are folded', [
   ['Constant', [], 3, { value_int: 3 }],
   ['Constant', [], [3, -4], { value_ints: [3, -4] }],
   ['Constant', [], 0.5, { value_float: 0.5 }],
@@ -31,7 +31,7 @@ testCases('constants are made of attributes, shapes and ranges', [
 ], []);
 
 // biome-ignore format: a table
-testCases('constants are rounded, divided and compared elementwise', [
+testCases('elementwise rounding, trigonometric, modulo and logical operators are folded', [
   ['Floor', [[-1.5, 1.5]], [-2, 1]],
   ['Ceil', [[-1.5, 1.2]], [-1, 2]],
   ['Round', [[0.5, 1.5, 2.5, -1.5, -2.5, 0.9, 2.6, -1.2]], [0, 2, 2, -2, -2, 1, 3, -1]],
@@ -52,7 +52,7 @@ testCases('constants are rounded, divided and compared elementwise', [
 ], []);
 
 // biome-ignore format: a table
-testCases('constants are multiplied and summed along axes, and cut to triangles', [
+testCases('ReduceProd, CumSum and Trilu are folded', [
   ['ReduceProd', [[[1, 2], [3, 4]]], [[24]]],
   ['ReduceProd', [[[1, 2], [3, 4]], intTensor([-1])], [[2], [12]]],
   ['ReduceProd', [[[1, 2], [3, 4]]], [3, 8], { axes: [0], keepdims: 0 }],
@@ -65,7 +65,7 @@ testCases('constants are multiplied and summed along axes, and cut to triangles'
 ], []);
 
 // biome-ignore format: a table
-testCases('entries of constants are read and replaced by their coordinates', [
+testCases('GatherND and ScatterND are folded', [
   ['GatherND', [square, intTensor([[0, 1], [-1, -3]])], [2, 7]],
   ['GatherND', [square, intTensor([[[2]], [[0]]])], [[[7, 8, 9]], [[1, 2, 3]]]],
   ['GatherND', [[[[1, 2], [3, 4], [5, 6]], [[7, 8], [9, 10], [11, 12]]], intTensor([[1, 1]])], [[9, 10]]],
@@ -87,14 +87,14 @@ test('integers stay integers, so a later division truncates, and booleans are in
   assert.equal(areWhole('Less', [0.5, 2]), true);
 });
 
-test('an operation leaves its input as it was, for the other nodes that read it', () => {
+test('constant folding does not mutate its inputs', () => {
   const x = intTensor([1, 2]);
   translated('CumSum', [x, intTensor(0)]);
   translated('ScatterND', [x, intTensor([[0]]), intTensor([9])]);
   assert.deepEqual(x, intTensor([1, 2]));
 });
 
-testRefusals('forms that would be computed wrongly are refused', 'NotSupported', [
+testRefusals('constant folding rejects unsupported attributes and shapes', 'NotSupported', [
   ['Constant', [], /found the attribute value_string/, { value_string: 'a' }],
   ['ConstantOfShape', [intTensor([2 ** 14, 2 ** 14 + 1])], /at most 33554432 /],
   ['ConstantOfShape', [intTensor([-1])], /constant .*\[-1\]/],
@@ -105,7 +105,7 @@ testRefusals('forms that would be computed wrongly are refused', 'NotSupported',
   ['ScatterND', [square, intTensor([[0, 0]]), [1]], /the reduction "add"/, { reduction: 'add' }],
 ]);
 
-testRefusals('coordinates and axes outside of a tensor are refused', 'ModelInvalid', [
+testRefusals('constant folding rejects out-of-range indices and axes', 'ModelInvalid', [
   ['GatherND', [square, intTensor([[0, 3]])], /index 3; .* 3 entries/],
   ['GatherND', [square, intTensor([[-4, 0]])], /found the index -4/],
   ['CumSum', [square, intTensor(2)], /axis 2; .*rank-2/],

@@ -24,13 +24,13 @@ testCases('a convolution follows its padding, stride and dilation attributes', [
 ]);
 
 // biome-ignore format: a table
-testCases('each group of filters sees its own channels', [
+testCases('a grouped convolution applies each filter group to its own input channels', [
   ['Conv', [of([1], [2], [3], [4]), [[[10], [1]], [[100], [1]]]], of([12], [304]), { group: 2 }],
   ['Conv', [of([1], [2]), [[[1]], [[10]], [[100]], [[1000]]]], of([1], [10], [200], [2000]), { group: 2 }],
   ['Conv', [of([1, 2, 3, 4], [5, 6, 7, 8]), [[[10, 1]], [[1, 10]]]], of([12, 34], [65, 87]), { group: 2, strides: [2] }],
 ]);
 
-test('a convolution of a single channel is a plain one, without groups', () => {
+test('a single-channel convolution is imported as an ungrouped Conv2D', () => {
   const net = modelBuilder();
   translated('Conv', [symbolicInput([1, 1, 5], net), digits], { net });
   const { kind, config } = net.latest();
@@ -40,7 +40,7 @@ test('a convolution of a single channel is a plain one, without groups', () => {
 const negative = of([-1, -2, -3, -4, -5]);
 
 // biome-ignore format: a table
-testCases('padding never wins in max pooling', [
+testCases('max pooling ignores padded values', [
   ['MaxPool', [square], of([[4, 5, 6], [7, 8, 9]]), { kernel_shape: [2, 1] }],
   ['MaxPool', [negative], of([-1, -1, -2, -3, -4, -5]), { kernel_shape: [2], pads: [1, 1] }],
   ['MaxPool', [negative], of([-1, -3]), { kernel_shape: [2], strides: [2] }],
@@ -69,7 +69,7 @@ testRefusals('only 1D and 2D inputs are supported, and pooling cannot be dilated
   ['MaxPool', [line], /dilated pooling/, { kernel_shape: [2], dilations: [2] }],
 ]);
 
-testRefusals('a kernel for another number of channels is refused', 'ModelInvalid', [
+testRefusals('a kernel with the wrong number of input channels is rejected', 'ModelInvalid', [
   ['Conv', [line, digits], /found a kernel of \[1,1,2\] in 2 groups/, { group: 2 }],
 ]);
 

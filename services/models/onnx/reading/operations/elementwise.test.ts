@@ -77,14 +77,14 @@ const powers = (bases: readonly number[], exponents: readonly number[]): Case[] 
   exponents.map((exponent) => ['Pow', [bases, exponent], bases.map((base) => base ** exponent)]);
 
 // biome-ignore format: a table
-testCases('integer powers up to 8 accept negative bases, and other powers positive ones', [
+testCases('Pow supports negative bases for integer exponents up to 8, and positive bases for any exponent', [
   ...powers([-2, 0.5], [1, 2, 3, 8, -1, -2]),
   ...powers([4, 0.5], [0, 0.5, -0.5, 1.5, 9]),
   ...powers([0], [0.5]),
   ['Pow', [[2, 3], [3, 2]], [8, 9]],
 ]);
 
-testCases('an exponent may depend on the sample', [['Pow', [2, [3, -1]], [8, 0.5]]], [1]);
+testCases('the exponent of Pow may be a symbolic tensor', [['Pow', [2, [3, -1]], [8, 0.5]]], [1]);
 
 // biome-ignore format: a table
 testCases('integers truncate toward 0, and booleans are 0 or 1', [
@@ -130,7 +130,7 @@ test('a scalar becomes a layer setting unless it is infinite, which graph.json c
   assert.deepEqual([kindOf('Add', Number.NEGATIVE_INFINITY), kindOf('Div', 0)], ['Arithmetic', 'Arithmetic']);
 });
 
-testRefusals('integers and conditions must be constant', 'NotSupported', [
+testRefusals('integer casts, Where conditions and Clip bounds must be constant', 'NotSupported', [
   ['Cast', [symbolicInput([2])], /cast .* to int64/, { to: 7 }],
   ['Where', [symbolicInput([2]), 1, 2], /"input0" depends/],
   ['Clip', [x, symbolicInput([1])], /"input1" depends/],

@@ -14,7 +14,7 @@ const [a, aTurned, b, bTurned, ab] = [
 ] as const;
 
 // biome-ignore format: a table
-testCases('matrices, vectors and stacks of matrices are multiplied, whichever depends on the sample', [
+testCases('MatMul multiplies matrices, vectors and batches, whichever operand is symbolic', [
   ['MatMul', [a, b], ab],
   ['MatMul', [a, [1, 10, 100]], [321, 654]],
   ['MatMul', [[1, 2, 3], b], [321, -1]],
@@ -43,12 +43,12 @@ testCases('Einsum sums over the subscripts that are not in the output', [
 ], [0, 1]);
 
 testRefusals(
-  'equations with a diagonal, an ellipsis, no result or another number of tensors are refused',
+  'Einsum rejects diagonals, ellipses, implicit outputs and a wrong operand count',
   'NotSupported',
   ['ii,ij->j', '...j,jk->...k', 'ij,jk', 'ij->ji'].map((equation) => ['Einsum', [a, b], /the equation/, { equation }]),
 );
 
-test('matrices that do not fit are refused with both shapes', () => {
+test('a MatMul shape mismatch is reported with both shapes', () => {
   const refusal = { code: 'ModelInvalid', message: /found the shapes \[2,3\] and \[2,2\]/ };
   assert.throws(() => translated('MatMul', [a, ab]), refusal);
   assert.throws(() => translated('MatMul', [symbolicInput([2, 3]), ab]), refusal);

@@ -13,7 +13,7 @@ function modelOf(...operations: readonly string[]): OnnxModel {
 const refuses = (model: OnnxModel, message: RegExp): void =>
   assert.throws(() => requireOperations(model, 'net.onnx'), { code: 'NotSupported', message });
 
-test('standard operations are read from opset 7 on, with or without the name of their domain', () => {
+test('standard operators are accepted at opset 7, with or without the ai.onnx domain', () => {
   assert.doesNotThrow(() => requireOperations(modelOf('Relu', 'ai.onnx:Relu'), 'net.onnx'));
   refuses(modelOf('ai.onnx.ml:Relu'), /unsupported .*\(ai\.onnx\.ml\.Relu, /);
 });
@@ -27,12 +27,12 @@ test('quantized operators are reported first, then fused ones, then any others',
   }
 });
 
-test('five unknown operations are named, each once, and the first node if it has a name', () => {
+test('the error lists up to five distinct unsupported operators, and the first such node if it is named', () => {
   refuses(modelOf('Relu', ...'ABACDE'), /\(A, B, C, D, E, first at the node "1"\)/);
   const six = modelOf(...'ABCDEF');
   refuses({ ...six, nodes: six.nodes.map((node) => ({ ...node, name: '' })) }, /\(A, B, C, D, E and others\);/);
 });
 
-test('fused normalizations are refused with the opset that avoids them', () => {
+test('fused normalizations are rejected with advice to export at a lower opset', () => {
   for (const name of ['GroupNormalization', 'RMSNormalization']) refuses(modelOf(name), /opset 20 or lower$/);
 });

@@ -64,7 +64,7 @@ testRefusals('unsupported resize modes are rejected by name', 'NotSupported', [
   ['Resize', doubled, /"tf_crop_and_resize"/, linear('tf_crop_and_resize')],
 ]);
 
-testRefusals('an axis that would have no entries is refused', 'ModelInvalid', [
+testRefusals('resizing an axis to length 0 is rejected', 'ModelInvalid', [
   ['Resize', [line], /found a length of 0 for axis 0/],
   ['Resize', [line, null, [0.2]], /found a length of 0 for axis 0/],
 ]);

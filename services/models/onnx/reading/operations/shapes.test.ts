@@ -6,7 +6,7 @@ const x = [[1, 2, 3], [4, 5, 6]]; // biome-ignore format: a matrix
 const line = [1, 2, 3, 4, 5];
 
 // biome-ignore format: a table
-testCases('tensors report their shapes and are reshaped', [
+testCases('shape, reshape and transpose operators follow the ONNX spec', [
   ['Dropout', [x], x],
   ['Identity', [x], x],
   ['Shape', [[x]], [1, 2, 3]],
@@ -26,7 +26,7 @@ testCases('tensors report their shapes and are reshaped', [
 ]);
 
 // biome-ignore format: a table
-testCases('tensors are concatenated, tiled and gathered', [
+testCases('Concat, Expand, Tile and Gather follow the ONNX spec', [
   ['Concat', [x, [[7], [8]]], [[1, 2, 3, 7], [4, 5, 6, 8]], { axis: -1 }],
   ['Concat', [x, [[7, 8, 9]]], [...x, [7, 8, 9]], { axis: 0 }],
   ['Expand', [[[1], [2]], intTensor([2, 1, 2])], [[[1, 1], [2, 2]], [[1, 1], [2, 2]]]],
@@ -36,7 +36,7 @@ testCases('tensors are concatenated, tiled and gathered', [
 ]);
 
 // biome-ignore format: a table
-testCases('slices count from either end, in either direction, and stop at the ends', [
+testCases('Slice supports negative indices and steps, and clamps its bounds', [
   ['Slice', [line, intTensor([1]), intTensor([-1])], [2, 3, 4]],
   ['Slice', [line, intTensor([-99]), intTensor([99]), intTensor([0]), intTensor([2])], [1, 3, 5]],
   ['Slice', [line, intTensor([99]), intTensor([-99]), intTensor([0]), intTensor([-2])], [5, 3, 1]],
@@ -47,7 +47,7 @@ testCases('slices count from either end, in either direction, and stop at the en
   ['Slice@9', [x], [[2], [5]], { starts: [1], ends: [2], axes: [1] }],
 ]);
 
-test('a tensor is split into parts of given sizes, or into equal ones with a shorter last', () => {
+test('Split uses the given sizes, or equal parts with a shorter last part', () => {
   const even = translated('Split', [line], { outputs: 3 });
   const given = translated('Split', [x, intTensor([1, 2])], { outputs: 2, attributes: { axis: 1 } });
   const expected = [[1, 2], [3, 4], [5], [[1], [4]], [[2, 3], [5, 6]]]; // biome-ignore format: tensors
@@ -56,7 +56,7 @@ test('a tensor is split into parts of given sizes, or into equal ones with a sho
 });
 
 // biome-ignore format: a table
-testCases('tensors are padded with a number or with their own, and cropped by a negative padding', [
+testCases('Pad supports constant, edge, reflect and wrap modes, and negative padding crops', [
   ['Pad', [x, intTensor([1, 0, 0, 2])], [[0, 0, 0, 0, 0], [1, 2, 3, 0, 0], [4, 5, 6, 0, 0]]],
   ['Pad', [x, intTensor([1, -1]), 0.5, intTensor([-1])], [[0.5, 1, 2], [0.5, 4, 5]]],
   ['Pad', [line, intTensor([-1, -2]), 9], [2, 3]],
@@ -77,7 +77,7 @@ const deep = [[0, 1, 2, 3, 4, 5, 6, 7].map((channel) => [[channel, channel + 10]
 const wide = [[[[0, 2, 10, 12], [4, 6, 14, 16]], [[1, 3, 11, 13], [5, 7, 15, 17]]]]; // biome-ignore format: a tensor
 
 // biome-ignore format: a table
-testCases('channels become blocks of pixels, and blocks channels', [
+testCases('DepthToSpace and SpaceToDepth move values between channels and pixel blocks', [
   ['DepthToSpace', [deep], wide, { blocksize: 2 }],
   ['DepthToSpace', [deep], [[[[0, 1, 10, 11], [2, 3, 12, 13]], [[4, 5, 14, 15], [6, 7, 16, 17]]]], { blocksize: 2, mode: 'CRD' }],
   ['SpaceToDepth', [wide], deep, { blocksize: 2 }],
@@ -85,7 +85,7 @@ testCases('channels become blocks of pixels, and blocks channels', [
   ['DepthToSpace', [[[0, 1, 2, 3].map((channel) => [[channel]])]], [[[[0, 1], [2, 3]]]], { blocksize: 2 }],
 ]);
 
-testRefusals('shapes, orders and indices that do not fit are refused', 'ModelInvalid', [
+testRefusals('invalid shapes, permutations and indices are rejected', 'ModelInvalid', [
   ['Reshape', [x, intTensor([4, -1])], /found the shape \[4,1\.5\] for a tensor of \[2,3\]/],
   ['Reshape', [x, intTensor([0, 3])], /found the shape \[0,3\]/, { allowzero: 1 }],
   ['Transpose', [x], /permutation \[1,1\]/, { perm: [1, 1] }],
@@ -96,6 +96,6 @@ testRefusals('shapes, orders and indices that do not fit are refused', 'ModelInv
   ['Slice', [line, intTensor([0]), intTensor([1]), intTensor([0]), intTensor([0])], /found a step of 0/],
 ]);
 
-testRefusals('an unknown way of padding is refused', 'NotSupported', [
+testRefusals('an unknown Pad mode is rejected', 'NotSupported', [
   ['Pad', [line, intTensor([1, 1])], /found the mode "symmetric"/, { mode: 'symmetric' }],
 ]);

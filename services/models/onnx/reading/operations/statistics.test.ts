@@ -15,7 +15,7 @@ const x = [[3, -4], [-12, 5]]; // biome-ignore format: a matrix
 const image = [[[[1, 2], [3, 6]], [[-1, -5], [-2, -4]]]]; // biome-ignore format: a tensor
 
 // biome-ignore format: a table
-testCases('reductions go along the named axes, or along all', [
+testCases('reductions apply to the given axes, or to all axes by default', [
   ['ReduceMean', [x], [[-2]]],
   ['ReduceMean', [x], x, { noop_with_empty_axes: 1 }],
   ['ReduceMean', [x, intTensor([0])], [[-4.5, 0.5]], { noop_with_empty_axes: 1 }],
@@ -34,7 +34,7 @@ testCases('reductions go along the named axes, or along all', [
 const logarithms = [[[1, 3], [4, 12]].map((row) => row.map(Math.log))]; // biome-ignore format: a tensor
 
 // biome-ignore format: a table
-testCases('a softmax is along one axis, and before opset 13 over all from that one on', [
+testCases('Softmax normalizes one axis, or before opset 13 that axis and all later axes', [
   ['Softmax@13', [logarithms], [[[0.25, 0.75], [0.25, 0.75]]]],
   ['Softmax', [logarithms], [[[0.2, 0.2], [0.8, 0.8]]], { axis: 1 }],
   ['Softmax@12', [logarithms], [[[0.05, 0.15], [0.2, 0.6]]]],
@@ -61,7 +61,7 @@ testCases('normalizations subtract the mean, divide by the standard deviation, s
 ]);
 
 // biome-ignore format: a table
-testCases('a kernel is standardized by its own statistics, not by the stored ones', [
+testCases('training-mode batch normalization of a constant uses batch statistics, not running statistics', [
   ['BatchNormalization', [channels, [10, 1], [0, 1], [5, 5], [5, 5]], [[[-6, 6], [1, 1]]], { epsilon: 16, training_mode: 1 }],
   ['BatchNormalization', [[[1], [7]], [1], [0], [5], [5]], [[-0.6], [0.6]], { epsilon: 16, training_mode: 1 }],
 ], []);

@@ -11,9 +11,9 @@ import { transposed } from './shape-ops.ts';
 const stored = (...shape: number[]) => ({ ...someNumbers(shape), weight: 'w' });
 
 for (const [what, operation, constant, kind, isLearned, weights] of [
-  ['a stored factor for each channel', 'mul', stored(3), 'Scale', undefined, { gamma: 'w' }],
-  ['a stored factor for each position', 'mul', stored(2, 1), 'Arithmetic', true, { table: 'w' }],
-  ['a stored divisor for each channel', 'div', stored(3), 'Arithmetic', true, { table: 'w' }],
+  ['a stored per-channel factor', 'mul', stored(3), 'Scale', undefined, { gamma: 'w' }],
+  ['a stored per-position factor', 'mul', stored(2, 1), 'Arithmetic', true, { table: 'w' }],
+  ['a stored per-channel divisor', 'div', stored(3), 'Arithmetic', true, { table: 'w' }],
   [
     'a stored table that is transposed and added',
     'add',
@@ -23,7 +23,7 @@ for (const [what, operation, constant, kind, isLearned, weights] of [
     { table: 'w' },
   ],
   ['a stored table that is multiplied', 'mul', stored(2, 3), 'Arithmetic', false, { table: 'w' }],
-  ['a computed factor for each channel', 'mul', someNumbers([3]), 'Arithmetic', false, undefined],
+  ['a computed per-channel factor', 'mul', someNumbers([3]), 'Arithmetic', false, undefined],
 ] as const) {
   test(`${what} ${isLearned === false ? 'is frozen' : 'is trainable under its name'}`, () => {
     const net = modelBuilder();

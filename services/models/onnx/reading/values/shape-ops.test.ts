@@ -95,7 +95,7 @@ test('dimensions must be non-negative integers', () => {
   assert.deepEqual(reshaped(net, someNumbers([0]), [2, 0]).shape, [2, 0]);
 });
 
-test('a value that is joined with empty ones stays as it is', () => {
+test('concatenating a tensor with empty tensors returns it unchanged', () => {
   const { net, x } = started();
   assert.equal(concatenated(net, [someNumbers([0, 6, 3]), x], 0), x);
 });
@@ -112,7 +112,7 @@ test('an identity gather and zero-width padding add no layer, and a permutation 
   assert.equal(arranged(net, x, [2, 0, 1]), arranged(net, x, [2, 0, 1]));
 });
 
-test('an axis of size 1 that is kept follows the axis before it', () => {
+test('a retained axis of size 1 follows its preceding axis in memory order', () => {
   const { net, x } = started();
   assert.deepEqual(memoryOrder(reshaped(net, x, [4, 6, 1, 3]) as SymbolicTensor, [2]), [0, 1, 2, 3]);
 });
