@@ -60,7 +60,7 @@ test("a run that fails throws the command's code and message", async (context) =
   await assert.rejects(plan('a', odd), { code: 'Internal', message: 'error [Unheard] x' });
 });
 
-test('an aborted signal ends the command, and is the cause of the error', async (context) => {
+test("an abort signal ends the command, and its reason becomes the error's cause", async (context) => {
   const options = await insteadOfThaw(
     context,
     "process.on('SIGINT', () => process.exit(130));\nawait new Promise((r) => setTimeout(r, 60000));",
@@ -72,7 +72,7 @@ test('an aborted signal ends the command, and is the cause of the error', async 
   });
 });
 
-test('a job object is stored in the working directory until the first output arrives', async (context) => {
+test('a job object is kept in a file in the working directory until the first output arrives', async (context) => {
   const cwd = await temporaryFolder(context);
   const seen: unknown[] = [];
   const work = async function* (file: string) {
@@ -90,7 +90,7 @@ test('a job object is stored in the working directory until the first output arr
   await assert.rejects(missing.next(), { code: 'SourceNotFound' });
 });
 
-test('an error has its code beside its message', () => {
+test('a ThawError exposes its name, code, message and cause', () => {
   const error = new ThawError('DataInvalid', 'x', { cause: 1 });
   assert.deepEqual([error.name, error.code, error.message, error.cause], ['ThawError', 'DataInvalid', 'x', 1]);
 });
@@ -102,13 +102,13 @@ async function shellForThaw(context: TestContext, script: string) {
   return { cwd: folder, env: { PATH } };
 }
 
-test('leaving the loop stops the run and waits for its checkpoint', async (context) => {
+test('breaking out of the event loop stops the run and waits for its checkpoint', async (context) => {
   const options = await shellForThaw(context, `trap ': > stored; exit 130' INT\necho '{"kind":"x"}'\nread -r _`);
   for await (const _event of run('a', options)) break;
   assert.ok((await readdir(options.cwd)).includes('stored'));
 });
 
-test('a run that a signal has stopped throws Cancelled, with the reason of the signal', async (context) => {
+test('a run stopped by an abort signal throws Cancelled, with the abort reason as its cause', async (context) => {
   const last = JSON.stringify({ kind: 'runEnded', outcome: 'cancelled' }).replaceAll('"', '\\"');
   const options = await shellForThaw(context, `trap 'echo "${last}"; exit 130' INT\necho '{"kind":"x"}'\nread -r _`);
   const stopping = new AbortController();
@@ -118,11 +118,11 @@ test('a run that a signal has stopped throws Cancelled, with the reason of the s
   await assert.rejects(events.next(), { code: 'Cancelled', message: 'the run was stopped', cause: 'enough' });
 });
 
-test('a command that cannot be started is an error of Thaw', async () => {
+test('a command that cannot be spawned throws a ThawError', async () => {
   await assert.rejects(plan('a', { cwd: '/nowhere' }), { name: 'ThawError', message: /^cannot start \S+thaw: / });
 });
 
-test('a run that succeeds ends with its last event, once its process has ended by itself', async (context) => {
+test('a successful run yields all events and waits for its process to exit', async (context) => {
   const events = [{ kind: 'x' }, { kind: 'runEnded', outcome: 'succeeded' }];
   const said = events.map((event) => `echo '${JSON.stringify(event)}'`).join('\n');
   const options = await shellForThaw(context, `${said}\nexec >&-\n: > ended`);
@@ -163,7 +163,7 @@ test("a run without a final event throws the command's error, or a fallback mess
   }
 });
 
-test('a command exits with its parent, and leaves no listener on the signal', async (context) => {
+test('a command is set to exit with its parent, and leaves no listener on the abort signal', async (context) => {
   const options = await shellForThaw(context, `printf '{\\n"ends": "%s"\\n}\\n' "$THAW_ENDS_WITH_STDIN"`);
   const { signal } = new AbortController();
   assert.deepEqual(await plan('a', { ...options, signal }), { ends: '1' });

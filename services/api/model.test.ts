@@ -36,7 +36,7 @@ async function aModel(context: TestContext, reply: Parameters<typeof aServer>[1]
   return { ...server, model };
 }
 
-test('a model is served on loopback, and gets files and bytes as they are and texts as JSON', async (context) => {
+test('a model is served on loopback, and receives files and bytes raw and text samples as JSON', async (context) => {
   const { model, options, calls } = await aModel(context, (body, type) => [200, { body, type }]);
   assert.equal(model.task, 'any');
   assert.match((await calls()).at(-1) ?? '', / serve out\/a --listen 127\.0\.0\.1:0 --json --body-megabytes 5$/);
@@ -49,7 +49,7 @@ test('a model is served on loopback, and gets files and bytes as they are and te
   await assert.rejects(model.predict('b.png'), { code: 'SourceNotFound', message: /^b\.png: cannot be read/ });
 });
 
-test('returns the error of an unreadable sample, retries a busy model, and throws other errors', async (context) => {
+test('predict returns the error of an unreadable sample, retries a busy model, and throws other errors', async (context) => {
   const replies: Reply[] = [
     [422, { error: 'no picture' }],
     [503, {}],
@@ -76,7 +76,7 @@ test('predictions keep their order across batches, and the process exits afterwa
   assert.match((await calls()).at(-1) ?? '', / --json$/, 'the largest sample is left to the command');
 });
 
-test('a process that ends before it names its address is an error', async (context) => {
+test('load throws if the server process exits before printing its URL', async (context) => {
   const { PATH } = await shellPrograms(context, { node: version });
   await assert.rejects(load('out/a', { env: { PATH } }), {
     code: 'Internal',
@@ -84,7 +84,7 @@ test('a process that ends before it names its address is an error', async (conte
   });
 });
 
-test('a model whose process lives and cuts the connection is an error with the reason', async (context) => {
+test('predict throws with the socket error if a running server drops the connection', async (context) => {
   const { model } = await aModel(context, () => null);
   withoutPauses(context);
   const message = /: (other side closed|.*ECONNRESET)$/;
@@ -97,7 +97,7 @@ test("a model that cannot be served throws the command's code and message", asyn
   await assert.rejects(load('out/a', { env: { PATH } }), { code: 'SourceNotFound', message: 'no report' });
 });
 
-test('gpus is passed to the server, also if it is 0', async (context) => {
+test('the gpus option is passed to the server, even if it is 0', async (context) => {
   const { options, calls } = await aServer(context, () => [200, {}]);
   await predict('out/a', [], { ...options, gpus: 0 });
   assert.match((await calls()).at(-1) ?? '', / --gpus 0$/);

@@ -16,7 +16,7 @@ function withTestViews({ job, ...others }: PreparedJob): PreparedJob {
   return { ...others, job: { ...job, data, output: { ...job.output, calibrate: 'none' } } };
 }
 
-test('a stage of ranked blocks is planned by bounds, and its boundary is not foreseen', async (context) => {
+test('the plan gives a parameter range for a stage of ranked blocks, and assumes no cache boundary', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const schedule = { preset: 'auto', stages: undefined };
@@ -73,7 +73,7 @@ test('a stage summary has the trainable layers and the gradient traffic', async 
   assert.deepEqual([large?.globalBatch, large?.stepsPerEpoch], [48, 1]);
 });
 
-test('the job and its test views take less time at a higher speed, and have no time without one', async (context) => {
+test('the estimated times of a job and its test views scale with speed, and are null without estimates', async (context) => {
   const baseDir = await temporaryFolder(context);
   await writeTinyJob(baseDir, { images: { classes: ['circle', 'square'], perClass: 4 } });
   const options = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir, cacheDirectory: path.join(baseDir, 'cache') };

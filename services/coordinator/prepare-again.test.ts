@@ -32,7 +32,7 @@ async function goneOnWith(out: string, options: PrepareOptions & JobText, begun:
   return again;
 }
 
-test('a run resumes with the samples and splits of an earlier Thaw, but not with changed data', async (context) => {
+test('a run from an older version resumes with its samples and splits, but not with changed data', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { classes: ['circle', 'square', 'stripes', 'rhombus', 'cross'], perClass: 4 } });
   const images = path.join(folder, 'images');
@@ -56,7 +56,7 @@ test('a run resumes with the samples and splits of an earlier Thaw, but not with
   assert.throws(() => requireSameJob(given, changed), /dataset .* has changed/);
 });
 
-test('a run continues with an error of a spreadsheet as the class that an earlier Thaw took it for', async (context) => {
+test('a run from an older version resumes with the spreadsheet error "#N/A" as a class', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { classes: ['circle', 'square'], perClass: 4 } });
   const rows = ['circle', 'square'].flatMap((name) =>
@@ -73,7 +73,7 @@ test('a run continues with an error of a spreadsheet as the class that an earlie
   await assert.rejects(prepareAgain({ ...options, out }, await readSavedJob(out)), /found the label "#N\/A"/);
 });
 
-test('a run resumes with the splits of an earlier Thaw that ignored the group column', async (context) => {
+test('a run from an older version that ignored the group column resumes with the same splits', async (context) => {
   const folder = await temporaryFolder(context);
   const classes = ['circle', 'square'];
   await writeTinyJob(folder, { images: { classes, perClass: 12 } });
@@ -89,7 +89,7 @@ test('a run resumes with the splits of an earlier Thaw that ignored the group co
   assert.deepEqual(again.manifest, begun.manifest);
 });
 
-test('a run resumes with the entities and tokens of an earlier Thaw', async (context) => {
+test('an NER run from an older version resumes with the same entities and tokens', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const text = { jobText: aTinyJob({ spec: entityChanges }), fileName: 'job.yaml', baseDir: folder };
@@ -106,7 +106,7 @@ test('a run resumes with the entities and tokens of an earlier Thaw', async (con
   await resumed('A ');
 });
 
-test('a language model run resumes without the end-of-text tokens that an earlier Thaw omitted', async (context) => {
+test('a language model run from an older version resumes without the end-of-text tokens it omitted', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   await writeFile(path.join(folder, 'all.txt'), 'A line of some words.<|endoftext|>\n\n'.repeat(600));
@@ -122,7 +122,7 @@ test('a language model run resumes without the end-of-text tokens that an earlie
   }
 });
 
-test('a run on questions continues with a BERT that reads them as one text, as an earlier Thaw did', async (context) => {
+test('a BERT question-answering run from an older version resumes without token types', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyQuestions(folder);
   await writeTinyEncoder(folder, 'bert');
@@ -136,7 +136,7 @@ test('a run on questions continues with a BERT that reads them as one text, as a
   assert.deepEqual(again.graph, begun.graph);
 });
 
-test('a run that was started without TensorFlow continues where there is one now', async (context) => {
+test('a run that started without TensorFlow resumes on wasm, even if TensorFlow is now available', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { classes: ['circle', 'square'], perClass: 4 } });
   const jobText = aTinyJob({ spec: { trainers: { engine: undefined } } });
@@ -150,7 +150,7 @@ test('a run that was started without TensorFlow continues where there is one now
   requireSameJob(given, again);
 });
 
-test('a run continues with the micro-batch and the views that it got by default', async (context) => {
+test('a run resumes with the micro-batch size and views that it got by default', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const jobText = aTinyJob({ spec: { data: { augment: [{ flip: {} }] }, train: { microBatch: undefined } } });
@@ -161,7 +161,7 @@ test('a run continues with the micro-batch and the views that it got by default'
   assert.deepEqual([job.train.microBatch, job.stages[0]?.microBatch, job.data.views], [6, 6, 1]);
 });
 
-test('a run continues with the commit that it was started with, whatever the branch has become', async (context) => {
+test('a run resumes with its original hub commit after the branch has moved', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const bert = path.join(folder, 'bert');
@@ -193,7 +193,7 @@ test('a run resumes with the defaults that it started with', async (context) => 
   assert.deepEqual([again.job.model.cut, again.job.stages[0]?.learningRate], ['first_token', 1e-3]);
 });
 
-test('a chat run resumes with the turns and the template of an earlier Thaw', async (context) => {
+test('a chat run from an older version resumes with the same turns and chat template', async (context) => {
   const moving =
     "{% for m in messages %}{% if m.role != 'system' or add_generation_prompt %}{{ m.content }};{% endif %}{% endfor %}";
   const config = { 'llama/tokenizer_config.json': JSON.stringify({ chat_template: moving }) };
@@ -219,7 +219,7 @@ test('a chat run resumes with the turns and the template of an earlier Thaw', as
   }
 });
 
-test('a run resumes with the cut and the preprocessing that an earlier Thaw gave an ONNX model', async (context) => {
+test('an ONNX run from an older version resumes with the same cut and preprocessing', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const nodes = [

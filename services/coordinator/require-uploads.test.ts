@@ -10,7 +10,7 @@ import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { orNotUploaded, requireUploads } from './require-uploads.ts';
 
-test('a job waits until what it names is uploaded as a whole', async (context) => {
+test('a job waits until its sources are fully uploaded', async (context) => {
   const baseDir = await temporaryFolder(context);
   const cache = path.join(baseDir, 'cache');
   const given = (spec: object) => ({ jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir });
@@ -27,7 +27,7 @@ test('a job waits until what it names is uploaded as a whole', async (context) =
   await requireUploads(job, cache);
 });
 
-test('a mistyped path lists the nearby entries', async (context) => {
+test('the error for a mistyped source path lists the entries of the nearest existing folder', async (context) => {
   const baseDir = await temporaryFolder(context);
   for (const folder of ['images/cats', 'labels', 'cache', 'jobs']) {
     await mkdir(path.join(baseDir, folder), { recursive: true });
@@ -49,13 +49,13 @@ test('a mistyped path lists the nearby entries', async (context) => {
   assert.equal(await said('file:images/elephants'), 'images contains cats, jobs');
 });
 
-test('what nobody uploads is not waited for: results of other jobs, and other volumes', async (context) => {
+test("a job does not wait for an upload of another job's output or of a path on another volume", async (context) => {
   const baseDir = await temporaryFolder(context);
   const spec = { model: { source: 'file:jobs/team/digits' }, data: { source: 'file:/mnt/pictures' } };
   await requireUploads({ jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir }, path.join(baseDir, 'cache'));
 });
 
-test('a model that no hub could be asked for may come by an upload', () => {
+test('an unreachable model hub becomes a NotUploaded error that suggests thaw upload', () => {
   const cause = new HubUnreachable('nobody answers');
   const found = new ThawError('SourceNotFound', 'hf:owner/net is not there', { cause });
   const outer = new ThawError('SourceNotFound', 'job.yaml:7:5: hf:owner/net is not there', { cause: found });
@@ -66,7 +66,7 @@ test('a model that no hub could be asked for may come by an upload', () => {
   assert.equal(orNotUploaded(other), other);
 });
 
-test('so may an example whose package could not be fetched', () => {
+test('an example whose package cannot be fetched becomes a NotUploaded error', () => {
   const found = new ThawError('SourceNotFound', 'no example', { cause: new PackageUnreachable('nobody answers') });
   assert.equal((orNotUploaded(found) as ThawError).code, 'NotUploaded');
 });

@@ -59,7 +59,7 @@ const changeWarnings = ({ plan }: PreparedJob) =>
 const firstSample = ({ manifest, dataRoot }: PreparedJob) =>
   readSampleFile(sampleFile(manifest, dataRoot, { set: 'train', index: 0 }));
 
-test('a run keeps its samples and splits after files and classes are added, with a warning', async (context) => {
+test('a resumed run keeps its samples and splits after files and classes are added, with a warning', async (context) => {
   const folder = await imageFolder(context);
   const { begun, resume } = await stoppedRun(folder);
   assert.deepEqual(changeWarnings(await resume()), []);
@@ -78,7 +78,7 @@ test('a run resumes although the dataset can no longer be listed', async (contex
   assert.deepEqual(bytesOf(await resume()), bytesOf(begun));
 });
 
-test('a run of a release that stored only the manifest resumes from it', async (context) => {
+test('a run from an older version that stored only the manifest resumes from that manifest', async (context) => {
   const folder = await imageFolder(context);
   const { begun, resume, out } = await stoppedRun(folder);
   await rm(resultFiles(out).dataset, { recursive: true });
@@ -86,7 +86,7 @@ test('a run of a release that stored only the manifest resumes from it', async (
   assert.deepEqual(bytesOf(await resume()), bytesOf(begun));
 });
 
-test('a modified or missing sample is named, also if its size is unchanged', async (context) => {
+test('resuming fails and names a missing or modified sample, even if its size is unchanged', async (context) => {
   const folder = await imageFolder(context);
   const { resume } = await stoppedRun(folder);
   const file = path.join(folder, 'images/square/003.png');
@@ -96,7 +96,7 @@ test('a modified or missing sample is named, also if its size is unchanged', asy
   await assert.rejects(resume(), { code: 'OutputConflict', message: /square\/003\.png is missing/ });
 });
 
-test('the stored manifest does not hide a change of the data settings', async (context) => {
+test('resuming fails if the data settings have changed, despite the stored manifest', async (context) => {
   const { resume } = await stoppedRun(await imageFolder(context));
   const jobText = aTinyJob({ spec: { data: { ignore: ['**/000.png'] } } });
   await assert.rejects(resume({ jobText }), { code: 'OutputConflict' });
@@ -144,7 +144,7 @@ async function runOnBucket(context: TestContext) {
   return stoppedRun(await imageFolder(context), { data: { source: 's3://data' } }, { s3 });
 }
 
-test('a deleted or replaced object is named, also if its size is unchanged', async (context) => {
+test('resuming fails and names a deleted or replaced S3 object, even if its size is unchanged', async (context) => {
   const { resume } = await runOnBucket(context);
   for (const [now, message] of [
     [objects(19), /s3:\/\/data\/cat\/19\.png is missing/],
@@ -157,7 +157,7 @@ test('a deleted or replaced object is named, also if its size is unchanged', asy
   }
 });
 
-test('a failed listing fails a resume with its own error, and a failover needs no listing', async (context) => {
+test('a bucket listing error fails a resume, but not a failover, which needs no listing', async (context) => {
   const { begun, resume } = await runOnBucket(context);
   const s3 = { endpoint: `http://${await serveHttp(context, (_, response) => response.writeHead(403).end())}` };
   await assert.rejects(resume({ s3 }), { code: 'SourceNotFound', message: /403/ });
@@ -165,7 +165,7 @@ test('a failed listing fails a resume with its own error, and a failover needs n
   assert.deepEqual([bytesOf(again), changeWarnings(again)], [bytesOf(begun), []]);
 });
 
-test('a run follows a dataset that has moved and grown in its bucket', async (context) => {
+test('a run resumes after its dataset has moved and grown within its bucket', async (context) => {
   const { begun, resume, out } = await runOnBucket(context);
   const jobText = aTinyJob({ spec: { data: { source: 's3://data/moved' } } });
   const again = await resume({ jobText, s3: { endpoint: await smallBucket(context, objects(30, 'moved/')) } });
@@ -173,7 +173,7 @@ test('a run follows a dataset that has moved and grown in its bucket', async (co
   assert.deepEqual([bytesOf(again), (await readSavedDataset(out))?.remote?.root], [bytesOf(begun), 's3://data/moved']);
 });
 
-test('a run on a bucket keeps its samples after objects are added', async (context) => {
+test('a resumed run on a bucket keeps its samples after objects are added', async (context) => {
   const { begun, resume } = await runOnBucket(context);
   const again = await resume({ s3: { endpoint: await smallBucket(context, objects(30)) } });
   assert.deepEqual(bytesOf(again), bytesOf(begun));

@@ -127,7 +127,7 @@ describe('a coordinator', () => {
     assert.equal(existsSync(path.join(folder, 'early')), false);
   });
 
-  it('serves trainers, users, metrics and its page, and reports where for as long as it does', async (context) => {
+  it('serves trainers, the job API, metrics and the live page, and keeps an address file while it runs', async (context) => {
     const files = resultFiles(path.join(folder, 'served'));
     const viewListen = `127.0.0.1:${await freePorts()}`;
     const run = start('served', { pageListen: '127.0.0.1:0', viewListen });
@@ -186,7 +186,7 @@ describe('a coordinator', () => {
     assert.deepEqual(await markOf('resumed'), ['unknown', 'Failed', null]);
   });
 
-  it('that another one has taken over from leaves the folder to that one', async () => {
+  it('that is superseded leaves the output folder to its successor', async () => {
     const first = start('taken');
     const jobs = connectJobs(`127.0.0.1:${(await first.ready).grpcPort}`, access);
     await logged(jobs, 'jobStarted').finally(() => jobs.close());
@@ -200,7 +200,7 @@ describe('a coordinator', () => {
     assert.deepEqual(await eventsOf('taken'), ['jobStarted', 'coordinatorReplaced', 'jobCancelled']);
   });
 
-  it('that takes over an export resumes the run as it was, and one that takes over a success removes its states', async (context) => {
+  it('that takes over resumes an interrupted export, and deletes the states of a succeeded job', async (context) => {
     const first = start('left');
     const [{ stop }] = await Promise.all([first.ways, first.ready]);
     // The timer that cancels a job which takes too long to stop is not to outlive this test.
@@ -225,7 +225,7 @@ describe('a coordinator', () => {
     ['BrokerLost', true, 'Running'],
     ['Cancelled', true, 'Cancelled'],
   ] as const) {
-    it(`that ends with ${code}, ${isReplaced ? 'with' : 'without'} one to follow, leaves the run as ${state}`, async () => {
+    it(`that ends with ${code}, ${isReplaced ? 'with' : 'without'} a successor, marks the run as ${state}`, async () => {
       const openNats = () => Promise.reject(new ThawError(code, 'before the broker was there'));
       const { ended } = start(state, { openNats, ...(isReplaced && { dismissed: Promise.resolve() }) });
       await assert.rejects(ended, { code });
@@ -233,7 +233,7 @@ describe('a coordinator', () => {
     });
   }
 
-  it('on a cluster reports how the job has ended until it is dismissed', async () => {
+  it("on a cluster keeps reporting the job's outcome until it is dismissed", async () => {
     const news = new EventEmitter();
     const run = start('pod', { dismissed: once(news, 'dismissed').then(() => undefined) });
     const jobs = connectJobs(`127.0.0.1:${(await run.ready).grpcPort}`, access);

@@ -15,7 +15,7 @@ import { aPreparedJob } from './testing/a-prepared-job.ts';
 
 const prepared = aPreparedJob({ stages: [] });
 
-it('the plan names what trainers fetch, and of the rest only what the job has', async (context) => {
+it('storeArtifacts stores the blobs that trainers fetch, and optional ones only if the job has them', async (context) => {
   const blobs = diskBlobStore(await temporaryFolder(context));
   const { artifacts: plain } = await storeArtifacts(prepared, { blobs });
   assert.deepEqual(Object.keys(plain).sort(), ['dataRoot', 'graph', 'job', 'manifest', 'weights']);
@@ -27,7 +27,7 @@ it('the plan names what trainers fetch, and of the rest only what the job has', 
   assert.deepEqual([...stored, artifacts.served], [prepared.job, prepared.graph, previousGraph, digestOf('served')]);
 });
 
-it('a shared folder is made, unless it is in a bucket', async (context) => {
+it('the shared cache folder is created, unless it is in a bucket', async (context) => {
   const folder = await temporaryFolder(context);
   const blobs = diskBlobStore(path.join(folder, 'blobs'));
   const sharedFolder = path.join(folder, 'features', 'digits');
@@ -43,7 +43,7 @@ it('a shared folder is made, unless it is in a bucket', async (context) => {
   await assert.rejects(storeArtifacts(blocked, { blobs }), { code: 'StorageFailed', message: /cache\.shared/ });
 });
 
-it('weights that an earlier run has stored are only offered, where that is allowed, until they are read', async (context) => {
+it('weights with a cached digest are written lazily on first read, if offers are enabled', async (context) => {
   const folder = await temporaryFolder(context);
   const stored = async (run: string, offers: boolean, value = 3) => {
     const gamma = largeTensor([4], { type: 'F32', origin: `all ${value}` }, () => new Float32Array(4).fill(value));

@@ -7,7 +7,7 @@ import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import { freePorts } from '../../test/support/free-ports.ts';
 import { brokerWait, createWaitReporter, untilUploaded, type Wait } from './waiting.ts';
 
-it('reports each wait to a watcher, and frees its address afterward', async (context) => {
+it('the wait reporter streams each wait reason to a watcher, and frees its port afterwards', async (context) => {
   const port = await freePorts();
   const [listen, said] = [`127.0.0.1:${port}`, [] as string[]];
   const waiting = createWaitReporter({
@@ -34,7 +34,7 @@ it('reports each wait to a watcher, and frees its address afterward', async (con
   taken.close();
 });
 
-it('tries again while files are missing, and for no other error', async () => {
+it('untilUploaded retries on NotUploaded, but on no other error', async () => {
   const told: Wait[] = [];
   const waiting = { report: (wait: Wait) => told.push(wait), over: async () => undefined };
   const errors = [
@@ -49,7 +49,7 @@ it('tries again while files are missing, and for no other error', async () => {
   ]);
 });
 
-it('reports the error and a remedy for an unreachable broker', () => {
+it('the wait message for an unreachable broker has the error and a remedy', () => {
   const { reason, message } = brokerWait(new Error('timeout'));
   assert.equal(reason, 'BrokerUnreachable');
   assert.match(message, /^timeout; .*-n NAMESPACE -f deploy\/k8s\/egress\.yaml/);

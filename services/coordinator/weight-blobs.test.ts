@@ -10,13 +10,13 @@ const namesIn = (...given: Parameters<typeof weightBlobs>) => weightBlobs(...giv
 /** Only shapes decide, so that no tensor needs its values. */
 const hollow = (size: number) => ({ shape: [size], data: new Float32Array() });
 
-it('the pretrained weights, the random ones and the old classifier each have a blob', () => {
+it('pretrained weights, randomly initialized weights and the original classifier get separate blobs', () => {
   assert.deepEqual(namesIn(graph, weights), [source, drawn]);
   const withOld = new Map([...weights, ['backbone/logits/kernel', hollow(4)]]);
   assert.deepEqual(namesIn(graph, withOld), [source, drawn, ['backbone/logits/kernel']]);
 });
 
-it('large text model weights come first, and a blob is closed at 2^27 values', () => {
+it('large text model weights come first, in blobs that are closed once they reach 2^27 values', () => {
   const half = 2 ** 26;
   const sizes = Object.entries({ a: half, b: half, c: half, d: half - 1, e: 3 * half, f: half, 'head/g': half });
   const specs = sizes.map(([name, size]) => ({ name, shape: [size], role: 'kernel' as const }));

@@ -21,23 +21,23 @@ function aStage(
   return { stage, statistics, tensors: 9, shards: 4, trainSamples: 400, views: 1, ...changes };
 }
 
-test('whole micro-batches are taken as they are', () => {
+test('batch normalization with full micro-batches causes no warning', () => {
   assert.deepEqual(checkStatistics(aStage('train')), []);
   assert.deepEqual(checkStatistics(aStage('adapt')), []);
 });
 
-test('a stage that measures nothing is not looked at', () => {
+test('a stage that updates no batch normalization statistics is not checked', () => {
   const statistics = { moved: noStatistics, adapted: noStatistics };
   assert.deepEqual(checkStatistics(aStage('train', { statistics, trainSamples: 4 })), []);
 });
 
-test('few samples at a time are warned of', () => {
+test('batch normalization on fewer than eight samples causes a warning', () => {
   const [warning, ...others] = checkStatistics(aStage('train', { microBatch: 6 }));
   assert.match(warning ?? '', /^stage "all" .* 5 samples/); // 100 in 17 steps
   assert.equal(others.length, 0);
 });
 
-test('the smallest shard decides on a warning, from two samples up to seven', () => {
+test('the smallest shard determines the batch normalization warning, which covers 2 to 7 samples', () => {
   const fewest = (trainSamples: number) =>
     checkStatistics(aStage('train', { trainSamples })).map(
       (warning) => /as (\d) samples.* 8 or more/.exec(warning)?.[1],
@@ -45,14 +45,18 @@ test('the smallest shard decides on a warning, from two samples up to seven', ()
   assert.deepEqual([8, 31, 32].map(fewest), [['2'], ['7'], []]);
 });
 
-test('statistics that are adapted take all views of a shard together, whatever the micro-batch', () => {
+test('batchNorm: adapt counts all views of a shard together, whatever the micro-batch size', () => {
   assert.deepEqual(checkStatistics(aStage('adapt', { microBatch: 1, trainSamples: 4, views: 2 })), []);
 });
 
 for (const [what, stage, message] of [
-  ['single samples', aStage('train', { microBatch: 2, trainSamples: 9 }), /one sample.*a larger microBatch/],
+  [
+    'micro-batches of one sample',
+    aStage('train', { microBatch: 2, trainSamples: 9 }),
+    /one sample.*a larger microBatch/,
+  ],
   ['a shard of one sample', aStage('adapt', { trainSamples: 5 }), /^batchNorm: found adapt.*one sample.*fewer shards$/],
-  ['single samples beside an empty shard', aStage('adapt', { trainSamples: 3 }), /use fewer shards$/],
+  ['shards of one sample and an empty shard', aStage('adapt', { trainSamples: 3 }), /use fewer shards$/],
   [
     'too many channels',
     aStage('train', { statistics: { moved: { entries: [], length: 66_000 }, adapted: noStatistics } }),
@@ -60,7 +64,7 @@ for (const [what, stage, message] of [
   ],
 ] as const) {
   // biome-ignore format: a table
-  test(`refused: ${what}`, () => {
+  test(`batch normalization is rejected for ${what}`, () => {
     assert.throws(() => checkStatistics(stage), { code: 'JobInvalid', message, data: { field: 'batchNorm' } });
   });
 }

@@ -20,7 +20,7 @@ const graphOf = (...layers: Partial<Layer>[]): Graph => ({
 });
 const dense = { kind: 'Dense', weights: [{ name: 'k', shape: [8, 8], role: 'kernel' as const }] };
 
-test('cost grows linearly with frames and pixels, and quadratically for attention', () => {
+test("a clip's compute cost grows linearly with frames and pixels, and quadratically for attention", () => {
   const job = resolvedTinyJob();
   const preprocessing = { ...job.model.preprocessing, frames: 8, height: 112, width: 96 };
   const ofClips = { ...job, model: { ...job.model, preprocessing } };
@@ -47,7 +47,7 @@ test('cost grows linearly with frames and pixels, and quadratically for attentio
   assert.deepEqual(clipCosts({ job, graph: graphOf(dense), weights }), [], 'pictures are no clips');
 });
 
-test("a clip's time is its MACs at the typical speed or a measured one, which a GPU requires", () => {
+test("a clip's estimated time uses the typical or measured speed, and a GPU needs a measured speed", () => {
   const job = resolvedTinyJob();
   const model = { ...job.model, preprocessing: { ...job.model.preprocessing, frames: 8 } };
   const graph = graphOf({ ...dense, outputShape: [10, 8] });

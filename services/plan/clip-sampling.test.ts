@@ -67,7 +67,7 @@ function samplingIn({ job, graph }: PreparedJob): unknown[] {
 const gapWarnings = ({ plan: { warnings = [] } }: PreparedJob): string[] =>
   warnings.filter((one) => one.includes('miss events'));
 
-test('the segments follow the durations of the readable training videos or their time ranges', async () => {
+test('the number of segments depends on the durations of the readable training videos or time ranges', async () => {
   for (const [table, segments] of Object.entries({ whole: 3, ranges: 1, ends: 2, damaged: 2, broken: 1 })) {
     const prepared = await prepare(`file:${table}.csv`);
     assert.deepEqual(samplingIn(prepared), ['dense', segments, 8 * segments], table);
@@ -88,7 +88,7 @@ test('videos in a bucket give the same segments as local ones', async (context) 
   assert.deepEqual(samplingIn(await prepare('s3://data', { s3: { endpoint } })), ['dense', 3, 24]);
 });
 
-test('a failing download is an error, because it would change the choice', async () => {
+test('a failed download while probing video durations is an error', async () => {
   const { manifest, dataRoot: root } = await prepare('file:whole.csv');
   const read: RemoteFiles['read'] = async (sample, options) => {
     assert.ok(!options?.isPreview, 'a preview does not wait for the end of an outage');
@@ -99,7 +99,7 @@ test('a failing download is an error, because it would change the choice', async
   await assert.rejects(typicalSeconds(dataset), { code: 'BucketUnavailable' });
 });
 
-test('a resumed run keeps its sampling and digest, whatever the durations are', async () => {
+test('a resumed run keeps its frame sampling and job digest, whatever the video durations', async () => {
   const { job } = await prepare('file:ranges.csv');
   const resumed = await prepare('file:whole.csv', { overrides: { preprocessing: job.model.preprocessing } });
   assert.deepEqual(samplingIn(resumed), ['dense', 1, 8]);
@@ -110,7 +110,7 @@ test('a resumed run keeps its sampling and digest, whatever the durations are', 
   }
 });
 
-test('defaults 3 keep center sampling, with a warning whose advice removes it', async () => {
+test('defaults version 3 keeps center sampling, with a warning that the advised segments remove', async () => {
   const spec = { defaults: 3 };
   const centered = await prepare('file:whole.csv', { spec });
   assert.deepEqual(samplingIn(centered), [undefined, undefined, 8]);

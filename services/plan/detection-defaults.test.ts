@@ -18,14 +18,17 @@ it('object detection defaults', async (context) => {
     prepareJob({ jobText, fileName: 'job.yaml', baseDir, cacheDirectory: path.join(baseDir, 'cache'), set });
   const asBackbone = 'model.cut=conv4_block1_out';
 
-  await context.test('DETR keeps its box head, "no object" and the classes that it knows by name', async () => {
-    const { job, weights, manifest } = await prepare();
-    const source = await openModelSource('file:detr', { baseDirectory: baseDir });
-    assert.deepEqual([job.train.loss.kind, manifest.classes], ['setPrediction', ['disc', 'square']]);
-    assert.deepEqual(weights.get('head/box_3/kernel')?.data, source.weights.get('backbone/box_3/kernel')?.data);
-    const [, disc, , none] = source.weights.get('backbone/classes/bias')?.data ?? [];
-    assert.deepEqual([...(weights.get('head/classes/bias')?.data ?? [])].toSpliced(1, 1), [disc, none]);
-  });
+  await context.test(
+    'DETR keeps its pretrained box head, "no object" class and the classes whose names match',
+    async () => {
+      const { job, weights, manifest } = await prepare();
+      const source = await openModelSource('file:detr', { baseDirectory: baseDir });
+      assert.deepEqual([job.train.loss.kind, manifest.classes], ['setPrediction', ['disc', 'square']]);
+      assert.deepEqual(weights.get('head/box_3/kernel')?.data, source.weights.get('backbone/box_3/kernel')?.data);
+      const [, disc, , none] = source.weights.get('backbone/classes/bias')?.data ?? [];
+      assert.deepEqual([...(weights.get('head/classes/bias')?.data ?? [])].toSpliced(1, 1), [disc, none]);
+    },
+  );
 
   await context.test('DETR unfreezes its decoder on cached encoder outputs, then the rest', async () => {
     const { job, graph } = await prepare('train.schedule={preset: lp-ft}');
@@ -42,19 +45,22 @@ it('object detection defaults', async (context) => {
     ]);
   });
 
-  await context.test('DETR takes adapters in all attention layers', async () => {
+  await context.test('DETR gets adapters in all attention layers', async () => {
     assert.equal((await prepare('model.adapters={rank: 2}')).graph.adapters?.length, 12);
   });
 
-  await context.test('the built-in head has its earlier loss, layers and schedule in version 1', async () => {
-    const [{ job }, { job: first }] = [await prepare(asBackbone), await prepare(asBackbone, 'defaults=1')];
-    assert.deepEqual([job.train.loss.kind, job.stages[0]?.curve], ['qualityBoxes', 'cosine']);
-    assert.deepEqual([job.model.head[1]?.kind, first.model.head[1]?.kind], ['batchNormalization', 'convolution']);
-    assert.deepEqual([first.train.loss, first.stages[0]?.curve], [{ kind: 'focalBoxes', gamma: 2 }, 'constant']);
-    assert.deepEqual(first.model.head.at(-1), { kind: 'convolution', filters: 6, size: 1, activation: 'linear' });
-  });
+  await context.test(
+    'the built-in detection head keeps its earlier loss, layers and schedule with defaults version 1',
+    async () => {
+      const [{ job }, { job: first }] = [await prepare(asBackbone), await prepare(asBackbone, 'defaults=1')];
+      assert.deepEqual([job.train.loss.kind, job.stages[0]?.curve], ['qualityBoxes', 'cosine']);
+      assert.deepEqual([job.model.head[1]?.kind, first.model.head[1]?.kind], ['batchNormalization', 'convolution']);
+      assert.deepEqual([first.train.loss, first.stages[0]?.curve], [{ kind: 'focalBoxes', gamma: 2 }, 'constant']);
+      assert.deepEqual(first.model.head.at(-1), { kind: 'convolution', filters: 6, size: 1, activation: 'linear' });
+    },
+  );
 
-  await context.test('the set loss is rejected without object queries', async () => {
+  await context.test('the set prediction loss is rejected without object queries', async () => {
     await assert.rejects(prepare(asBackbone, 'train.loss={setPrediction: {}}'), {
       code: 'JobInvalid',
       message: /spec\.train\.loss/,

@@ -41,7 +41,7 @@ test("an error found after parsing gets its field's location", async () => {
   assert.equal(await withJobLocation(parsed, () => 5), 5);
 });
 
-test("a head's layer, a pattern and a stage are named by their numbers in the job", () => {
+test('errors in a head layer, a layer pattern or a stage point to its index in the job file', () => {
   const head = [{ dense: {} }, { dropout: {} }, { dense: {} }];
   const place = (message: string) => locateHeadField(fault(message), aJob({ model: { head } }))?.slice(2);
   assert.deepEqual(place('head/dense_1 (Dense): x'), ['head', 2]);

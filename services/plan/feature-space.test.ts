@@ -34,7 +34,7 @@ test('features that exceed the disk budget give a warning whose remedy removes i
   assert.deepEqual([advised, warningWith(advised)], [180, undefined]);
 });
 
-test('features in a bucket, or few enough for the memory, give no warning', async (context) => {
+test('features that are cached in a bucket or fit in memory cause no disk warning', async (context) => {
   const { sized, cacheDirectory } = await sizedJobs(context);
   for (const job of [{ ...sized(1e6), sharedBucket: {} as never }, sized(1, { cache: { diskBytes: 0 } })])
     assert.deepEqual(plannedCacheWarnings(job, cacheDirectory), []);

@@ -46,7 +46,7 @@ function withLargeFiles(prepared: PreparedJob): PreparedJob {
   return { ...prepared, manifest: { ...manifest, sets: { ...manifest.sets, train } } };
 }
 
-test('a trainer requests the cores that keep its GPU busy, within both caps', async () => {
+test('a trainer requests enough CPU cores to keep its GPU busy, capped by dataset size and node size', async () => {
   const small = await aGpuJob({}, { stages: [head] });
   for (const [prepared, requested, cap] of [
     [small, 1, 'datasetSize'],
@@ -67,7 +67,7 @@ test('the GPU time is higher in float32, and includes the backward pass if no fe
   assert.ok((await seconds({}, all)) > 1.9 * frozen);
 });
 
-test('only a GPU trainer has cores and memory for the loader', async () => {
+test('only a GPU trainer reserves CPU cores and memory for the data loader', async () => {
   const [cpu, gpu] = [enlarged(await aGpuJob({ gpus: 0 }), 1), await aGpuJob()];
   const extra = (one: PreparedJob) =>
     one.stages.map((stage) => trainerNeeds(one).memoryBytes - stageBytes(one, stage).memoryBytes);
@@ -80,7 +80,7 @@ for (const [trainers, shards, microBatch] of [
   [{ replicas: 2, max: 4 }, 4, 32],
   [{ replicas: 2, max: 8 }, 8, 16],
 ] as const) {
-  test(`trainers ${JSON.stringify(trainers)} are advised a valid job with ${shards} x ${microBatch}`, async () => {
+  test(`the batch advice for trainers ${JSON.stringify(trainers)} is ${shards} shards with a micro-batch of ${microBatch}`, async () => {
     const followed = await aGpuJob(trainers, { shards, microBatch });
     const [bytes] = followed.stages.map((stage) => gpuMemoryBytes(followed, stage));
     assert.deepEqual(gpuBatches(await aGpuJob(trainers)).advised, {
@@ -92,12 +92,12 @@ for (const [trainers, shards, microBatch] of [
   });
 }
 
-test('a stage with its own microBatch keeps its batch size', async () => {
+test('the batch advice preserves the global batch size of a stage with its own microBatch', async () => {
   const { advised } = gpuBatches(await aGpuJob({}, { stages: [head, { ...all, microBatch: 3 }] }));
   assert.deepEqual(advised?.stages, [{ name: 'all', microBatch: 24 }]);
 });
 
-test('a smaller GPU gets more shards, and nothing is advised that does not fit or divide', async () => {
+test('the batch advice gives a smaller GPU more shards, and is omitted if the batch does not fit or divide', async () => {
   const prepared = enlarged(await aGpuJob(), 1000);
   const on = (bytes: number) => gpuBatches(prepared, { name: 'small', memoryBytes: gpuReserveBytes + bytes });
   assert.equal(on(on(1e15).advised?.gpuMemoryBytes ?? 0).advised?.shards, 2);

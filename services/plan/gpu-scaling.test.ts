@@ -70,7 +70,7 @@ test('each stage gets its own advice, and a small gradient needs no local steps'
   );
 });
 
-test('a stage that feature extraction dominates gets no local steps, and still gains from GPUs', async () => {
+test('a stage dominated by feature extraction gets no local steps, but still gains from more GPUs', async () => {
   const head = { trainable: ['head/**'], parameters: [1e6], width: 50_000 };
   const [one, short] = [await estimate({ ...head, epochs: 1 }, 1), await estimate({ ...head, epochs: 1 }, 4)];
   assert.deepEqual([short.best.localSteps, short.best.limitedBy], [1, null]);
@@ -84,7 +84,7 @@ test("GPUs that share a machine's cores decode no faster than one", async () => 
   assertNear([await seconds(2), 2 * (await seconds(4))], [await seconds(1), await seconds(1)], 1e-6);
 });
 
-test('a dataset that is too small for rounds does not need several GPUs', async () => {
+test('one GPU is advised for a dataset that is too small for local steps', async () => {
   const small = await aLargeGpuJob(folder, { stepsPerEpoch: 8, epochs: 2, parameters: [100e6] });
   const { advisedGpus, estimates } = gpuScaling(small, hardware);
   assert.deepEqual(
@@ -95,7 +95,7 @@ test('a dataset that is too small for rounds does not need several GPUs', async 
   assert.deepEqual(gpuScaling(await aLargeGpuJob(folder), hardware).advisedGpus, { machine: 8, nodes: 16 });
 });
 
-test('more GPUs never lengthen an estimate, and neither does the advice', async () => {
+test('neither more GPUs nor the advised settings ever increase the estimated time', async () => {
   for (const size of [{}, { parameters: [1e4, 400e6] }, { stepsPerEpoch: 2 }, { trainable: ['head/**'] }]) {
     const slow = { topology: defaultTopology, machine: { cores: 2, gpus: 4 } };
     const { estimates } = gpuScaling(await aLargeGpuJob(folder, size), slow);
@@ -107,7 +107,7 @@ test('more GPUs never lengthen an estimate, and neither does the advice', async 
   }
 });
 
-test("a bucket serves each node over its own link, and the coordinator's link serves all nodes", async () => {
+test('transfer estimates use one link per node for a bucket, but one shared link for the coordinator', async () => {
   const local = await aLargeGpuJob(folder, { trainable: ['head/**'] });
   const inBucket = { ...local, remote: {}, sharedBucket: {} } as PreparedJob;
   const transfers = (prepared: PreparedJob, placement: Placement) => {
@@ -122,7 +122,7 @@ test("a bucket serves each node over its own link, and the coordinator's link se
   assert.deepEqual(transfers(local, 'machine'), [0, 0]);
 });
 
-test('the pass decodes all splits at the measured cost, and downloads each file once', async () => {
+test('the extraction estimate decodes all splits at the measured cost, and downloads each file once', async () => {
   const prepared = await aLargeGpuJob(folder);
   const { manifest, plan } = prepared;
   const { train, validation, test: tested } = plan.samples;
@@ -143,12 +143,12 @@ test('a large dataset keeps its default batches on any number of GPUs', async ()
   assert.equal(severalGpuSettings(prepared, hardware, 4)?.batch, null);
 });
 
-test('more GPUs must save half a minute over one, and a tenth over fewer', () => {
+test('more GPUs are advised only if they save 30 seconds over one GPU and 10% over fewer GPUs', () => {
   const chosen = (...times: number[]) => worthwhile(times.map((seconds) => ({ seconds }))).seconds;
   assert.deepEqual([chosen(60, 40, 31), chosen(1000, 910, 600, 550), chosen(1000, 1100)], [60, 600, 1000]);
 });
 
-test('local steps that do not fit in the GPU are not advised', async () => {
+test('local steps are not advised if they exceed GPU memory', async () => {
   const size = { parameters: [1e9], shards: 2, width: 1 };
   const plain = await aLargeGpuJob(folder, size);
   const memoryBytes = gpuReserveBytes + 1.34 * gpuMemoryBytes(plain, plain.stages[0] as PreparedStage);
@@ -179,7 +179,7 @@ test('a new job gets settings that keep its batch size, rounded to a multiple of
   );
 });
 
-test('a round sends four bytes per parameter, also with int16', async () => {
+test('synchronizing after local steps sends four bytes per parameter, even with int16 gradients', async () => {
   const bytes = async (localSteps: number) => {
     const { job, stages } = await aLargeGpuJob(folder, { train: { gradientPrecision: 'int16', localSteps } });
     return exchangeSize(job, stages[0] as PreparedStage).wireBytes;

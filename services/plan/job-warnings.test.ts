@@ -31,7 +31,7 @@ test('a batch that covers the training set causes a warning that names the stage
   assert.match(warnings(9, { stages: [{ name: 'a', microBatch: 2 }] }).join(), /lower data\.shards$/);
 });
 
-test('mixing pixels costs the cache, mixing features does not', () => {
+test('mixup and CutMix cause a feature cache warning on pixels, but not on features', () => {
   const train = (mixup: string | null, cutmix: string | null) =>
     resolved({ train: { mixup: mixup && { at: mixup }, cutmix: cutmix && { at: cutmix } } }) as never;
   const cases = [
@@ -62,7 +62,7 @@ test('a keypoint job warns if it flips images without swapping keypoints', () =>
   assert.deepEqual([warnings(), warnings('crop'), warnings('crop', 'flip')], [0, 0, 1]);
 });
 
-test('alsoFor warns about layers that the model lacks', () => {
+test('trainers.cache.alsoFor causes a warning if it names layers that the model lacks', () => {
   const job = resolved({ trainers: { cache: { alsoFor: [['last(3)'], ['last(4)']] } } }) as never;
   const warnings = jobWarnings(aJob({}), job, { graph: tinyGraph(), trainSamples: 25 });
   assert.equal(warnings.length, 1);

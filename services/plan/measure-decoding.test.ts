@@ -24,7 +24,7 @@ function measured(read: RemoteFiles['read']): Promise<number | undefined> {
   return measureDecoding({ ...prepared, remote: { read } as RemoteFiles }, () => times.shift() as number);
 }
 
-test('six samples are downloaded, and only the readable ones count', async () => {
+test('the decoding benchmark downloads six samples, and averages over the readable ones', async () => {
   const paths: string[] = [];
   const seconds = await measured(async (sample) =>
     paths.push(sample.path) === 1 ? Buffer.from('broken') : readFile(path.join(prepared.dataRoot, sample.path)),
@@ -33,14 +33,14 @@ test('six samples are downloaded, and only the readable ones count', async () =>
   assert.equal(await measured(async () => Buffer.from('broken')), undefined);
 });
 
-test('a failing source is an error', async () => {
+test('the decoding benchmark fails if a download fails', async () => {
   await assert.rejects(
     measured(() => Promise.reject(new ThawError('SourceNotFound', 'gone'))),
     { code: 'SourceNotFound' },
   );
 });
 
-test("the measured cost changes the cores that a GPU needs, but not the pod's request", () => {
+test("the measured decoding cost changes the CPU cores that a GPU needs, but not the pod's request", () => {
   const [typical, slow] = [gpuFeeding(prepared), gpuFeeding({ ...prepared, decodeSeconds: 1 })];
   assert.ok(slow.cores > typical.cores && slow.isDecodingMeasured && slow.cappedBy !== null);
   assert.equal(slow.requestedCores, typical.requestedCores);

@@ -28,7 +28,7 @@ test("only video jobs get a suggestion to cache the next block's features", () =
   assert.equal(next(['head/**'], { trainers: { ...trainers, cache: { alsoFor: [['head/**', 'last(2)']] } } }), null);
 });
 
-test('no block is named for long videos, beside adapters, or beyond the first one', () => {
+test('no extra block is suggested for caching with action detection, adapters, or no frozen block left', () => {
   const graph = tinyGraph();
   const resolved = resolvedTinyJob();
   const job = { ...resolved, task: 'videoClassification' } as const;

@@ -38,7 +38,7 @@ const data = (changes: Fields): Fields => ({ spec: { data: changes } });
 const stage = (changes: Fields): Fields =>
   train({ schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1, ...changes }] } });
 
-test('the last stage is judged by output.metric, an earlier one by what it advances on', async () => {
+test("the last stage's best epoch is chosen by output.metric, and an earlier stage's by advanceOn", async () => {
   const stages = [
     { name: 'head', trainable: ['head/**'], epochs: 2, advanceOn: { metric: 'accuracy' } },
     { name: 'block', trainable: ['head/**', 'last(1)'], epochs: 2, advanceOn: { metric: 'loss' } },
@@ -51,7 +51,7 @@ test('the last stage is judged by output.metric, an earlier one by what it advan
   assert.deepEqual(await metricsOf(undefined), ['accuracy', 'loss']);
 });
 
-test('a head that other programs have no layer for is written in formats that hold it', async () => {
+test('a job with an attentive pooling head exports only safetensors by default', async () => {
   const { job } = await prepare({
     spec: { model: { head: [{ attentivePooling: { heads: 1 } }] }, output: { formats: undefined } },
   });
@@ -73,7 +73,7 @@ test('engine wasm causes a warning, which explains why auto selected it', async 
   assert.match(((await warningsWith('wasm', true)) ?? [])[0] ?? '', /^engine wasm: expect .* times/);
 });
 
-test('engine auto has the digest of the engine that it became', async () => {
+test('engine auto gives the same job digest as the engine that it resolves to', async () => {
   const digestWith = async (engine: string, hasTensorflow: boolean): Promise<string> =>
     (await prepare({ spec: { trainers: { engine } } }, { hasTensorflow })).jobDigest;
   const [tensorflow, wasm] = [await digestWith('tensorflow', true), await digestWith('wasm', true)];
@@ -86,7 +86,7 @@ test('engine auto has the digest of the engine that it became', async () => {
   assert.equal(await digestWith('auto', false), wasm);
 });
 
-test('balanced class weights follow from the training set', async () => {
+test('balanced class weights are computed from the training set', async () => {
   const { job, manifest } = await prepare(train({ classWeights: { balanced: {} } }));
   const { labels } = manifest.sets.train;
   const { classWeights } = job.train;
@@ -96,13 +96,13 @@ test('balanced class weights follow from the training set', async () => {
   );
 });
 
-test('mixed pixels cost the feature cache, and the plan says so', async () => {
+test('mixup and CutMix on pixels cause a feature cache warning in the plan', async () => {
   const { plan } = await prepare(train({ mixup: {}, cutmix: { at: 'pixels' } }));
   assert.match(plan.warnings?.[0] ?? '', /^mixup and cutmix at pixels .*feature cache/);
   assert.equal((await prepare(train({ mixup: { at: 'boundary' } }))).plan.warnings, undefined);
 });
 
-test('CutMix at the boundary needs a spatial feature map', async () => {
+test('CutMix at the cache boundary needs a spatial feature map', async () => {
   const cutmix = { at: 'boundary' };
   await assert.rejects(prepare(train({ cutmix })), {
     code: 'JobInvalid',
@@ -113,7 +113,7 @@ test('CutMix at the boundary needs a spatial feature map', async () => {
   assert.equal((await prepare(train({ cutmix, schedule: { stages } }))).stages.length, 1);
 });
 
-test('the pieces fit each other', async () => {
+test("a prepared job's graph, weights, manifest, stages and plan are consistent", async () => {
   const { job, graph, weights, manifest, stages, plan, dataRoot, jobDigest } = await prepare();
   const specs = graph.layers.flatMap((layer) => layer.weights);
   assert.deepEqual([...weights.keys()].sort(), specs.map(({ name }) => name).sort());
@@ -141,7 +141,7 @@ test('the pieces fit each other', async () => {
   );
 });
 
-test('a stage’s tensors, layers and partition belong together', async () => {
+test("a stage's trainable tensors, layers and graph partition are consistent", async () => {
   const { graph, stages } = await prepare();
   const [head, both] = stages;
   assert.deepEqual(head?.layers, ['head/dense', 'head/output']);
@@ -155,7 +155,7 @@ test('a stage’s tensors, layers and partition belong together', async () => {
   }
 });
 
-test('a builtin with random weights is prepared, with a warning in its plan', async () => {
+test('a built-in model with random weights is prepared, with a warning in its plan', async () => {
   const builtin = { source: 'builtin:mobilenetV2', weights: { none: {} }, input: { preset: undefined, size: 32 } };
   const { plan, job, graph, origin } = await prepare(model(builtin));
   assert.match(plan.warnings?.join() ?? '', /^builtin:mobilenetV2 starts from random weights/);
@@ -165,7 +165,7 @@ test('a builtin with random weights is prepared, with a warning in its plan', as
   assert.equal((await prepare()).plan.warnings, undefined);
 });
 
-test('steps follow from samples, shards and micro-batch', async () => {
+test('steps per epoch are derived from the samples, shards and micro-batch size', async () => {
   const sizes = async (changes: Fields): Promise<unknown> =>
     (await prepare(changes)).plan.stages.map(({ stepsPerEpoch, steps }) => [stepsPerEpoch, steps]);
   // 48 samples over 8 shards are 6 a shard.
@@ -194,7 +194,7 @@ test('the backbone keeps its pretrained weights, and the head is initialized fro
   assert.notDeepEqual(other.get('head/output/kernel'), weights.get('head/output/kernel'));
 });
 
-test('digests are the same in another folder and for another number of trainers, and follow model and data', async (context) => {
+test('digests are independent of the folder and trainer count, but change with the model and data', async (context) => {
   const { jobDigest, modelDigest, manifest } = await prepare();
   const elsewhere = await temporaryFolder(context);
   await cp(folder, elsewhere, { recursive: true });
@@ -223,13 +223,13 @@ test('digests are the same in another folder and for another number of trainers,
 
 const refused: readonly (readonly [what: string, changes: Fields, code: ErrorCode, message: RegExp])[] = [
   [
-    'no model',
+    'a missing model',
     model({ source: 'file:nothing' }),
     'SourceNotFound',
     /^job\.yaml:8:13: spec\.model\.source: file:nothing does not exist \(.*nothing\)$/,
   ],
   [
-    'a model that is none',
+    'a model file of an unsupported type',
     model({ source: 'file:job.yaml' }),
     'NotSupported',
     /^job\.yaml:8:13: spec\.model\.source: "job\.yaml" is not supported.*tfjs layers-model/,
@@ -241,61 +241,61 @@ const refused: readonly (readonly [what: string, changes: Fields, code: ErrorCod
     /^job\.yaml:8:13: spec\.model\.source: .*images: found neither model\.json nor model\/model\.json/,
   ],
   [
-    'an unknown example',
+    'an unknown example model',
     model({ source: 'example:constructor' }),
     'SourceNotFound',
     /^job\.yaml:8:13: spec\.model\.source: .*"constructor";.* nsfwjs-mobilenet-v2$/,
   ],
   [
-    'no word on its pixels',
+    'missing input preprocessing',
     model({ input: undefined }),
     'JobInvalid',
     /^job\.yaml:8:5: spec\.model\.input: .*preset, range, mean/,
   ],
   [
-    'an unknown cut',
+    'an unknown cut layer',
     model({ cut: 'block3_cnov' }),
     'JobInvalid',
     /^job\.yaml:\d+:10: spec\.model\.cut: .*"block3_cnov";[a-z ]* block3_conv/,
   ],
   [
-    'a head layer that does not fit',
+    'a head layer with the wrong input shape',
     model({ head: [{ globalAveragePooling: {} }, { dense: { units: 3 } }, { globalMaxPooling: {} }] }),
     'HeadMismatch',
     /^job\.yaml:15:9: spec\.model\.head\[2\]: head\/global_max_pooling \(GlobalMaxPooling2D\): found an input of shape \[3\]; expected \[height, width, channels\]$/,
   ],
   [
-    'no pooling before the output',
+    'a head without pooling',
     model({ head: [{ dropout: { rate: 0.1 } }] }),
     'HeadMismatch',
     /^job\.yaml:12:7: spec\.model\.head: head\/output \(Dense\): found an input of shape \[6,6,16\]; expected a vector/,
   ],
   [
-    'no data',
+    'a missing dataset',
     data({ source: 'file:nothing' }),
     'SourceNotFound',
     /^job\.yaml:19:13: spec\.data\.source: file:nothing does not exist/,
   ],
   [
-    'no folder of classes',
+    'a dataset without class folders',
     data({ source: 'file:model' }),
     'DataInvalid',
     /^job\.yaml:19:13: spec\.data\.source: .*model: found 2 entries and no folder/,
   ],
   [
-    'a group of a folder',
+    'a group column on a folder dataset',
     data({ split: { group: 'patient' } }),
     'DataInvalid',
     /^job\.yaml:24:14: spec\.data\.split\.group: found "patient", but a folder has no columns/,
   ],
   [
-    'a pattern that selects nothing',
+    'a trainable pattern that matches no layer',
     stage({ trainable: ['head/**', 'block3_*'] }),
     'JobInvalid',
     /^job\.yaml:36:15: spec\.train\.schedule\.stages\[0\]\.trainable\[1\]: trainable: "block3_\*" matches no layer/,
   ],
   [
-    'more blocks than there are',
+    'more trainable blocks than the model has',
     stage({ trainable: ['last(9)'] }),
     'JobInvalid',
     /^job\.yaml:35:15: spec\.train\.schedule\.stages\[0\]\.trainable\[0\]: trainable: found "last\(9\)"; expected last\(1\) to last\(3\)/,
@@ -303,26 +303,26 @@ const refused: readonly (readonly [what: string, changes: Fields, code: ErrorCod
 ];
 
 for (const [what, changes, code, message] of refused) {
-  test(`rejected with its location: ${what}`, async () => {
+  test(`a job is rejected with the field's location for ${what}`, async () => {
     await assert.rejects(prepare(changes), { code, message });
   });
 }
 
 const oldTasks: readonly (readonly [what: string, changes: Fields, code: ErrorCode, message: RegExp])[] = [
   [
-    'labels that are no classes of the source',
+    'labels unknown to the pretrained classifier',
     { spec: { retention: { source: 'file:images' } } },
     'DataInvalid',
     /^job\.yaml:\d+:\d+: spec\.retention\.source: found the labels circle, square, stripes; expected classes of the source's classifier: 0, 1, 2, 3, 4$/,
   ],
   [
-    'samples that are not there',
+    'a missing source',
     { spec: { retention: { source: 'file:gone' } } },
     'SourceNotFound',
     /^job\.yaml:\d+:\d+: spec\.retention\.source: file:gone does not exist/,
   ],
   [
-    'a rule without a limit',
+    'onExceed without maxDrop',
     { spec: { retention: { source: 'file:images', onExceed: 'stop' } } },
     'JobInvalid',
     /^job\.yaml:\d+:\d+: spec\.retention\.onExceed: found stop without maxDrop/,
@@ -330,12 +330,12 @@ const oldTasks: readonly (readonly [what: string, changes: Fields, code: ErrorCo
 ];
 
 for (const [what, changes, code, message] of oldTasks) {
-  test(`a previous task is rejected with its location: ${what}`, async () => {
+  test(`a retention set is rejected with the field's location for ${what}`, async () => {
     await assert.rejects(prepare(changes), { code, message });
   });
 }
 
-test('a previous task becomes an extra split, labeled by index, with the original classifier', async () => {
+test('a retention set becomes an extra split, labeled by index, with the original classifier', async () => {
   await writeImages(path.join(folder, 'old'), { classes: ['0', '4'], perClass: 3 });
   const [plain, watched] = [await prepare(), await prepare({ spec: { retention: { source: 'file:old' } } })];
   const { retention, ...others } = watched.manifest.sets;
@@ -362,20 +362,20 @@ const broken: readonly (readonly [
   message: RegExp,
 ])[] = [
   [
-    'weights are missing',
+    'the weight file is missing',
     (at) => rm(path.join(at, 'weights.bin')),
     'SourceNotFound',
     /the model's weight file .*weights\.bin cannot be read: ENOENT/,
   ],
   [
-    'weights are cut',
+    'the weight file is truncated',
     async (at) =>
       writeFile(path.join(at, 'weights.bin'), (await readFile(path.join(at, 'weights.bin'))).subarray(0, 1000)),
     'ModelInvalid',
     /weights\.bin is truncated: block2_conv\/kernel ends at byte 5600, the file has 1000$/,
   ],
   [
-    'model.json is cut',
+    'model.json is truncated',
     (at) => writeFile(path.join(at, 'model.json'), '{"modelTopology":'),
     'ModelInvalid',
     /model\.json .*valid JSON/,
@@ -400,7 +400,7 @@ const broken: readonly (readonly [
     /tfjs graph-model.* layers-model/,
   ],
   [
-    'a weight file lies elsewhere',
+    'a weight file is outside its folder',
     (at) => replaceIn(path.join(at, 'model.json'), '"weights.bin"', '"../../weights.bin"'),
     'ModelInvalid',
     /weight file "\.\.\/\.\.\/weights\.bin" .*outside/,
@@ -418,7 +418,7 @@ const broken: readonly (readonly [
     /\n {2}backbone\/block1_conv\/kernel is missing\n {2}other\/kernel belongs to no layer/,
   ],
   [
-    'its size is open',
+    'its input size is dynamic and unset',
     (at) => replaceIn(path.join(at, 'model.json'), /null,\s+24,\s+24,\s+3/, 'null,null,null,3'),
     'ModelInvalid',
     /found \[null,null,null,3\]; expected known sizes; set model\.input\.size/,
@@ -445,7 +445,7 @@ for (const [what, change, code, message] of broken) {
   });
 }
 
-test('the job sets a dynamic input size', async (context) => {
+test('model.input.size sets the input shape of a model with a dynamic size', async (context) => {
   const at = await temporaryFolder(context);
   await cp(folder, at, { recursive: true });
   await replaceIn(path.join(at, 'model', 'model.json'), /null,\s+24,\s+24,\s+3/, 'null,null,null,3');

@@ -34,7 +34,7 @@ function prepare(stage: Fields = {}) {
   return prepareJob({ jobText: aTinyJob({ spec }), ...places, hasTensorflow: true });
 }
 
-test('the head for long videos works on per-timestep features, and each window passes through the backbone once', async () => {
+test('action detection trains its head on per-timestep features, with one backbone pass per window', async () => {
   const prepared = await prepare();
   const { job, graph, plan, stages } = prepared;
   assert.deepEqual([job.model.cut, outputShapeOf(graph)], ['time_line', [1, 2, 1 + 2]]);
@@ -50,12 +50,12 @@ test('the head for long videos works on per-timestep features, and each window p
   assert.equal(plan.usualTimes?.testSeconds, 2 * ofAll + ofWindow);
 });
 
-test('a windowed backbone cannot be trained', async () => {
+test('training the backbone is rejected in action detection, where it runs per window', async () => {
   await assert.rejects(prepare({ trainable: ['head/**', 'last(1)'] }), {
     code: 'JobInvalid',
     message: /stage "head" trains backbone\/block3_conv, .*window/,
   });
 });
 
-test('a windowed backbone cannot update its batch statistics', () =>
+test('batchNorm: adapt is rejected in action detection, where the backbone runs per window', () =>
   assert.rejects(prepare({ batchNorm: 'adapt' }), /stage "head" trains batchNorm: adapt;/));

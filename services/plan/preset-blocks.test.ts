@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts
 import { aTinyJob, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { prepareJob } from './prepare-job.ts';
 
-test('presets count blocks with something to train, so not a bare normalisation of the pixels', async (context) => {
+test('schedule presets skip a block without trainable weights, such as an input normalization', async (context) => {
   const baseDir = await temporaryFolder(context);
   await writeTinyJob(baseDir, { images: { perClass: 20 } });
   await normalisePixels(path.join(baseDir, 'model'));

@@ -23,7 +23,7 @@ async function opened(context: TestContext, list: string, changes: Partial<Model
 
 const list = 'path,label\nb.png,cat\na.png,emu\n';
 
-test('samples of the previous task come in the order of their names, labelled as the source names its classes', async (context) => {
+test("retention samples are sorted by name, and labeled with the pretrained classifier's class indices", async (context) => {
   const { columns } = (await opened(context, list)) ?? {};
   assert.deepEqual([columns?.ids, columns?.labels, columns?.byteLengths], [['a.png', 'b.png'], [2, 0], [1, 2]]); // biome-ignore format: a table
 });
@@ -31,15 +31,15 @@ test('samples of the previous task come in the order of their names, labelled as
 const withoutBias = new Map([...weights].filter(([name]) => name !== 'head/output/bias'));
 
 for (const [what, given, changes, code, message] of [
-  ['too few names of classes', list, { labels: ['cat', 'emu'] }, 'ModelInvalid', /found 2 labels for an output of 3/],
-  ['a classifier without values', list, { weights: withoutBias }, 'NotSupported', /no values for head\/output\/bias/],
-  ['samples in sets', 'path,label,split\na.png,cat,test\n', {}, 'DataInvalid', /found a column "split"; expected none/],
+  ['too few class names', list, { labels: ['cat', 'emu'] }, 'ModelInvalid', /found 2 labels for an output of 3/],
+  ['missing classifier weights', list, { weights: withoutBias }, 'NotSupported', /no values for head\/output\/bias/],
+  ['a split column', 'path,label,split\na.png,cat,test\n', {}, 'DataInvalid', /found a column "split"; expected none/],
 ] as const) {
-  test(`the previous task is refused with ${what}`, (context) =>
+  test(`a retention set is rejected with ${what}`, (context) =>
     assert.rejects(opened(context, given, changes), { code, message }));
 }
 
-test('of labels that the classifier does not know the first five are named', async (context) => {
+test('the error for unknown retention labels lists the first five', async (context) => {
   const labels = [...'gfedcba'];
   const folder = await folderWith(context, Object.fromEntries(labels.map((_, i) => [`${i}.png`, 'a'])));
   const rows = labels.map((label, i) => `${path.join(folder, `${i}.png`)},${label}`);
@@ -48,13 +48,13 @@ test('of labels that the classifier does not know the first five are named', asy
   });
 });
 
-test('the previous task is known by the contents of its files, and has all classes of the classifier', async (context) => {
+test("a retention set records its files' content hashes, and has all classes of the classifier", async (context) => {
   const { columns, plan } = (await opened(context, list)) ?? {};
   const contents = ['a', 'bb'].map((text) => hash('sha256', text).slice(0, contentDigits));
   assert.deepEqual([columns?.contents, plan?.classes], [contents, 3]);
 });
 
-test("the previous task's samples change the data digest, but not the other splits", () => {
+test('retention samples change the data digest, but not the other splits', () => {
   const data = { manifest: { digest: 'sha256:a', sets: { train: 1 } }, warnings: ['x'] };
   const columns = { ids: ['a'], labels: [1], contents: ['c'] };
   const joined = (given: object) =>

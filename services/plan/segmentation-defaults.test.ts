@@ -16,7 +16,7 @@ it('semantic segmentation defaults', async (context) => {
   const prepare = (...set: string[]) =>
     prepareJob({ jobText, fileName: 'job.yaml', baseDir, cacheDirectory: path.join(baseDir, 'cache'), set });
 
-  await context.test('a pyramid trains on three cached feature maps, with the Dice loss', async () => {
+  await context.test('a feature pyramid head trains on three cached feature maps, with the Dice loss', async () => {
     const { job, graph } = await prepare();
     assert.deepEqual(outputShapeOf(graph), [12, 16, 3]);
     const trained = selectTrainable(graph, ['head/**']).tensors.map(({ name }) => name);
@@ -39,7 +39,7 @@ it('semantic segmentation defaults', async (context) => {
     );
   });
 
-  await context.test('version 3 has one stage of fixed length', async () => {
+  await context.test('defaults version 3 has one stage of fixed length', async () => {
     const { job } = await prepare('defaults=3');
     assert.deepEqual(
       job.stages.map((stage) => [stage.length, stage.learningRate, stage.warmupSteps, stage.curve, stage.batchNorm]),
@@ -47,7 +47,7 @@ it('semantic segmentation defaults', async (context) => {
     );
   });
 
-  await context.test("a job's own loss, learning rate and epochs apply to the pyramid", async () => {
+  await context.test("a job's own loss, learning rate and epochs apply to the feature pyramid head", async () => {
     const { job } = await prepare(
       'train.loss={crossEntropy: {}}',
       'train.optimizer={adam: {learningRate: 0.002}}',
@@ -60,17 +60,20 @@ it('semantic segmentation defaults', async (context) => {
     );
   });
 
-  await context.test('a custom head with a pyramid gets the same loss and schedule', async () => {
+  await context.test('a custom head with a feature pyramid gets the default loss and schedule', async () => {
     const { job } = await prepare('model.head=[{featurePyramid: {filters: 8}}]');
     assert.deepEqual(job.model.head.slice(0, -1), [{ kind: 'featurePyramid', filters: 8 }]);
     assert.deepEqual([job.train.loss.kind, job.stages[0]?.batchNorm], ['crossEntropyDice', 'train']);
   });
 
-  await context.test('version 2 has one feature map, the cross-entropy and a constant learning rate', async () => {
-    const { job, graph } = await prepare('defaults=2');
-    assert.deepEqual(outputShapeOf(graph), [3, 4, 3]);
-    assert.deepEqual([job.train.loss.kind, job.stages[0]?.curve], ['crossEntropy', 'constant']);
-  });
+  await context.test(
+    'defaults version 2 uses one feature map, cross-entropy and a constant learning rate',
+    async () => {
+      const { job, graph } = await prepare('defaults=2');
+      assert.deepEqual(outputShapeOf(graph), [3, 4, 3]);
+      assert.deepEqual([job.train.loss.kind, job.stages[0]?.curve], ['crossEntropy', 'constant']);
+    },
+  );
 
   for (const field of [
     'model.cut=block_5_add',
@@ -78,7 +81,7 @@ it('semantic segmentation defaults', async (context) => {
     'train.schedule={preset: full}',
     'train.schedule={stages: [{name: head, trainable: [head/**], epochs: 1}]}',
   ]) {
-    await context.test(`${field} resolves as in version 2`, async () => {
+    await context.test(`a job with ${field} resolves as with defaults version 2`, async () => {
       assert.equal((await prepare(field)).jobDigest, (await prepare(field, 'defaults=2')).jobDigest);
     });
   }

@@ -26,7 +26,7 @@ test('a machine fits as many trainers as its CPU cores and memory allow, and at 
   assert.equal(trainerSlotsIn(2e9, needs, 4), 1);
 });
 
-test('a large frozen matrix of texts is in memory once, in its file', async (context) => {
+test("the memory estimate counts a text model's large frozen matrix only once", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const options = { fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(os.tmpdir(), 'none') };
@@ -45,7 +45,7 @@ test('a large frozen matrix of texts is in memory once, in its file', async (con
   assert.equal(stageBytes({ ...large, weights }, stage).memoryBytes - bytes([0]), (2 + 4) * 2000 * 1000);
 });
 
-test('a trainer has memory for the shards that it hosts once only trainers.min are left, and for averages', async (context) => {
+test('the memory estimate covers the shards that a trainer hosts at trainers.min, and the EMA weights', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const options = { fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(folder, 'cache') };
@@ -66,7 +66,7 @@ test('a trainer has memory for the shards that it hosts once only trainers.min a
   );
 });
 
-test('attention takes memory for its scores: of a frozen large clip for some of them, else for all', () => {
+test('the memory estimate counts all attention scores, but only a chunk for a large frozen clip', () => {
   const network = (places: number, config: object): Graph => {
     const shape = { weights: [], inputs: [], outputShape: [places, 8] };
     const attention = { path: 'a', kind: 'Attention', config: { heads: 2, ...config }, ...shape };
@@ -78,7 +78,7 @@ test('attention takes memory for its scores: of a frozen large clip for some of 
   assert.equal(outputsOf(clip, ['a']), 8192 * 8 + 2 * 2 * 8192 ** 2);
 });
 
-test('a chat model takes memory for the probabilities of a vocabulary where answers are learned', async (context) => {
+test("a chat model's memory estimate includes vocabulary logits only at positions with a loss", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   await writeTinyChat(folder);
@@ -114,7 +114,7 @@ test('a 3D convolution holds one input copy per temporal kernel offset, plus two
   assert.deepEqual([held(1), held(3)], [16, 16 + (3 + 2) * 48]);
 });
 
-test('a trainer keeps no more features and files than the job allows', async (context) => {
+test("a trainer's memory and disk estimates respect the job's cache limits", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   const options = { fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(folder, 'cache') };
@@ -163,7 +163,7 @@ test('a cache level has an entry per view of each unmixed training sample, and p
   assert.equal(rows({}, { train: 40, validation: 8, ofSample: 4 }), (3 * 40 + 8) / 4);
 });
 
-test('an output is held until its last reader has run', () => {
+test("the memory estimate keeps a layer's output alive until its last consumer has run", () => {
   const dense = (name: string, units: number) => [name, 'Dense', { units }] as const;
   const graph = layerChain([1], dense('a', 20), dense('b', 3), dense('c', 10));
   assert.equal(largestLive(graph, ['backbone/a', 'backbone/b', 'backbone/c']), 20 + 3);

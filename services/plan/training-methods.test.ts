@@ -10,7 +10,7 @@ import { prepareJob } from './prepare-job.ts';
 import { estimateForwardSeconds, estimateShardSeconds, estimateTimes, relativeSpeedOf } from './time-estimates.ts';
 import { recommendedMethod, trainingMethods } from './training-methods.ts';
 
-test('the last blocks, adapters and all layers are compared where a job trains more than the head', async (context) => {
+test('the plan compares last blocks, adapters and all layers if a job trains more than the head', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const waysOf = async (spec: Fields, pace?: number) => {
@@ -40,7 +40,7 @@ test('the last blocks, adapters and all layers are compared where a job trains m
   assert.deepEqual(await waysOf({ train: { schedule } }), []);
 });
 
-test('trainers share the steps and the first pass through the frozen layers', async (context) => {
+test('the estimated epoch time divides steps and feature extraction among the trainers', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const options = { fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(os.tmpdir(), 'none') };
@@ -54,7 +54,7 @@ test('trainers share the steps and the first pass through the frozen layers', as
   assert.ok(Math.abs(ratio - 4) < 1e-6, String(ratio));
 });
 
-test('the overhead of a head-only step does not make a machine look slow', async (context) => {
+test('the fixed overhead of a head-only step does not dominate the measured machine speed', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const schedule = { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] };
@@ -89,7 +89,7 @@ test('of the methods within 10% of the fastest, the one with the least memory is
   assert.deepEqual(recommendedMethod([way(100, 5), way(105, 5)]), way(100, 5));
 });
 
-test("only the methods that the model supports are offered, with the job's adapters", async (context) => {
+test("only the training methods that the model supports are offered, with the job's adapters", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   const stages = [{ name: 'a', trainable: ['head/**', 'adapters'], epochs: 1 }];
@@ -104,7 +104,7 @@ test("only the methods that the model supports are offered, with the job's adapt
   );
 });
 
-test('the usual times count test views, and the frozen layers in each step where pixels are mixed', async (context) => {
+test('time estimates include test views, and the frozen layers in every step if pixels are mixed', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   const prepared = await prepareJob({

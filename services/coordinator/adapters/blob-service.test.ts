@@ -51,7 +51,7 @@ async function storeAt(address: string, ...chunks: string[]): Promise<unknown> {
   }).finally(() => client.close());
 }
 
-it('a blob is stored in chunks, kept by its digest, and fetched from an offset', async (context) => {
+it('a blob is uploaded in chunks, addressed by its digest, and can be fetched from an offset', async (context) => {
   const { traffic, ask, listen } = await aService(context);
   const address = await listen();
   const client = connectBlobs(address);
@@ -68,7 +68,7 @@ it('a blob is stored in chunks, kept by its digest, and fetched from an offset',
   }
 });
 
-it('a blob is pulled from its trainer, which must upload it if the pull fails', async (context) => {
+it('a blob is pulled from a trainer, and a failed pull stores nothing', async (context) => {
   const [trainer, { folder, store, traffic, ask }] = [await aService(context), await aService(context)];
   const request = { name: digest, holder: peer('a', await trainer.listen()) };
   await assert.rejects(ask('Pull', request), { code: status.FAILED_PRECONDITION });
@@ -96,7 +96,7 @@ for (const [said, from, caller, address] of [
   [':7002', '127.0.0.1:5', '127.0.0.1:6', '127.0.0.1:7002'],
   [':7002', '127.0.0.1:5', '192.0.2.9:5', undefined],
 ] as const) {
-  it(`a holder that advertises ${said} from ${from} resolves for ${caller} to ${address ?? 'no peer'}`, async (context) => {
+  it(`a blob holder that advertises ${said} from ${from} resolves for ${caller} to ${address ?? 'no peer'}`, async (context) => {
     const { store, ask } = await aService(context);
     await store.put('hello blob');
     await ask('Hold', { holder: peer('a', said), stored: [digest], fetching: [] }, from);
@@ -105,7 +105,7 @@ for (const [said, from, caller, address] of [
   });
 }
 
-it('a holder counts only for blobs of this store, and reports at most 64 at once', async (context) => {
+it('a holder may report at most 64 digests, and is recorded only for blobs that the store has', async (context) => {
   const { store, ask } = await aService(context);
   const hold = (fetching: number, holder: object | null = peer('a', ':7002')) =>
     ask('Hold', { holder, stored: [digest], fetching: new Array(fetching).fill(digestOf('other')) });
@@ -119,7 +119,7 @@ it('a holder counts only for blobs of this store, and reports at most 64 at once
   assert.deepEqual(await locate(), { totalBytes: 10, pieceDigests, source: null });
 });
 
-it('a pulled blob is not kept if its chunks leave a gap, are too many, or end early', async (context) => {
+it('a pulled blob is discarded if its chunks leave a gap, exceed its size, or end early', async (context) => {
   const { folder, ask } = await aService(context);
   const chunks = { gap: [1, 4], long: [0, 2], short: [0, 4] } as const;
   const blobs: BlobsHandlers = {
@@ -142,7 +142,7 @@ it('a pulled blob is not kept if its chunks leave a gap, are too many, or end ea
   assert.deepEqual(await readdir(path.join(folder, 'blobs')), []);
 });
 
-it('nothing is left of a blob whose sender breaks off', async (context) => {
+it('an interrupted upload leaves no file in the blob store', async (context) => {
   const { folder, traffic, blobs } = await aService(context);
   async function* chunks() {
     yield { data: Buffer.from('half') };
@@ -166,7 +166,7 @@ it('a cancelled upload is not stored as a complete blob', async (context) => {
   assert.deepEqual([outcome, await store.has(digestOf('half'))], ['aborted', false]);
 });
 
-it('the pieces of a blob are hashed once for all who ask, and again after a failure', async (context) => {
+it("a blob's piece digests are computed once and cached, but a failed attempt is retried", async (context) => {
   const { store, ask } = await aService(context);
   await store.put('hello blob');
   const reading = context.mock.method(store, 'stream');
@@ -176,7 +176,7 @@ it('the pieces of a blob are hashed once for all who ask, and again after a fail
   assert.deepEqual([await locate(), reading.mock.callCount()], [await locate(), 2]);
 });
 
-it('a holder that has failed an asker is not named to it again', async (context) => {
+it('Locate does not return a holder from which the caller has already failed to fetch', async (context) => {
   const { store, ask } = await aService(context);
   await store.put('hello blob');
   await ask('Hold', { holder: peer('a', ':7002'), stored: [digest], fetching: [] });
@@ -184,7 +184,7 @@ it('a holder that has failed an asker is not named to it again', async (context)
   assert.equal(source, null);
 });
 
-it('a holder that has been silent for too long is named no more', async (context) => {
+it('Locate does not return a holder whose last report has expired', async (context) => {
   let now = 5 * holdMilliseconds;
   const { store, ask } = await aService(context, () => now);
   await store.put('hello blob');

@@ -15,7 +15,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-it('gives back what was put in, whole or from an offset', async () => {
+it('the blob store returns a stored blob, whole or from an offset', async () => {
   const digest = await store.put('hello blob');
   assert.equal(digest, digestOf('hello blob'));
   assert.equal(Buffer.from(await store.read(digest)).toString(), 'hello blob');
@@ -24,7 +24,7 @@ it('gives back what was put in, whole or from an offset', async () => {
   assert.equal(Buffer.concat(chunks).toString(), 'blob');
 });
 
-it('hashes chunks on the way in and leaves no temporary file', async () => {
+it('the blob writer hashes chunks as they arrive and leaves no temporary file', async () => {
   const writer = await store.writer();
   await writer.write(Buffer.from('hello '));
   await writer.write(Buffer.from('blob'));
@@ -35,7 +35,7 @@ it('hashes chunks on the way in and leaves no temporary file', async () => {
   assert.deepEqual(await readdir(path.join(folder, 'blobs')), [digestOf('hello blob').replace(':', '-')]);
 });
 
-it('finds a torn blob by its digest, and removes it', async () => {
+it('the blob store detects a truncated blob by its digest, and deletes it', async () => {
   const digest = await store.put('hello blob');
   await writeFile(path.join(folder, 'blobs', digest.replace(':', '-')), 'hello');
   const again = diskBlobStore(path.join(folder, 'blobs'));
@@ -44,7 +44,7 @@ it('finds a torn blob by its digest, and removes it', async () => {
   assert.equal(await again.put('hello blob'), digest);
 });
 
-it('removes every blob but those that are needed', async () => {
+it('removeOthers deletes every blob except the listed ones', async () => {
   const [kept, other] = [await store.put('needed'), await store.put('left over')];
   await store.removeOthers(new Set([kept]));
   assert.equal(Buffer.from(await store.read(kept)).toString(), 'needed');
@@ -52,7 +52,7 @@ it('removes every blob but those that are needed', async () => {
   await assert.rejects(store.verify(other), { code: 'BlobNotFound' });
 });
 
-it('removes a useless blob, unless it was stored again meanwhile', async () => {
+it('a pending blob removal is skipped if the blob was stored or marked as needed since', async () => {
   const digest = await store.put('equal states');
   const [first, second] = [store.remover(digest), store.remover(digest)];
   await first();
@@ -74,17 +74,17 @@ it('removes a useless blob, unless it was stored again meanwhile', async () => {
   assert.equal(await store.keep(digest), false);
 });
 
-it('never leaves its folder, whatever is asked for', async () => {
+it('the blob store rejects a digest that contains path traversal', async () => {
   await assert.rejects(store.verify('sha256:../../etc/passwd'), { code: 'BlobNotFound' });
 });
 
-it('reports the path when it cannot write', async () => {
+it('a failed blob write reports the path', async () => {
   await writeFile(path.join(folder, 'file'), '');
   const misplaced = diskBlobStore(path.join(folder, 'file', 'blobs'));
   await assert.rejects(misplaced.put('x'), { message: /storing a blob.*file.*blobs: .*is a file/ });
 });
 
-it('stores an offered blob when it is first asked for, once for all who ask', async () => {
+it('an offered blob is written lazily on first use, and only once for concurrent readers', async () => {
   const digest = digestOf('hello blob');
   let made = 0;
   store.offer(digest, () => {
@@ -97,7 +97,7 @@ it('stores an offered blob when it is first asked for, once for all who ask', as
   assert.equal(made, 1);
 });
 
-it('rejects an offered blob with another digest, and leaves no partial file after a failure', async () => {
+it('an offered blob with a wrong digest is rejected, and a failed write leaves no partial file', async () => {
   const [digest, broken] = [digestOf('hello blob'), digestOf('half')];
   store.offer(broken, function* () {
     yield Buffer.from('ha');
@@ -109,20 +109,20 @@ it('rejects an offered blob with another digest, and leaves no partial file afte
   await assert.rejects(store.verify(digest), { code: 'BlobCorrupt' });
 });
 
-it('describes the digest format and truncates an invalid digest', async () => {
+it('the error for an invalid digest truncates it and describes the expected format', async () => {
   await assert.rejects(store.verify('x'.repeat(999)), {
     message: /^found "x{100}"; expected sha256: and 64 hex digits$/,
   });
 });
 
-it('leaves a blob that is being written while it removes the others', async () => {
+it('removeOthers keeps a blob that is still being written', async () => {
   const writer = await store.writer();
   await writer.write(Buffer.from('late'));
   await store.removeOthers(new Set());
   assert.equal(await store.verify((await writer.finish()).digest), 4);
 });
 
-it('keeps nothing of a blob that reads back with other bytes', async () => {
+it('a blob that reads back with different bytes after writing is rejected and deleted', async () => {
   const blobs = path.join(folder, 'blobs');
   const writer = await store.writer();
   await writer.write(Buffer.from('right'));
@@ -135,7 +135,7 @@ it('keeps nothing of a blob that reads back with other bytes', async () => {
   assert.deepEqual(await readdir(blobs), []);
 });
 
-it('writes a blob once, and again where its file is torn', async () => {
+it('storing an existing blob rewrites its file only if the file is corrupt', async () => {
   const bytes = Uint8Array.of(0, 255, 128);
   const digest = await store.put(bytes);
   const file = path.join(folder, 'blobs', digest.replace(':', '-'));
@@ -147,7 +147,7 @@ it('writes a blob once, and again where its file is torn', async () => {
   assert.deepEqual(await store.read(digest), bytes);
 });
 
-it('tries an offered blob again after a failure', async () => {
+it('writing an offered blob is retried after a failure', async () => {
   const digest = digestOf('hello');
   const outcomes = [() => assert.fail('the disk is busy'), () => [Buffer.from('hello')]];
   store.offer(digest, function* () {
@@ -157,6 +157,6 @@ it('tries an offered blob again after a failure', async () => {
   assert.equal(await store.verify(digest), 5);
 });
 
-it('treats an obsolete blob that is already gone as removed', async () => {
+it('removing a blob that does not exist succeeds', async () => {
   await assert.doesNotReject(store.remover(digestOf('never stored')));
 });

@@ -20,7 +20,7 @@ const stateOf = (uid: string, coordinatorId: string) =>
 const event = (sequence: number, term = 1) =>
   ({ id: `${term}.${sequence}`, sequence, at: 0, entry: { kind: 'jobCancelled', reason: 'x' } }) as const;
 
-describe("the coordinator's data in the broker", () => {
+describe("the coordinator's storage in the NATS broker", () => {
   const endings: (() => Promise<void>)[] = [];
   let [folder, url] = ['', ''];
   let broker: NatsConnection;
@@ -37,7 +37,7 @@ describe("the coordinator's data in the broker", () => {
     for (const ending of endings) await ending();
   });
 
-  it('accepts an unacknowledged write that was stored, but no other write of the same process', async () => {
+  it('a retried write succeeds if the same state is already stored, and a different state is rejected', async () => {
     const options = { uid: 'TWICE', monotonic: () => 0, isAlone: true, isFull: async () => true };
     const [key, twin] = [await openJobKey(broker, options), await openJobKey(broker, options)];
     await key.take(stateOf('TWICE', 'a'));
@@ -48,7 +48,7 @@ describe("the coordinator's data in the broker", () => {
     await key.save({ ...written, write: 2 });
   });
 
-  it('is retried until the timeout, after which the broker counts as lost', async () => {
+  it('a write is retried until the timeout, and then fails with BrokerLost', async () => {
     const closing = await connect();
     const times: number[] = [];
     const key = await openJobKey(closing, {
@@ -66,7 +66,7 @@ describe("the coordinator's data in the broker", () => {
     await assert.rejects(openEventStream(closing, 'GONE', path.join(folder, 'none')), { code: 'BrokerLost' });
   });
 
-  it('has each event once, in the stream and in the file, after a crash has cut a line off', async () => {
+  it('the event stream and file hold each event once after a crash truncated a line', async () => {
     const file = path.join(folder, 'events.jsonl');
     const first = await openEventStream(broker, 'CUT', file);
     await first.append(event(1));
@@ -82,14 +82,14 @@ describe("the coordinator's data in the broker", () => {
     await assert.rejects(blocked.project(event(4)), { code: 'StorageFailed', message: /writing the event log/ });
   });
 
-  it('holds only the last lines of a long event log', async () => {
+  it('only the last lines of a long event log are kept in memory', async () => {
     const file = path.join(folder, 'long.jsonl');
     await appendFile(file, Array.from({ length: linesMax + 2 }, (_, i) => `{"sequence":${i + 1}}\n`).join(''));
     const { lines, written } = await openEventStream(broker, 'CUT', file);
     assert.deepEqual([lines[0], lines.length, written], ['{"sequence":3}', linesMax, linesMax + 2]);
   });
 
-  it('gives two coordinators that start together a term each, and lets only the later one write', async () => {
+  it('two coordinators that start together get different terms, and only the later term may write', async () => {
     const options = { uid: 'RACE', monotonic: () => 0, isAlone: true };
     const keys = [await openJobKey(broker, options), await openJobKey(broker, options)];
     const states = await Promise.all(keys.map((key, i) => key.take(stateOf('RACE', `reign${i}`))));
@@ -101,7 +101,7 @@ describe("the coordinator's data in the broker", () => {
     }
   });
 
-  it('is taken over once the coordinator before has written nothing for three seconds', async () => {
+  it('a new coordinator takes over after the previous one has written nothing for three seconds', async () => {
     const times: number[] = [];
     const key = await openJobKey(broker, { uid: 'SILENT', monotonic: () => times.shift() ?? 0 });
     await key.take(stateOf('SILENT', 'a'));

@@ -17,7 +17,7 @@ const skip = file ? false : 'nats-server is missing: run ./thaw doctor';
 const withPassword = (password: string, port = -1): Promise<NatsServer> =>
   startNatsServer(file as string, ['--user', 'coordinator', '--pass', password, '-p', String(port)]);
 
-it('finds a broker again that has refused its password for a while', { skip }, async () => {
+it('the client reconnects to a broker that temporarily rejected its password', { skip }, async () => {
   const first = await withPassword('right');
   const port = Number(new URL(first.url).port);
   const broker = await connectBroker({
@@ -46,7 +46,9 @@ it('finds a broker again that has refused its password for a while', { skip }, a
   await again.stop();
 });
 
-it('rejects a broker whose max_payload is too small, and names the required size', { skip }, async (context) => {
+it('a broker whose max_payload is too small is rejected, and the error names the required size', {
+  skip,
+}, async (context) => {
   const config = path.join(await temporaryFolder(context), 'nats.conf');
   const withLimit = async (bytes: number) => {
     await writeFile(config, `max_payload: ${bytes}\n`);
@@ -71,7 +73,7 @@ it('rejects a broker whose max_payload is too small, and names the required size
   await (await connectTo(await withLimit(524_336))).close();
 });
 
-it('is lost when the client has closed the connection by itself', async () => {
+it('a broker connection is reported as lost only if it closes with an error', async () => {
   const closed = async (error?: Error) => {
     const said: string[] = [];
     const broker: Pick<NatsConnection, 'status' | 'closed'> = { async *status() {}, closed: async () => error };
@@ -84,7 +86,7 @@ it('is lost when the client has closed the connection by itself', async () => {
   assert.deepEqual(await closed(), []);
 });
 
-it('retries a broker that disconnects until the timeout, and shows no password', async (context) => {
+it('connecting to a broker that hangs up is retried until the timeout, and the error hides the password', async (context) => {
   const address = await hangingUpServer(context);
   const failures: Error[] = [];
   context.mock.method(performance, 'now', () => 5000 + 600 * failures.length);
@@ -113,7 +115,7 @@ async function saidAfter(...statuses: (object | 'pause')[]): Promise<string[]> {
   return said;
 }
 
-it('is lost once where it stays silent or refuses a permission, not where it is back in time', async () => {
+it('broker loss is reported once after a timeout or permission error, but not after a timely reconnect', async () => {
   const [stale, gone, back] = [{ type: 'staleConnection' }, { type: 'disconnect' }, { type: 'reconnect' }];
   const error = (name: string) => ({ type: 'error', error: { name, message: 'no' } });
   const silent = /unreachable.* 0 s$/;

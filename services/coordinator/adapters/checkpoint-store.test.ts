@@ -35,7 +35,7 @@ async function store(step: number): Promise<RestorePoint> {
 
 const fileOf = (digest: string): string => path.join(folder, fileNameOf(digest));
 
-it('finds a stored checkpoint', async () => {
+it('findCheckpoint loads a stored checkpoint with its bad samples', async () => {
   const point = await store(7);
   const found = await findCheckpoint(diskBlobStore(folder), [point]);
   assert.deepEqual([found.checkpoint?.step, found.checkpoint?.sums.totals.loss, found.badSamples], [7, 7, seen]);
@@ -47,11 +47,11 @@ it('finds a stored checkpoint', async () => {
   );
 });
 
-it('returns no checkpoint if none was stored', async () => {
+it('findCheckpoint returns no checkpoint if none was stored', async () => {
   assert.equal((await findCheckpoint(diskBlobStore(folder), [])).checkpoint, null);
 });
 
-it('rejects a checkpoint whose state is missing', async () => {
+it('storing a checkpoint fails if its state blob is missing', async () => {
   const point = await store(7);
   const blobs = diskBlobStore(folder);
   const { checkpoint } = await findCheckpoint(blobs, [point]);
@@ -62,22 +62,22 @@ it('rejects a checkpoint whose state is missing', async () => {
 
 for (const { what, damage, said } of [
   {
-    what: 'a torn state',
+    what: 'a corrupt state blob',
     damage: ({ states: [state] }: RestorePoint) => writeFile(fileOf(state ?? ''), 'state'),
     said: /step 9 .*sha256-\w+ .*sha256:\w+.*removed/,
   },
   {
-    what: 'a lost state',
+    what: 'a missing state blob',
     damage: ({ states: [state] }: RestorePoint) => rm(fileOf(state ?? '')),
     said: /step 9 .*sha256:\w+ is not in/,
   },
   {
-    what: 'a torn file',
+    what: 'a corrupt checkpoint file',
     damage: ({ digest }: RestorePoint) => writeFile(fileOf(digest), '{"kind":'),
     said: /step 9 .* has digest/,
   },
 ]) {
-  it(`falls back to the previous checkpoint after ${what}, and names the file if there is none`, async () => {
+  it(`loading falls back to the previous checkpoint after ${what}, and fails if there is none`, async () => {
     const [older, newest] = [await store(4), await store(9)];
     await damage(newest);
     const found = await findCheckpoint(diskBlobStore(folder), [newest, older]);
@@ -87,7 +87,7 @@ for (const { what, damage, said } of [
   });
 }
 
-it('rejects a file with another format or numerics version', () => {
+it('a checkpoint file with an unsupported format or numerics version is rejected', () => {
   const file = { kind: 'thaw-snapshot', version: 1, numericsVersion: 0 };
   assert.throws(
     () => decodeCheckpoint(JSON.stringify({ ...file, version: 4 }), 'it'),
@@ -96,7 +96,7 @@ it('rejects a file with another format or numerics version', () => {
   assert.throws(() => decodeCheckpoint(JSON.stringify(file), 'it'), /it: .*numerics version 0\b/);
 });
 
-it('does not treat a file of another kind as corrupt and fall back to an older one', async () => {
+it('a file of another kind in place of a checkpoint is an error, with no fallback to an older one', async () => {
   const [older, blobs] = [await store(4), diskBlobStore(folder)];
   const other = { ...older, step: 9, digest: await blobs.put('{"kind":"other","version":2}') };
   const message = /step 9: .*other version 2.*thaw-snapshot/;

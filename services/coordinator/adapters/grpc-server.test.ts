@@ -37,7 +37,7 @@ function cancelWith(jobs: JobsClient, reason: string): Promise<ServiceError | nu
   return new Promise((resolve) => jobs.cancel({ reason }, (error) => resolve(error)));
 }
 
-it('is enforced by our own clients before anything is sent', async () => {
+it("Thaw's gRPC clients enforce the message size limit before sending", async () => {
   assert.equal(await cancelWith(client, 'short'), null);
   const error = await cancelWith(client, tooLong);
   assert.equal(error?.code, status.RESOURCE_EXHAUSTED);
@@ -45,7 +45,7 @@ it('is enforced by our own clients before anything is sent', async () => {
   assert.equal(cancelled, 1);
 });
 
-it('is enforced by the server if a client ignores it', async () => {
+it('the gRPC server enforces the message size limit if a client ignores it', async () => {
   const careless = new (thawProto().Jobs)(`127.0.0.1:${server.port}`, credentials.createInsecure(), {
     ...channelOptions,
     'grpc.max_send_message_length': -1,
@@ -60,7 +60,7 @@ it('is enforced by the server if a client ignores it', async () => {
   }
 });
 
-it('lets a watcher read its last update before it closes', async () => {
+it('the gRPC server lets a watcher read its last update before closing', async () => {
   const line = 'x'.repeat(2 ** 20);
   const services = quietServices({
     status: () => ({ state: 'Succeeded' }),
@@ -87,7 +87,7 @@ it('lets a watcher read its last update before it closes', async () => {
   }
 });
 
-it('answers health checks', async (context) => {
+it('the gRPC server answers health checks', async (context) => {
   const answers = [true, false];
   const probed = await startGrpcServer(
     '127.0.0.1:0',

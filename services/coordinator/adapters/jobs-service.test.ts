@@ -18,7 +18,7 @@ function ask(
   });
 }
 
-test('a request reaches the job, with a reason where its user gave none', async () => {
+test('a control request is forwarded to the job, with a default reason if the user gave none', async () => {
   for (const [method, called, request, given] of [
     ['Cancel', 'cancel', { reason: 'too slow' }, 'too slow'],
     ['Cancel', 'cancel', { reason: '' }, /cancelled.*user/],
@@ -37,7 +37,7 @@ test('a request reaches the job, with a reason where its user gave none', async 
   }
 });
 
-test('a request returns the status or the reason for its rejection', async () => {
+test('a control request returns the job status, or the reason why it was rejected', async () => {
   assert.deepEqual(await ask({}, 'Resume', {}), { name: 'digits' });
   const view = {
     scale: () => 'Scale is refused',
@@ -49,7 +49,7 @@ test('a request returns the status or the reason for its rejection', async () =>
   }
 });
 
-test('a watcher receives only changes, until the job ends or it disconnects', (context) => {
+test('a watcher receives only changes, until the job ends or the watcher disconnects', (context) => {
   context.mock.timers.enable({ apis: ['setInterval'] });
   const lines = ['started'];
   let state = 'Training';

@@ -48,7 +48,7 @@ async function contend(count: number): Promise<{ most: number; entered: number; 
   return { most, entered, refusals };
 }
 
-it('lets one in and refuses the others, naming who has it', async () => {
+it("a lock admits one contender, and the others get an error that names the owner's PID", async () => {
   const { entered, refusals } = await contend(5);
   assert.equal(entered, 1);
   assert.equal(refusals.length, 4);
@@ -65,15 +65,15 @@ const gone = deadProcess();
 
 const left: readonly { name: string; text: () => string }[] = [
   { name: 'a dead process', text: () => `${gone} 0123456789abcdef` },
-  { name: 'a dead process that had our own id', text: () => `${process.pid} 0123456789abcdef` },
+  { name: 'a dead process that had our own PID', text: () => `${process.pid} 0123456789abcdef` },
   {
-    name: 'a dead process whose id a living one has since',
+    name: 'a dead process whose PID has been reused',
     text: () => `${process.ppid} 0123456789abcdef an-earlier-boot 17`,
   },
-  { name: 'a process that died before it had written its name', text: () => '' },
+  { name: 'a process that died before writing its PID', text: () => '' },
 ];
 for (const { name, text } of left) {
-  it(`is taken over from ${name}, by one of several`, async () => {
+  it(`exactly one of several contenders takes over the stale lock of ${name}`, async () => {
     await writeFile(lock, text());
     const { most, entered } = await contend(8);
     assert.equal(most, 1);
@@ -81,7 +81,7 @@ for (const { name, text } of left) {
   });
 }
 
-it('is taken over after two successive processes died while breaking it', async () => {
+it('a stale lock is taken over even if two processes died while breaking it', async () => {
   const [owner, breaker, another] = ['0', '1', '2'].map((digit) => `${gone} ${digit.repeat(16)}`) as [
     string,
     string,
@@ -97,7 +97,7 @@ it('is taken over after two successive processes died while breaking it', async 
   assert.deepEqual(await readdir(folder), []);
 });
 
-it('never has two owners, however long a process stalls after finding it stale', async () => {
+it('a lock never has two owners, however long a contender stalls after finding it stale', async () => {
   for (let round = 0; round < 15; round++) {
     await writeFile(lock, `${gone} 0123456789abcdef`);
     let inside = 0;
@@ -117,7 +117,7 @@ it('never has two owners, however long a process stalls after finding it stale',
   }
 });
 
-it('is not taken from a living process', async () => {
+it('a lock is not taken from a running process', async () => {
   const other = spawn(process.execPath, ['-e', 'setTimeout(() => {}, 60_000)'], { stdio: 'ignore' });
   try {
     await writeFile(lock, `${other.pid} 0123456789abcdef`);
@@ -131,7 +131,7 @@ it('is not taken from a living process', async () => {
   }
 });
 
-it('is released when the work fails', async () => {
+it('a lock is released when the locked function throws', async () => {
   await assert.rejects(
     withLockFile(lock, () => Promise.reject(new Error('no'))),
     { message: 'no' },

@@ -73,8 +73,8 @@ async function aService(context: TestContext, columns: Partial<SampleColumns> = 
   return { fetch, counted };
 }
 
-describe('samples on this machine', () => {
-  it('are sent together as far as they fit into a message, and a large one in pieces', async (context) => {
+describe('serving local samples', () => {
+  it('small samples are batched up to the message size, and a large sample is split', async (context) => {
     const { fetch, counted } = await aService(context);
     const call = await fetch({ rows: [1, 1, 0, 2, 3] });
     assert.deepEqual(call.told, [
@@ -88,7 +88,7 @@ describe('samples on this machine', () => {
     assert.deepEqual(counted, [[2, messageBytes], [1, 3], [0, messageBytes], [1, 5], [1, 0]]); // biome-ignore format: a table
   });
 
-  it('are 256 at most in a message, and one where their lengths are not listed', async (context) => {
+  it('a message holds at most 256 samples, or a single sample if the byte lengths are unknown', async (context) => {
     const many = await (await aService(context)).fetch({ rows: new Array(257).fill(3) });
     assert.deepEqual(
       many.messages.map(({ length }) => length),
@@ -98,14 +98,14 @@ describe('samples on this machine', () => {
     assert.deepEqual(named.told, ['0: 3 of 3', '0: 3 of 3']);
   });
 
-  it('continue in the first one after the bytes that the trainer has', async (context) => {
+  it('a resumed fetch skips the bytes of the first sample that the trainer already has', async (context) => {
     const { fetch, counted } = await aService(context);
     const call = await fetch({ rows: [0, 0], offset: 1 });
     assert.deepEqual([call.told, String(call.bytes)], [['0: 2 of 3', '0: 3 of 3'], 'bcabc']);
     assert.deepEqual(counted, [[1, 2], [1, 3]]); // biome-ignore format: a table
   });
 
-  it('that have changed are reported as unreadable, and the others are sent', async (context) => {
+  it('samples whose size has changed are reported as unreadable, and the others are sent', async (context) => {
     const { fetch, counted } = await aService(context, { byteLengths: [4, 0, 2 * messageBytes, 0] });
     assert.deepEqual((await fetch({ rows: [0, 3, 2] })).told, ['0: DataInvalid, 3: 0 of 0', '2: DataInvalid']);
     assert.deepEqual(counted, [[1, 0], [0, 0]]); // biome-ignore format: a table
@@ -117,14 +117,14 @@ describe('samples on this machine', () => {
     [{ dataDigest: 'sha256:other' }, /sha256:other.*sha256:data$/],
     [{ rows: new Array(4097).fill(0) }, /4097 samples.*4096/],
   ] as [Partial<SamplesRequest__Output>, RegExp][]) {
-    it(`are refused: ${details}`, async (context) => {
+    it(`an invalid request is rejected with ${details}`, async (context) => {
       const { error, messages } = await (await aService(context)).fetch(asked);
       assertMatches([error?.code, error?.details, messages], [status.NOT_FOUND, details, []]);
     });
   }
 });
 
-describe('samples in a bucket', () => {
+describe('serving samples from a bucket', () => {
   const bucket: RemoteFiles = {
     hasEtags: true,
     addressOf: async (path) => `bucket/${path}`,
@@ -136,7 +136,7 @@ describe('samples in a bucket', () => {
   };
   const stamps = ['w', 'x', 'y', 'z'];
 
-  it('are sent as URLs, with their file stamps if known and their byte ranges', async (context) => {
+  it('samples are sent as URLs, with their byte ranges and, if known, their ETags', async (context) => {
     const addresses = async (columns: Partial<SampleColumns>, hasEtags: boolean) => {
       const { fetch, counted } = await aService(context, columns, { ...bucket, hasEtags });
       const { messages, told } = await fetch({ rows: [3, 0] });
@@ -153,7 +153,7 @@ describe('samples in a bucket', () => {
     ]);
   });
 
-  it('come as bytes to a trainer that asks for them', async (context) => {
+  it('samples are relayed as bytes if the trainer requests bytes', async (context) => {
     const { fetch, counted } = await aService(context, {}, bucket);
     const call = await fetch({ rows: [2, 1, 3, 0], offset: 2, wantsBytes: true });
     assert.deepEqual(call.told, ['2: 524288 of more', '2: 3 of 524293', '1: SourceNotFound', '3: 0 of 0', '0: 3 of 3']);
@@ -164,12 +164,12 @@ describe('samples in a bucket', () => {
     );
   });
 
-  it('exclude those of the previous task, which are local', async (context) => {
+  it('retention samples of the previous task are read from local files', async (context) => {
     const { fetch } = await aService(context, {}, bucket);
     assert.equal(String((await fetch({ set: 'retention' })).bytes), 'abc');
   });
 
-  it('wait for a trainer that reads slowly, and end when it has cancelled', async (context) => {
+  it('relaying applies backpressure for a slow trainer, and stops when the trainer cancels', async (context) => {
     const { fetch } = await aService(context, {}, bucket);
     const call = Object.assign(new Call(), { takesMore: false });
     const fetching = fetch({ rows: [0, 0, 0], wantsBytes: true }, call);

@@ -37,7 +37,7 @@ it('a stream without a valid hello is rejected before it reaches the handlers', 
   }
 });
 
-it('a newer stream of a trainer replaces its older one, whose end is not the end of the trainer', () => {
+it("a trainer's new stream replaces its old one, whose closing does not count as a disconnect", () => {
   const { sessions, heard, open } = someSessions();
   const [older, other, newer] = [open(hello(1)), open(hello(2)), open(hello(1), { body: 'ready' })];
   older.emit('close');
@@ -46,7 +46,7 @@ it('a newer stream of a trainer replaces its older one, whose end is not the end
   assert.deepEqual([heard, sessions.open()], [['hello of 1', 'hello of 2', 'hello of 1', 'ready of 1'], 2]);
 });
 
-it('however a stream ends, that is reported once, and nothing is sent to it any more', () => {
+it("a stream's end is reported once whatever its cause, and later messages to it are dropped", () => {
   for (const ending of ['end', 'error', 'close', 'cancelled']) {
     const { sessions, heard, open } = someSessions();
     const stream = open(hello(1));
@@ -59,7 +59,7 @@ it('however a stream ends, that is reported once, and nothing is sent to it any 
   }
 });
 
-it('a trainer is refused with a reason or disconnected without one, and at last all are', () => {
+it('refuse sends a reason, disconnect sends none, and closeAll ends the remaining streams', () => {
   const { sessions, open } = someSessions();
   const [refused, disconnected, nameless] = [open(hello(1)), open(hello(2)), open()];
   sessions.refuse(incarnationOf(1), 'JobInvalid', 'another job');
@@ -70,7 +70,7 @@ it('a trainer is refused with a reason or disconnected without one, and at last 
   assert.deepEqual(nameless.sent, ['end']);
 });
 
-it("a rejection names the stream's first message", () => {
+it('the rejection of a stream without a hello names the message that came instead', () => {
   const message = /heartbeat \(""\).*hello/;
   assertMatches(someSessions().open({ body: 'heartbeat' }).sent[0], {
     refusal: { code: 'ProtocolViolation', message },

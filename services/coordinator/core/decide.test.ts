@@ -19,8 +19,8 @@ import {
 import { directiveMessage } from './membership/directive.ts';
 import { encodeState, stateBytesMax } from './state/stored-form.ts';
 
-describe('gathering', () => {
-  it('welcomes trainers and starts when as many as wanted are ready', () => {
+describe('a job that gathers trainers', () => {
+  it('welcomes trainers, and starts when the requested number is ready', () => {
     const play = new JobDriver(aPlan());
     play.dispatch({ kind: 'started' });
     assert.deepEqual(play.dispatch({ kind: 'hello', hello: aHello(0) }), [{ kind: 'welcome', to: incarnationOf(0) }]);
@@ -71,13 +71,13 @@ describe('gathering', () => {
     },
     { name: 'another job', hello: aHello(9, { jobDigest: 'sha256:other' }), code: 'ProtocolViolation' },
   ]) {
-    it(`refuses ${name}`, () => {
+    it(`refuses a trainer with ${name}`, () => {
       const [refusal] = new JobDriver(aPlan()).dispatch({ kind: 'hello', hello });
       assert.equal(refusal?.kind === 'refuse' && refusal.code, code);
     });
   }
 
-  it('continues without one that is lost, and starts as soon as another is ready', () => {
+  it('keeps waiting if a trainer is lost, and starts as soon as enough others are ready', () => {
     const play = new JobDriver(aPlan()).gather(0).join(1);
     play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
     assert.deepEqual([play.state.reason, play.kinds().at(-1)], ['0 of 2 trainers ready', 'trainerLost']);
@@ -85,14 +85,14 @@ describe('gathering', () => {
     assert.equal(play.kind(), 'train');
   });
 
-  it('starts when fewer are wanted', () => {
+  it('starts when it is scaled down to the number of ready trainers', () => {
     const play = new JobDriver(aPlan()).gather(1);
     assert.equal(play.kind(), undefined);
     play.dispatch({ kind: 'scale', replicas: 1 });
     assert.equal(play.kind(), 'train');
   });
 
-  it('leaves when a trainer has seen a higher term', () => {
+  it('steps down as coordinator when a trainer has seen a higher term', () => {
     const effects = new JobDriver(aPlan()).dispatch({ kind: 'hello', hello: aHello(0, { highestTerm: 2 }) });
     assert.deepEqual(effects, [{ kind: 'superseded', term: 2 }]);
   });
@@ -122,7 +122,7 @@ describe('an epoch', () => {
     assert.equal(play.state.stages[0]?.best?.stored?.epoch, 0);
   });
 
-  it('is not stored when it is neither better nor the last; equal is not better', () => {
+  it('does not become the best epoch by tying the best metric', () => {
     const play = new JobDriver(aPlan({ stages: [aStage({ steps: 12 })] })).gather(2);
     play.reportAll().reportAll();
     play.reportAll().reportAll([5]);
@@ -130,7 +130,7 @@ describe('an epoch', () => {
     assert.equal(play.state.stages[0]?.best?.epoch, 0);
   });
 
-  it('waits for every member, and takes a repeated or stale report once', () => {
+  it("waits for every trainer's report, and ignores duplicate and stale reports", () => {
     const play = new JobDriver(aPlan()).gather(2);
     const [first, second] = [...play.reports()];
     assert.ok(first && second);
@@ -144,7 +144,7 @@ describe('an epoch', () => {
     assert.equal(play.state.phase, 'Evaluating');
   });
 
-  it('sums the parts exactly, whoever computed them', () => {
+  it('has identical validation metrics with 1, 2 and 4 trainers', () => {
     const metrics = [1, 2, 4].map((replicas) => {
       const play = new JobDriver(aPlan({ replicas })).gather(replicas).reportAll().reportAll([7]);
       return play.state.stages[0]?.epochs[0]?.validation;
@@ -175,18 +175,18 @@ describe('stages', () => {
     assert.match(play.state.stages[0]?.ended ?? '', /accuracy has not improved/);
   });
 
-  it('that end with their best epoch restore nothing', () => {
+  it("skip restoreBest if the previous stage's last epoch was its best", () => {
     const play = new JobDriver(aPlan({ stages: [aStage({ steps: 8 }), aStage({ onEnter: 'restoreBest' })] })).gather(2);
     while (play.state.cursor.stage === 0) play.reportAll([5, 8]);
     assert.equal(play.work('train').train.restoreDigest, '');
   });
 
-  it('may end with a short epoch', () => {
+  it('may end with a partial epoch', () => {
     const play = new JobDriver(aPlan({ stages: [aStage({ steps: 6 })] })).gather(2).reportAll().reportAll();
     assert.deepEqual([play.work('train').train.firstStep, play.work('train').train.lastStep], [5, 6]);
   });
 
-  it('are followed, in a job that asks for it, by the fit of a temperature on the validation set, with the same weights', () => {
+  it('are followed by temperature calibration on the validation set, with the weights that are tested', () => {
     const play = new JobDriver(aPlan({ stages: twoStages, calibrate: 'temperature' })).gather(2);
     while (play.kind() !== 'evaluate' || play.work('evaluate').temperatures.length === 0)
       play.reportAll([5, 8, 9, 8, 7]);
@@ -218,14 +218,14 @@ describe('stages', () => {
     assert.equal(play.kinds().at(-1), 'jobSucceeded');
   });
 
-  it('drops stored states that a better one replaced, never the best of an earlier stage', () => {
+  it('delete superseded best states, but never the best state of an earlier stage', () => {
     const play = new JobDriver(aPlan({ stages: twoStages.map((stage) => ({ ...stage, steps: 12 })) })).gather(2);
     play.runToEnd([1, 2, 3, 4, 5, 6]);
     const discarded = play.effects.flatMap((effect) => (effect.kind === 'discard' ? [effect.digest.slice(-1)] : []));
     assert.deepEqual(discarded, ['0', '1', '3', '4']);
   });
 
-  it('keep the stored state small over as many stages as a job may have, and many epochs', () => {
+  it('keep the job state below its size limit with 64 stages of 20 epochs', () => {
     const stages = Array.from({ length: 64 }, (_, i) => aStage({ name: `stage-${i}`, steps: 80 }));
     const retention = { classes: 2, maxDrop: null, onExceed: 'stop' } as const;
     const samples = { train: 100, validation: 20, test: 20, retention: 10 };
@@ -241,7 +241,7 @@ describe('stages', () => {
 });
 
 describe('a job fails', () => {
-  it('naming the one whose state differs from the others', () => {
+  it("if a trainer's state diverges, and names that trainer", () => {
     const play = new JobDriver(aPlan({ replicas: 3 })).gather(3);
     for (const [i, [from, report]] of [...play.reports()].entries()) {
       const trained = i === 1 ? aTrained(4, { stateDigest: 'wrong' }) : report.trained;
@@ -252,14 +252,14 @@ describe('a job fails', () => {
     assert.ok(!play.kinds().includes('stateStored'));
   });
 
-  it('when an epoch comes without its sums', () => {
+  it('when an epoch report has no metric sums', () => {
     const play = new JobDriver(aPlan()).gather(2);
     const [[from, report] = assert.fail('no report')] = play.reports();
     play.dispatch({ kind: 'report', from, report: { ...report, trained: aTrained(4, { sums: null }) } });
     assert.match(play.state.failure?.message ?? '', /^trainer-0 .*without its sums$/);
   });
 
-  it('when a member reports parts that it does not own, or one twice', () => {
+  it('when a trainer reports evaluation parts that it does not own, or the same part twice', () => {
     for (const parts of [someParts([0, 0, 0], 0, 5), [...someParts([0], 0, 5), ...someParts([0], 0, 5)]]) {
       const play = new JobDriver(aPlan()).gather(2).reportAll();
       const [[from, report] = ['', undefined]] = play.reports();
@@ -269,7 +269,7 @@ describe('a job fails', () => {
     }
   });
 
-  it("with a trainer's own failure: its code, stage, step and tensor", () => {
+  it('when a trainer reports a failure, and keeps its code, stage, step and tensor', () => {
     const play = new JobDriver(aPlan()).gather(2);
     const failure = { code: 'NonFinite', message: 'NaN', stage: 0, step: 3, tensor: 'head/output/kernel' };
     play.dispatch({ kind: 'failure', from: incarnationOf(0), failure });
@@ -280,7 +280,7 @@ describe('a job fails', () => {
     assert.equal(play.state.failure?.code, 'NonFinite');
   });
 
-  it('over the limit of bad samples, and lists them', () => {
+  it('when bad samples exceed the limit, and lists them', () => {
     const play = new JobDriver(aPlan()).gather(2);
     const bad = (id: string) => ({ split: 'train', id, reason: 'truncated' });
     play.dispatch({ kind: 'badSamples', from: incarnationOf(0), samples: [bad('a.png'), bad('b.png')] });
@@ -290,7 +290,7 @@ describe('a job fails', () => {
     assert.match(play.state.failure?.message ?? '', /3 of 100 train samples.*2 %:\n {2}a\.png: truncated\n/);
   });
 
-  it('only once: what comes later changes nothing', () => {
+  it('only while it runs: errors and reports after a cancellation are ignored', () => {
     const play = new JobDriver(aPlan()).gather(2);
     play.dispatch({ kind: 'cancel', reason: 'Ctrl-C' });
     const { state } = play;

@@ -45,24 +45,24 @@ for (const [kind, changes, problem] of [
   });
 }
 
-it('a job fails when a trainer that was to halt reports something else', () => {
+it('a job fails if a trainer answers a halt directive with another kind of report', () => {
   const { failure } = answer(lose(at('train'), 0), { ...nothing, halted: null }).state;
   assertMatches(failure?.message, /^trainer-1 .*finished.*halted$/);
 });
 
-it('a job fails with the trainer and the step where frozen tensors have changed', () => {
+it('a job fails if frozen tensors have changed, and names the trainer and the step', () => {
   const { failure } = answer(at('train'), {}, { trained: aTrained(4, { frozenIntact: false }) }).state;
   const message = /step 4, frozen .* trainer-1$/;
   assertMatches(failure, { code: 'FrozenChanged', message, trainer: 'trainer-1', step: 4 });
 });
 
-it('what members have done with features adds up over members and directives', () => {
+it('feature cache statistics are summed over trainers and directives', () => {
   const computed = (count: number) => ({ features: { computed: count, choices: [] } as never });
   const play = answer(answer(at('train'), computed(1), computed(2)), computed(4));
   assert.equal(play.state.featureGain?.computed, 7);
 });
 
-it('an epoch has an accuracy only in a task whose predictions are right or wrong', () => {
+it('an epoch has an accuracy in classification, but not in regression', () => {
   const accuracies = (['imageClassification', 'regression'] as const).map((task) => {
     const play = at('train', { task }).reportAll();
     return [play.state.stages[0]?.epochs[0], ...logged(play, 'epochTrained')].map((one) => one && 'accuracy' in one);
@@ -73,20 +73,20 @@ it('an epoch has an accuracy only in a task whose predictions are right or wrong
   ]);
 });
 
-it('members restore nothing for the test where the weights that they hold are the best', () => {
+it('trainers restore no state for the test if their current weights are the best', () => {
   const play = at('train', { calibrate: 'temperature' });
   while (!play.state.calibration) play.reportAll([5, 8]);
   assert.equal(play.work('evaluate').restoreDigest, '');
 });
 
-it('a report of a trainer that is no member changes nothing', () => {
+it('a report from a trainer that is not a member is ignored', () => {
   const play = at('train');
   const { state } = play;
   const report = play.reports().get(incarnationOf(0)) as Report__Output;
   assert.deepEqual([play.dispatch({ kind: 'report', from: incarnationOf(7), report }), play.state], [[], state]);
 });
 
-it("an epoch's loss is that of a sample plus the penalty of a step that was taken; its times are the longest", () => {
+it("an epoch's loss is the mean sample loss plus the mean step penalty, and its timings are the maxima", () => {
   const totals = { loss: 30 * fixedPointScale, penalty: 6 * fixedPointScale, correct: 45 * fixedPointScale };
   const sums = { count: 60, stepsSkipped: 1, learningRate: 0.01, totals };
   const one = { data: 1, features: 7, compute: 3, exchange: 9, apply: 5, reducedBytes: 100 };
@@ -138,14 +138,14 @@ for (const [metric, right, isUndone] of [
   ['loss', 7, false],
   ['loss', 8, false],
 ] as const) {
-  it(`a stage with ${right} right after one with 7 is ${isUndone ? 'rolled back' : 'kept'} for its ${metric}`, () => {
+  it(`a stage with ${right} of 10 correct after a stage with 7 is ${isUndone ? 'rolled back' : 'kept'} based on its ${metric}`, () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, metric, onWorse: 'rollback' })];
     const { state } = new JobDriver(aPlan({ stages })).gather(2).runToEnd([7, right]);
     assert.deepEqual([state.stages[1]?.rolledBack !== undefined, state.test?.stage], [isUndone, isUndone ? 0 : 1]);
   });
 }
 
-it('the result of the test counts the samples that could not be read, and has only what the job asks for', () => {
+it('the test result counts unreadable samples, and has no fields that the job did not request', () => {
   const play = at('train');
   while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.reportAll([8, 5]);
   const { parts, counts } = someEvaluated([0, 0, 1], 1, 5);
@@ -157,7 +157,7 @@ it('the result of the test counts the samples that could not be read, and has on
   assert.deepEqual(test, { ...logged(play, 'tested')[0]?.test, badSamples: 2, stage: 0, epoch: 0 });
 });
 
-it('members of equal states differ where their sums do', () => {
+it('a job fails with StateDiverged if trainers report equal states but different metric sums', () => {
   const { failure } = answer(at('train'), {}, { trained: aTrained(4, { sums: sumsAfter(4) }) }).state;
   assert.equal(failure?.code, 'StateDiverged');
 });

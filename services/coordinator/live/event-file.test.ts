@@ -38,16 +38,16 @@ for (const [where, cut, expected] of [
   ['before the end of a line', two.length - 1, [[1], [2]]],
   ['inside the first line', 5, [[], [1, 2]]],
 ] as const) {
-  it(`tells each event once, as soon as its line is whole, after a read that ended ${where}`, async () => {
+  it(`the event reader yields each complete line once, after a read that ended ${where}`, async () => {
     assert.deepEqual(await readAfterEach([two.subarray(0, cut), two.subarray(cut)]), expected);
   });
 }
 
-it('reports events whose lines are longer than what is read at once', async () => {
+it('the event reader handles lines that are longer than its read buffer', async () => {
   assert.deepEqual(await readAfterEach([line(1, 'ü'.repeat(300_000)) + line(2)]), [[1, 2]]);
 });
 
-it('reports no event while there is no file, and all of them once there is', async () => {
+it('the event reader yields nothing while the file is missing, and all events once it exists', async () => {
   const events = openEventFile(file);
   const numbers: number[] = [];
   const read = () => events.readNew(({ sequence }) => numbers.push(sequence));
@@ -59,6 +59,6 @@ it('reports no event while there is no file, and all of them once there is', asy
   assert.deepEqual(numbers, [1, 2]);
 });
 
-it('reports an event once that a later coordinator has written again', async () => {
+it('the event reader skips duplicate events that a later coordinator has written', async () => {
   assert.deepEqual(await readAfterEach([two, line(2) + line(3)]), [[1, 2], [3]]);
 });

@@ -15,7 +15,7 @@ const textOf = ({ sections }: LivePage): string =>
     .replace(/<[^>]*>/g, ' ')
     .replace(/\s+/g, ' ');
 
-it('shows a run from its gathering to its end, and names from outside as text', async () => {
+it('the live page shows a run from start to failure, and escapes HTML in names and messages', async () => {
   const hostile = '<img src=x onerror=alert(1)>';
   const run = showRun(path.join(folder, 'hostile.jsonl'), {
     name: hostile,
@@ -43,7 +43,7 @@ it('shows a run from its gathering to its end, and names from outside as text', 
   for (const { sections } of [training, ended]) assert.doesNotMatch(sections.join(), /<img/);
 });
 
-it('shows all of a run that another coordinator started, and stays small however long it is', async () => {
+it('the live page shows the full history from the event file, and stays under 100 kB for 10,000 epochs', async () => {
   const eventsFile = path.join(folder, 'long.jsonl');
   const epochs = 10_000;
   const common = { stage: 0, learningRate: 0.01, seconds: 1, reducedBytes: 1 };
@@ -75,7 +75,7 @@ const beat = (waitingFor: string) => ({
   ...{ ownSeconds: 0, exchangeSeconds: 0, gradientBytes: 0, activitySeconds: {} },
 });
 
-it('names the straggler after enough observations', async () => {
+it('the live page names the straggler after enough observations', async () => {
   const { page, play, beats } = showRun(path.join(folder, 'slow.jsonl'));
   play.gather(2);
   for (let second = 0; second < 20; second++) {
@@ -87,7 +87,7 @@ it('names the straggler after enough observations', async () => {
   assert.match(textOf(await page.make()), /wait for trainer-1 50 %/);
 });
 
-it('does not count the waits of an evaluation against a trainer', async () => {
+it('the live page ignores waits during evaluation when it detects stragglers', async () => {
   const { page, play, beats } = showRun(path.join(folder, 'evaluating.jsonl'));
   play.gather(2).reportAll();
   beats.set(incarnationOf(0), beat('trainer-1'));
@@ -96,7 +96,7 @@ it('does not count the waits of an evaluation against a trainer', async () => {
   assert.doesNotMatch(textOf(await page.make()), /wait for/);
 });
 
-it('plots retention of the previous task, and marks the tested epoch', async () => {
+it('the live page plots retention of the previous task, and marks the exported epoch', async () => {
   const { page, play, write } = showRun(path.join(folder, 'retention.jsonl'), {
     retention: { classes: 2, maxDrop: null, onExceed: 'stop' },
     samples: { train: 100, validation: 20, test: 20, retention: 10 },
@@ -109,7 +109,7 @@ it('plots retention of the previous task, and marks the tested epoch', async () 
   assert.match(shown, /epoch 2: .*exported/);
 });
 
-it('is made at most once a second for those who only load it', async () => {
+it('the live page is rendered at most once a second for plain page loads', async () => {
   const { page, play } = showRun(path.join(folder, 'loaded.jsonl'));
   const first = await page.recent();
   play.now += 999;
@@ -118,7 +118,7 @@ it('is made at most once a second for those who only load it', async () => {
   assert.notEqual(await page.recent(), first);
 });
 
-it('draws the losses of the steps that it has recorded, and counts a wait for two against each', async () => {
+it('the live page plots recorded step losses, and counts a wait for two trainers against both', async () => {
   const { page, play, beats } = showRun(path.join(folder, 'noted.jsonl'), { replicas: 3 });
   play.gather(3);
   for (let second = 0; second < 20; second++) {

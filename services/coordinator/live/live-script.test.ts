@@ -74,7 +74,7 @@ function script() {
   return context as { readonly patch: (old: FakeNode, next: FakeNode) => void };
 }
 
-test('a section becomes the new one, and what is the same in it stays the same element', () => {
+test('the live script patches a section in place, reusing matching elements and keeping details open', () => {
   const kept = element('details', { open: '', class: 'old', id: '1' }, text('a'));
   const old = element('section', {}, kept, element('p', {}, text('b')), text('c'), text('d'));
   const next = () =>

@@ -28,7 +28,7 @@ async function ask(path: string, { host = 'localhost', method = 'GET' } = {}): P
   return response;
 }
 
-it('serves the page read-only, and only for local host names', async () => {
+it('the page server is read-only, and accepts only local host names', async () => {
   for (const host of ['localhost', `127.0.0.1:${server.port}`, '[::1]:7003']) {
     const response = await ask('/?x', { host });
     assert.deepEqual([response.statusCode, await text(response)], [200, '<p>the page'], host);
@@ -46,7 +46,7 @@ it('serves the page read-only, and only for local host names', async () => {
   }
 });
 
-it('allows the page only its own script, style and origin', async () => {
+it("the page's security headers allow only its own script, style and origin", async () => {
   const { headers } = await ask('/', { method: 'HEAD' });
   assert.match(
     String(headers['content-security-policy']),
@@ -61,14 +61,14 @@ it('allows the page only its own script, style and origin', async () => {
   );
 });
 
-it('answers HEAD for the updates without anybody watching, and names the methods that it takes', async () => {
+it('HEAD /updates registers no watcher, and an unsupported method gets an Allow header', async () => {
   const watchers = watching;
   const { statusCode, headers } = await ask('/updates', { method: 'HEAD' });
   assert.deepEqual([statusCode, headers['content-type'], watching], [200, 'text/event-stream', watchers]);
   assert.equal((await ask('/', { method: 'DELETE' })).resume().headers.allow, 'GET, HEAD');
 });
 
-it('streams updates, and reports why somebody may not watch', async () => {
+it('/updates streams server-sent events, and returns 503 with the reason for a rejected watcher', async () => {
   const stream = await ask('/updates');
   assert.equal(stream.headers['content-type'], 'text/event-stream');
   assert.equal(String((await once(stream, 'data'))[0]), 'data: 1\n\n');
@@ -77,7 +77,7 @@ it('streams updates, and reports why somebody may not watch', async () => {
   stream.destroy();
 });
 
-it('listens on other interfaces only if explicitly allowed', () => {
+it('the page server listens on non-loopback interfaces only if explicitly allowed', () => {
   const found = (THAW_PAGE_LISTEN: string, THAW_INSECURE_PLAINTEXT = '') =>
     pageListen({ THAW_PAGE_LISTEN, THAW_INSECURE_PLAINTEXT });
   assert.deepEqual([found(''), found('[::1]:7003')], ['127.0.0.1:0', '[::1]:7003']);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createStepLosses, pointsMax } from './step-losses.ts';
 
-test('a curve of steps keeps its length, each point being the mean of as many steps as all others', () => {
+test('the step loss curve is downsampled at its point limit, with equally many steps averaged per point', () => {
   const losses = createStepLosses();
   losses.note(1, 4);
   losses.note(1, 9);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createStragglerDetector } from './stragglers.ts';
 
-test('the straggler is reported after a while with its share of the time, and reset on a membership change', () => {
+test('a straggler is reported with its wait share after 15 seconds, and reset on a membership change', () => {
   const waits = createStragglerDetector();
   const looks = (waitingFor: readonly string[], names = ['a', 'b', 'c']) =>
     names.map((trainer) => ({ trainer, waitingFor: trainer === 'c' ? [] : waitingFor }));
@@ -17,7 +17,7 @@ test('the straggler is reported after a while with its share of the time, and re
   assert.equal(waits.longest(), null);
 });
 
-test('a trainer is reported from 15 % of the time on, and never one that trains alone', () => {
+test('a trainer is a straggler once others wait for it 15% of the time, but never if it trains alone', () => {
   const [two, alone] = [createStragglerDetector(), createStragglerDetector()];
   for (let second = 0; second < 20; second++) {
     two.note([
@@ -29,7 +29,7 @@ test('a trainer is reported from 15 % of the time on, and never one that trains 
   assert.deepEqual([two.longest(), alone.longest()], [{ trainer: 'b', share: 0.15 }, null]);
 });
 
-test('seconds are counted again when the members change', () => {
+test('straggler detection restarts its observation window when the members change', () => {
   const waits = createStragglerDetector();
   const after = (seconds: number, other: string) => {
     const looks = [other, 'slow'].map((trainer) => ({ trainer, waitingFor: trainer === other ? ['slow'] : [] }));

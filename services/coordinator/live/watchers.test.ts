@@ -33,7 +33,7 @@ const page = (...sections: string[]): LivePage => ({
   isOver: false,
 });
 
-it('sends the whole page at first, then what changed, the same bytes to all', () => {
+it('watchers receive the whole page first, then only changed sections, from one shared buffer', () => {
   const watchers = createWatchers();
   const [one, other] = [new Reader(), new Reader()];
   watchers.add(one);
@@ -45,7 +45,7 @@ it('sends the whole page at first, then what changed, the same bytes to all', ()
   assert.ok(one.got.every((bytes, i) => bytes === other.got[i]));
 });
 
-it('skips a slow watcher, later sends it the current page, and disconnects a stalled one', () => {
+it('a slow watcher is skipped and later gets the current page, and a stalled watcher is disconnected', () => {
   const watchers = createWatchers();
   const [slow, gone] = [new Reader(), new Reader()];
   for (const reader of [slow, gone]) {
@@ -90,7 +90,7 @@ it('every watcher that has caught up sees the current page, in any order of read
   );
 });
 
-it('sends a keep-alive at least every five seconds', () => {
+it('watchers receive a keep-alive at least every five seconds', () => {
   const watchers = createWatchers();
   const reader = new Reader();
   watchers.add(reader);

@@ -11,7 +11,7 @@ async function anEndpoint(context: TestContext) {
   return { endpoint, get, series };
 }
 
-it('a coordinator that indexes its dataset can be scraped, is healthy and is not ready', async (context) => {
+it('while indexing its dataset, a coordinator serves metrics and is healthy but not ready', async (context) => {
   const { endpoint, get, series } = await anEndpoint(context);
   endpoint.indexing('clips', () => ({ isRemote: true, isWaitingForBucket: false, listed: 3000 }));
   assert.deepEqual(await series(), [
@@ -32,7 +32,7 @@ it('a restarted coordinator exports no progress until it has its state', async (
   ]);
 });
 
-it('the time left is absent until it is estimated, and 0 at the end', () => {
+it('the remaining-time metric is absent until it is estimated, and 0 at the end', () => {
   const left = (progress: object) => readingOf({ progress, trainersAsked: 2 } as never).remainingSeconds;
   assert.deepEqual([left({ ratio: 0 }), left({ remainingSeconds: 30 }), left({ ratio: 1 })], [undefined, 30, 0]);
 });

@@ -52,7 +52,7 @@ function metricsOf(play: JobDriver, given: object = {}) {
   return served(registry);
 }
 
-test("the coordinator's metrics are read off its state", async () => {
+test("the coordinator's Prometheus metrics reflect its job state", async () => {
   const stages = [aStage({ steps: 9 }), aStage({ name: 'all' })];
   const play = new JobDriver(aPlan({ replicas: 3, shards: 8, stages, missingSamples: 9 })).gather(3);
   assertServed(await metricsOf(play), {
@@ -75,7 +75,7 @@ test("the coordinator's metrics are read off its state", async () => {
   });
 });
 
-test('what is not known yet is not served', async () => {
+test('Prometheus metrics without a known value are omitted', async () => {
   const play = new JobDriver(aPlan());
   const nothing = {
     status: () => ({ progress: null }),
@@ -88,7 +88,7 @@ test('what is not known yet is not served', async () => {
   assertServed(await metricsOf(play), { 'failure{code="Internal"}': 1, phase: 6 });
 });
 
-test('a trainer that loads is not ready, and no rate is served before a step has had one', async () => {
+test('a loading trainer does not count as ready, and the learning rate is omitted before the first step', async () => {
   const play = new JobDriver(aPlan());
   play.dispatch({ kind: 'hello', hello: aHello(0) });
   const found = await metricsOf(play, { metrics: () => ({ train: {}, validation: {}, test: {}, retention: {} }) });
@@ -97,7 +97,7 @@ test('a trainer that loads is not ready, and no rate is served before a step has
   assert.ok(!Object.keys(found).some((name) => name.startsWith('failure')));
 });
 
-test('a job that is trained has no stage, and reports what its stops have cost', async () => {
+test('a fully trained job exports no current stage, but its resume count and repeated steps', async () => {
   const play = new JobDriver(aPlan()).gather(2).runToEnd();
   const restorePoints = [8, 4].map((step) => ({ digest: 'sha256:a' as const, stage: 0, epoch: 0, step, states: [] }));
   play.state = { ...play.state, restorePoints, resumed: { times: 2, stepsRedone: 5, at: null } };
@@ -112,7 +112,7 @@ test('a job that is trained has no stage, and reports what its stops have cost',
   });
 });
 
-test('the pass of the frozen layers is served as the share of its samples that are through', async () => {
+test('features_ratio is the fraction of samples whose features have been extracted', async () => {
   const play = new JobDriver(aPlan()).gather(2);
   for (const [progress, share] of [
     [{ step: 0 }, 0],
@@ -123,7 +123,7 @@ test('the pass of the frozen layers is served as the share of its samples that a
   }
 });
 
-test('a job in a later stage serves where it is, and each metric under its own name', async () => {
+test("a job in a later stage exports its stage and epoch, and each split's metrics under separate names", async () => {
   const plan = aPlan({ trainersMin: 2, replicas: 3, stages: [aStage(), aStage({ name: 'all', steps: 20 })] });
   const play = new JobDriver(plan, new JobDriver(plan).gather(3).runToEnd().cachedStages().slice(0, 1)).gather(3);
   const badSamples = { counts: { train: 6, validation: 7, test: 8 }, listed: [] };
@@ -140,7 +140,7 @@ test('a job in a later stage serves where it is, and each metric under its own n
   }
 });
 
-test('traffic is counted as it happens', async () => {
+test('blob traffic, sample traffic and refused calls increment their counters', async () => {
   const registry = new Registry();
   const blobs = blobMetrics(registry);
   blobs.served(3);
@@ -158,7 +158,7 @@ test('traffic is counted as it happens', async () => {
   });
 });
 
-test('a slow exchange is served with its remedy, and is otherwise absent', async () => {
+test('slow_exchange_ratio is exported with its remedy only while the gradient exchange is slow', async () => {
   const series = async (slowExchange: object | null) => {
     const found = await metricsOf(new JobDriver(aPlan()), { status: () => ({ slowExchange }) });
     return Object.entries(found).filter(([name]) => name.startsWith('slow_exchange_ratio'));
@@ -168,7 +168,7 @@ test('a slow exchange is served with its remedy, and is otherwise absent', async
   assert.deepEqual(await series(null), []);
 });
 
-test('the wall time is served by activity once the state has it', async () => {
+test('activity_seconds is exported once the job state has the wall time by activity', async () => {
   const play = new JobDriver(aPlan()).gather(2);
   const [steps, startup] = ['activity_seconds{activity="steps"}', 'activity_seconds{activity="startup"}'];
   assertServed(await metricsOf(play), { [steps]: undefined });

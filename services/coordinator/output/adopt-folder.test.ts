@@ -7,7 +7,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { adoptFolder } from './adopt-folder.ts';
 import { writeJobMarker } from './output-folder.ts';
 
-test("a folder is taken over by a later coordinator of its job, and an earlier job's is set aside", async (context) => {
+test("a later coordinator of the same job adopts the output folder, and another job's folder is renamed", async (context) => {
   const folder = await temporaryFolder(context);
   const out = path.join(folder, 'digits');
   assert.equal(await adoptFolder(out, 'uid-1'), false);

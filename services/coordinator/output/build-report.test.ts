@@ -71,7 +71,7 @@ test('retention is reported for the exported epoch', () => {
   assert.deepEqual([oldTask?.before, oldTask?.maxDrop, oldTask?.onExceed], [state.previousTask, null, 'stop']);
 });
 
-test('a calibrated run has the cross-entropy of the test before and after, and a resumed one what that cost', () => {
+test('the report has the test cross-entropy before and after calibration, and the cost of resumes', () => {
   const { state, now } = new JobDriver(aPlan({ calibrate: 'temperature' })).gather(2).runToEnd();
   const resumed = { times: 1, stepsRedone: 3, at: null };
   const tested = state.test && { ...state.test, crossEntropy: { plain: 0.75, tempered: 0.5 } };
@@ -81,27 +81,27 @@ test('a calibrated run has the cross-entropy of the test before and after, and a
   assert.deepEqual(report.resumes, { times: 1, stepsRedone: 3 });
 });
 
-test('a model that was tested before training, or against a served one, has both results', () => {
+test('the report includes the baseline test result and the serving decision', () => {
   const repeat = { serve: 'ifBetter', metric: 'accuracy' } as const;
   const play = new JobDriver(aPlan({ prompts: [], repeat })).gather(2).reportAll([2]).runToEnd([9]);
   const { baseline, test: tested, serving } = buildReport(play.state, { ...facts, endedAt: play.now });
   assert.deepEqual([baseline?.accuracy, tested.accuracy, serving?.isServed], [0.2, 0.9, true]);
 });
 
-test('a fold keeps the sums of its test, without the samples that were kept for the page', () => {
+test('a cross-validation fold stores its test sums, without the example samples for the HTML report', () => {
   const { state } = new JobDriver(aPlan()).gather(2).runToEnd([7]);
   const { version, task, names, sums } = testedFold(state, facts.classes);
   assert.deepEqual([version, task, names, sums.count, sums.kept], [1, 'imageClassification', ['no', 'yes'], 30, {}]);
 });
 
-test('trainers are named in the order of their names, whichever came first', () => {
+test('the report lists trainers sorted by name, not in join order', () => {
   const play = new JobDriver(aPlan());
   for (const [i, name] of ['b', 'a'].entries()) play.dispatch({ kind: 'hello', hello: aHello(i, { name }) });
   const { state, now } = play.join(2).runToEnd();
   assert.deepEqual(buildReport(state, { ...facts, endedAt: now }).trainers, ['a', 'b']);
 });
 
-test('the report reports what was trained on what, and has no field of what the job has not done', () => {
+test("a plain job's report identifies its model, data and engine, and omits fields of unused features", () => {
   const { state, now } = new JobDriver(aPlan()).gather(2).runToEnd();
   const classSamples = { train: [1, 2], validation: [3, 4], test: [5, 6] };
   const report = buildReport(state, { ...facts, classSamples, endedAt: now });
@@ -127,7 +127,7 @@ test('the report reports what was trained on what, and has no field of what the 
   assert.deepEqual(tested.perClass?.[1]?.samples, { train: 2, validation: 4, test: 6 });
 });
 
-test('the report has the order of the blocks, what was rolled back, and what the cache has saved', () => {
+test('the report has the block ranking, the rollbacks and the feature cache statistics', () => {
   const { state, now } = new JobDriver(aPlan({ stages: [aStage(), aStage({ name: 'one', ranked: 1 })] }))
     .gather(2)
     .runToEnd();

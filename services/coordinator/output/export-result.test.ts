@@ -45,7 +45,7 @@ async function exported(
   return { names, files, read: async (name: keyof typeof files) => JSON.parse(await readFile(files[name], 'utf8')) };
 }
 
-it('a plain job leaves no file and no field of what it has not done', async (context) => {
+it("a plain job's export omits the files and report fields of unused features", async (context) => {
   const { names, read } = await exported(context, new JobDriver(aPlan()).gather(2).runToEnd().state, plain);
   assert.deepEqual(
     [names, await read('labels'), (await read('report')).missingSamples],
@@ -58,7 +58,7 @@ it('the export does not load a whole state into memory', async (context) => {
   await exported(context, new JobDriver(aPlan()).gather(2).runToEnd().state, plain, { blobs });
 });
 
-it('a temperature, thresholds, a model to serve, a fold and missing samples are each written', async (context) => {
+it('the export writes the temperature, thresholds, tensors for serving, fold and missing samples', async (context) => {
   const plan = aPlan({ calibrate: 'temperature', repeat: { serve: 'ifBetter', metric: 'accuracy' } });
   const state = { ...new JobDriver(plan).gather(2).runToEnd().state, thresholds: [0.25, 0.75] };
   const data = { ...plain.job.data, split: { ...plain.job.data.split, fold: { number: 1, of: 5 } } };
@@ -83,7 +83,7 @@ it('the report names the files of a pretrained model, and the first 200 of the m
   );
 });
 
-it('the best state is exported, with how samples are prepared and all that the job knows of its data', async (context) => {
+it('the export writes the best weights, the preprocessing and the dataset metadata', async (context) => {
   const { state } = new JobDriver(aPlan()).gather(2).runToEnd([8, 5]);
   const best = state.stages[0]?.best?.stored?.digest;
   const blobs = await storeOf(context, (digest) => digest === best);

@@ -22,11 +22,11 @@ test('the final weights are the trained tensors or their EMA, without optimizer 
   assert.equal(exportedBias({ [`average/${bias}`]: 8, [bias]: 7 }), 8);
 });
 
-test('a tensor that the model does not have is refused by its name', () => {
+test('finalWeights rejects a tensor that the model lacks, and names it', () => {
   assert.throws(() => exportedBias({ 'average/head/other': 1 }), /the state: found average\/head\/other \[2\]/);
 });
 
-test('a tensor of another shape or type is refused, and so is a source that lacks one', () => {
+test('finalWeights rejects a wrong shape or dtype, and pretrained weights that lack a tensor', () => {
   const exported =
     (stored: Parameters<typeof writeSafetensors>[0], source = weights) =>
     () =>
@@ -38,12 +38,12 @@ test('a tensor of another shape or type is refused, and so is a source that lack
   assert.throws(exported(new Map(), lacking), { message: new RegExp(`^${bias} is missing`) });
 });
 
-test('a layer may be called slot or average', () => {
+test('a layer named "slot" or "average" is not mistaken for optimizer or EMA state', () => {
   const state = new Map([['head/slot/kernel', 1], ['head/average/kernel', 2]]); // biome-ignore format: a table
   assert.deepEqual(trainedTensors(state), state);
 });
 
-test('the digest of weights is of name, shape and values of each tensor, in the order of the names', () => {
+test("the weights digest hashes each tensor's name, shape and values, sorted by name", () => {
   const hashed = (head: string, value: number) => [Buffer.from(head), Buffer.from(tensor(value).data.buffer)];
   const bytes = Buffer.concat([...hashed('["a",[2]]', 1), ...hashed('["b",[2]]', 2)]);
   assert.equal(weightsDigest(new Map(Object.entries({ b: tensor(2), a: tensor(1) }))), digestOf(bytes));

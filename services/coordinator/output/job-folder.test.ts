@@ -7,7 +7,7 @@ import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temp
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { jobFolder, withMovedHint } from './job-folder.ts';
 
-test('the sources of a run are found where its project was moved to', async (context) => {
+test("a run's sources are found after its project folder was moved", async (context) => {
   const folder = await temporaryFolder(context);
   const [old, moved] = [path.join(folder, 'old'), path.join(folder, 'disk', 'new')];
   await mkdir(path.join(old, 'out', 'small'), { recursive: true });
@@ -24,7 +24,7 @@ test('the sources of a run are found where its project was moved to', async (con
   assert.equal(jobFolder(given, path.join(folder, 'out')), old);
 });
 
-test('only a missing source adds the advice to update its path', () => {
+test('only a SourceNotFound error gets the hint about moved sources', () => {
   const { code, message } = withMovedHint(new ThawError('SourceNotFound', 'no photos'), '/out/a b') as ThawError;
   assert.equal(code, 'SourceNotFound');
   assert.match(message, /^no photos; .*`thaw run JOB --resume '\/out\/a b'`/);
@@ -32,7 +32,7 @@ test('only a missing source adds the advice to update its path', () => {
     assert.equal(withMovedHint(other, '/out'), other);
 });
 
-test('a project is the nearest folder that has all sources, also those that were set on the command line', async (context) => {
+test('the project folder is the nearest ancestor with all sources, including those given by --set', async (context) => {
   const folder = await folderWith(context, {
     model: '',
     'set.csv': '',

@@ -6,7 +6,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { openToken, readToken } from './job-token.ts';
 
-it('makes a token once for an output folder, for its owner only', async (context) => {
+it('the job token is created once per output folder, readable only by its owner', async (context) => {
   const folder = await temporaryFolder(context);
   const [one, other] = ['one', 'other'].map((name) => path.join(folder, name)) as [string, string];
   assert.equal(await readToken(one), null);
@@ -26,7 +26,7 @@ it('a given token replaces the stored one, and a read error is reported', async 
   await assert.rejects(readToken(other), { code: 'StorageFailed' });
 });
 
-it('finds no token in a blank file, or where the folder is a file', async (context) => {
+it('readToken returns null for a blank file, or if the folder is a file', async (context) => {
   const folder = await temporaryFolder(context);
   const { token: file } = resultFiles(folder);
   await openToken(folder);

@@ -18,13 +18,13 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-it('makes a folder that is not there, and marks it', async () => {
+it('claimOutput creates a missing folder and writes the job marker', async () => {
   await claimOutput(out, claim);
   const mark = await readJobMarker(resultFiles(out).jobMark);
   assert.deepEqual([mark?.jobDigest, mark?.pid, mark?.state], ['sha256:a', process.pid, 'Running']);
 });
 
-it('refuses one that holds another job, unless it may be overwritten', async () => {
+it("claimOutput rejects another job's folder unless overwrite is set", async () => {
   await claimOutput(out, claim);
   const other = { ...claim, name: 'cats', jobDigest: 'sha256:b' };
   await assert.rejects(claimOutput(out, other), {
@@ -33,7 +33,7 @@ it('refuses one that holds another job, unless it may be overwritten', async () 
   await claimOutput(out, { ...other, overwrite: true });
 });
 
-it('reports a changed job file as such', async () => {
+it('claimOutput reports a changed job file if the name matches but the digest differs', async () => {
   await claimOutput(out, claim);
   await assert.rejects(claimOutput(out, { ...claim, jobDigest: 'sha256:b' }), {
     data: { out, found: 'sha256:a', wanted: 'sha256:b' },
@@ -41,7 +41,7 @@ it('reports a changed job file as such', async () => {
   });
 });
 
-it('rejects the finished run of the same job', async () => {
+it('claimOutput rejects a finished run of the same job', async () => {
   await claimOutput(out, claim);
   await writeJobMarker(out, { ...claim, pid: null, state: 'Succeeded' });
   await assert.rejects(claimOutput(out, claim), {
@@ -50,7 +50,7 @@ it('rejects the finished run of the same job', async () => {
   });
 });
 
-it('rejects an unfinished run of the same job, and suggests --resume and --overwrite', async () => {
+it('claimOutput rejects an unfinished run of the same job, and suggests --resume and --overwrite', async () => {
   await claimOutput(out, claim);
   await writeJobMarker(out, { ...claim, pid: null, state: 'Failed' });
   await writeFile(resultFiles(out).events, 'old\n');
@@ -62,7 +62,7 @@ it('rejects an unfinished run of the same job, and suggests --resume and --overw
   assert.deepEqual(await readdir(out), ['.thaw']);
 });
 
-it('leaves no file of a run that is overwritten', async () => {
+it('overwriting a run deletes its result files', async () => {
   await claimOutput(out, claim);
   // Trackers know by the uid what is theirs, and remove the rest themselves.
   const { modelFolder, jobMark, blobs, tensorboard, mlflow, ...files } = resultFiles(out);
@@ -75,7 +75,7 @@ it('leaves no file of a run that is overwritten', async () => {
   assert.deepEqual(left.sort(), ['.thaw', '.thaw/blobs', '.thaw/job.json']);
 });
 
-it('ignores and removes the address file of a killed run', async () => {
+it('claimOutput ignores and removes the address file of a killed run', async () => {
   await claimOutput(out, claim);
   await writeRunAddress(out, { address: '127.0.0.1:1', pid: 1, uid: claim.uid });
   await writeJobMarker(out, { ...claim, pid: null, state: 'Failed' });
@@ -84,7 +84,7 @@ it('ignores and removes the address file of a killed run', async () => {
   assert.equal(await readRunAddress(out), null);
 });
 
-it('takes a folder whose run never came to its job', async () => {
+it('claimOutput accepts a folder whose failed run logged no events', async () => {
   await claimOutput(out, claim);
   await writeJobMarker(out, { ...claim, pid: null, state: 'Failed' });
   await writeFile(resultFiles(out).events, '');
@@ -92,7 +92,7 @@ it('takes a folder whose run never came to its job', async () => {
   assert.equal((await readJobMarker(resultFiles(out).jobMark))?.uid, '01B');
 });
 
-it('reclaims a stopped run with all its files except temporary ones', async () => {
+it('reclaimOutput keeps all files of a stopped run except temporary ones', async () => {
   await claimOutput(out, claim);
   const { events, blobs, jobMark } = resultFiles(out);
   await writeJobMarker(out, { ...claim, pid: null, state: 'Cancelled' });
@@ -104,7 +104,7 @@ it('reclaims a stopped run with all its files except temporary ones', async () =
   assert.deepEqual(await readJobMarker(jobMark).then((mark) => [mark?.pid, mark?.state]), [process.pid, 'Running']);
 });
 
-it('reclaims a run whose pid has been reused', async () => {
+it('reclaimOutput accepts a run whose PID now belongs to another process', async () => {
   await claimOutput(out, claim);
   await writeJobMarker(out, { ...claim, pid: process.ppid, process: 'an earlier boot 17', state: 'Running' });
   assert.equal((await reclaimOutput(out)).uid, claim.uid);
@@ -112,10 +112,10 @@ it('reclaims a run whose pid has been reused', async () => {
 
 for (const { what, mark, message } of [
   { what: 'a finished run', mark: { pid: null, state: 'Succeeded' }, message: /is finished.*report\.json/ },
-  { what: 'one that a living process works in', mark: { pid: process.ppid, state: 'Running' }, message: /in use/ },
+  { what: 'a folder in use by a running process', mark: { pid: process.ppid, state: 'Running' }, message: /in use/ },
   { what: 'a folder without a run', mark: null, message: /no run to resume/ },
 ]) {
-  it(`reclaims no run from ${what}`, async () => {
+  it(`reclaimOutput rejects ${what}`, async () => {
     if (mark) {
       await claimOutput(out, claim);
       await writeJobMarker(out, { ...claim, ...mark });
@@ -124,14 +124,14 @@ for (const { what, mark, message } of [
   });
 }
 
-it('refuses one that a living process works in, even to overwrite', async () => {
+it('claimOutput rejects a folder in use by a running process, even with overwrite', async () => {
   await claimOutput(out, claim);
   await writeJobMarker(out, { ...claim, pid: process.ppid, state: 'Running' });
   const message = new RegExp(`in use.*"digits" \\(process ${process.ppid}\\)`);
   await assert.rejects(claimOutput(out, { ...claim, overwrite: true }), { code: 'OutputConflict', message });
 });
 
-it('is given to one of two runs that are started together', async () => {
+it('only one of two concurrent runs can claim an output folder', async () => {
   const claims = [
     { ...claim, uid: '01A' },
     { ...claim, uid: '01B', name: 'cats', jobDigest: 'sha256:b' },
@@ -144,20 +144,20 @@ it('is given to one of two runs that are started together', async () => {
   assert.equal((await readJobMarker(resultFiles(out).jobMark))?.uid, claims[winner]?.uid);
 });
 
-it("writes nothing into somebody else's folder", async () => {
+it('claimOutput rejects a folder with unrelated files, and writes nothing into it', async () => {
   await mkdir(out, { recursive: true });
   await writeFile(path.join(out, 'thesis.tex'), 'x');
   await assert.rejects(claimOutput(out, { ...claim, overwrite: true }), { message: /"thesis\.tex"/ });
   assert.deepEqual(await readdir(out), ['thesis.tex']);
 });
 
-it('reports the path when the folder cannot be made', async () => {
+it('claimOutput fails with StorageFailed if the folder cannot be created', async () => {
   await mkdir(folder, { recursive: true });
   await writeFile(path.join(folder, 'deep'), 'a file');
   await assert.rejects(claimOutput(out, claim), { code: 'StorageFailed', message: /is a file/ });
 });
 
-it('reports a run as stopped if its process exited without an outcome', async () => {
+it('a run counts as stopped if its process exited without an outcome', async () => {
   await claimOutput(out, claim);
   const mark = await readJobMarker(resultFiles(out).jobMark);
   assert.ok(mark);
@@ -166,7 +166,7 @@ it('reports a run as stopped if its process exited without an outcome', async ()
   assert.equal(stateOf({ ...mark, pid: null, state: 'Failed' }), 'Failed');
 });
 
-it('removes the states of a run and nothing else, even if they are gone already', async () => {
+it("removeStates deletes only a run's blobs, and is idempotent", async () => {
   await claimOutput(out, claim);
   await writeFile(path.join(resultFiles(out).blobs, 'sha256-a'), 'x');
   await removeStates(out);
@@ -174,7 +174,7 @@ it('removes the states of a run and nothing else, even if they are gone already'
   assert.deepEqual((await readdir(out, { recursive: true })).sort(), ['.thaw', '.thaw/job.json']);
 });
 
-it('refuses a mark of another version, and finds no mark and no address below a file', async () => {
+it('a job marker of another version is rejected, and a path below a file has no marker or address', async () => {
   await claimOutput(out, claim);
   const { jobMark } = resultFiles(out);
   await writeFile(jobMark, '{"version":2}');
@@ -183,7 +183,7 @@ it('refuses a mark of another version, and finds no mark and no address below a 
   assert.deepEqual([await readJobMarker(resultFiles(jobMark).jobMark), await readRunAddress(jobMark)], [null, null]);
 });
 
-it('keeps the blobs of a run that the same job overwrites, and not those of another job', async () => {
+it('overwriting keeps the blobs of the same job, but deletes those of another job', async () => {
   await claimOutput(out, claim);
   const { blobs } = resultFiles(out);
   await writeFile(path.join(blobs, 'sha256-a'), 'x');

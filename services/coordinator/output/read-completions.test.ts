@@ -8,7 +8,7 @@ import { writeModel, writeTinyChat } from '../../../test/support/fixtures/tiny-t
 import type { JobState } from '../core/state/state.ts';
 import { readCompletions } from './read-completions.ts';
 
-it('quotes a question without its template, and an answer up to its end, or where it was cut', async (context) => {
+it('chat prompts are shown without the template, and replies up to the end token or marked as truncated', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyChat(folder);
   const [file, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) => path.join(folder, 'llama', name));
@@ -42,7 +42,7 @@ it('quotes a question without its template, and an answer up to its end, or wher
   ]);
 });
 
-it('returns no completions if those before or after training are missing', async () => {
+it('readCompletions returns nothing if the completions before or after training are missing', async () => {
   const prepared = { tokenizer: { tokenizer: 'tokenizer.json' } } as PreparedJob;
   for (const written of [{ baseline: { completions: [[]] }, test: {} }, { test: { completions: [[]] } }]) {
     const state = { plan: { prompts: [[1]] }, ...written } as unknown as JobState;
@@ -50,7 +50,7 @@ it('returns no completions if those before or after training are missing', async
   }
 });
 
-it('decodes a completion up to the end-of-text token, and never marks it as truncated', async (context) => {
+it('a plain-text completion is decoded up to the end-of-text token, and never marked as truncated', async (context) => {
   const folder = await temporaryFolder(context);
   await writeModel(folder, {}, new Map());
   const tokenizer = {

@@ -29,7 +29,7 @@ async function against(now: PreparedJob): Promise<void> {
 const otherDigest = { jobDigest: `sha256:${'0'.repeat(64)}` } as const;
 const { job } = prepared;
 
-it('resumes the same job, even with another number of trainers', async () => {
+it('the same job may be resumed, even with a different number of trainers', async () => {
   await against(prepared);
   await against({ ...prepared, job: { ...job, trainers: { ...job.trainers, replicas: 4 } } });
 });
@@ -43,7 +43,7 @@ for (const { what, now, message } of [
     ),
   },
   {
-    what: 'a field of a stage, beside fields that may differ',
+    what: 'a stage field, not the name or output URI',
     now: {
       ...prepared,
       ...otherDigest,
@@ -67,7 +67,7 @@ for (const { what, now, message } of [
     message: new RegExp(`dataset file:data has changed: found sha256:new; expected ${prepared.manifest.digest};`),
   },
 ] as const) {
-  it(`refuses a job by the name of what has changed: ${what}`, async () => {
+  it(`resuming a changed job is rejected, and the error names the change: ${what}`, async () => {
     const data = { found: prepared.jobDigest, wanted: otherDigest.jobDigest };
     await assert.rejects(against(now as PreparedJob), { code: 'OutputConflict', message, data });
   });
@@ -81,7 +81,7 @@ for (const [part, field, value] of [
   ['output', 'metric', 'loss'],
   ['output', 'calibrate', 'temperature'],
 ] as const) {
-  it(`names ${part}.${field} by its path in the job file`, async () => {
+  it(`the changed-job error names ${part}.${field} by its path in the job file`, async () => {
     const changed = { ...prepared, ...otherDigest, job: { ...job, [part]: { ...job[part], [field]: value } } };
     await assert.rejects(against(changed), {
       message: new RegExp(`found ${part}\\.${field} ${JSON.stringify(value)};`),
@@ -89,17 +89,17 @@ for (const [part, field, value] of [
   });
 }
 
-it('names a group of fields that only one of the jobs has', () => {
+it('firstDifference reports a field group that only one of the jobs has', () => {
   const [off, on] = [{ mixup: null }, { mixup: { alpha: 1 } }];
   assert.deepEqual(firstDifference(off, on), { path: 'mixup', before: null, now: { alpha: 1 } });
   assert.deepEqual(firstDifference(on, off), { path: 'mixup', before: { alpha: 1 }, now: null });
 });
 
-it('rejects a folder in which no run was started', async () => {
+it('readSavedJob rejects a folder in which no run was started', async () => {
   await assert.rejects(readSavedJob('/nowhere'), { code: 'OutputConflict', message: /no run .*given-job\.json/ });
 });
 
-it("keeps the model's commit and the fields that were set, and refuses a later version", async (context) => {
+it('the saved job keeps the model commit and --set overrides, and a newer file version is rejected', async (context) => {
   const out = await temporaryFolder(context);
   const pinned = { ...prepared, pretrained: { commit: 'abc' } } as PreparedJob;
   await writeSavedJob(out, { ...text, set: ['train.seed=8'] }, pinned);

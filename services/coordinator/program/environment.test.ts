@@ -18,7 +18,7 @@ const all = {
 };
 const read = (env: NodeJS.ProcessEnv) => readEnvironment({ ...least, ...env });
 
-test('by default a coordinator listens on loopback alone, and keeps 10 GiB of stages', () => {
+test('by default a coordinator listens only on loopback, and caches up to 10 GiB of stages', () => {
   assert.deepEqual(read({}), {
     ...{ jobFile: '/jobs/a.yaml', out: '/out', sources: null, certificates: null, cacheDirectory: '/xdg/thaw' },
     ...{ launched: false, natsUrls: { coordinator: 'nats://a', trainer: 'nats://a' }, overrides: {} },
@@ -35,7 +35,7 @@ test('by default a coordinator listens on loopback alone, and keeps 10 GiB of st
   });
 });
 
-test('every variable is read, and paths start at the current folder', () => {
+test('all environment variables are read, and relative paths resolve against the working directory', () => {
   assert.deepEqual(readEnvironment(all), {
     ...{ jobFile: path.resolve('a.yaml'), out: path.resolve('out'), sources: path.resolve('sources') },
     ...{ certificates: path.resolve('certs'), cacheDirectory: '/cache' },
@@ -47,21 +47,21 @@ test('every variable is read, and paths start at the current folder', () => {
   });
 });
 
-test('an empty variable counts as none, and only 1 turns a switch on', () => {
+test('an empty environment variable counts as unset, and only "1" enables a flag', () => {
   const empty = Object.fromEntries(Object.keys(all).map((name) => [name, '']));
   const switches = { THAW_LAUNCHED: 'true', THAW_REPLACED: '0', THAW_INSECURE_PLAINTEXT: 'yes' };
   const env = { ...empty, ...least, ...switches, THAW_LOG_FILE: undefined, THAW_TOKEN: ' \n' };
   assert.deepEqual(readEnvironment(env), { ...read({}), s3: s3Environment(env) });
 });
 
-test('a launcher reports later where the broker is', () => {
+test('with THAW_LAUNCHED, the broker URL is not read from the environment', () => {
   for (const THAW_NATS_URL of [undefined, 'nats://a']) {
     const { launched, natsUrls } = read({ THAW_LAUNCHED: '1', THAW_NATS_URL });
     assert.deepEqual({ launched, natsUrls }, { launched: true, natsUrls: null });
   }
 });
 
-test('a run that is resumed or taken over needs no job file, but takes one', () => {
+test('the job file is optional for a run that is resumed or taken over', () => {
   for (const THAW_JOB_OVERRIDES of ['{"resume":true}', '{"takeOver":true}']) {
     const files = ['', '/b.yaml'].map((THAW_JOB_FILE) => read({ THAW_JOB_OVERRIDES, THAW_JOB_FILE }).jobFile);
     assert.deepEqual(files, [null, '/b.yaml']);
@@ -73,7 +73,7 @@ test('a job outside a cluster can be given a uid and one trainer slot', () => {
   assert.deepEqual({ uid, trainerSlots }, { uid: 'uid', trainerSlots: 1 });
 });
 
-test('what is missing or cannot be used is refused by its name', () => {
+test('a missing or invalid environment variable is rejected, and the error names it', () => {
   const places = ['0', '01', '-1', '1.5', '2 ', 'two'].map(
     (text) => [{ THAW_TRAINER_PLACES: text }, new RegExp(`^THAW_TRAINER_PLACES: .*"${text}"`)] as const,
   );

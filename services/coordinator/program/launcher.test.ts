@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import { fakeProcess } from '@thaw/common/testing/fake-process.ts';
 import { notifyLauncher, readLauncher } from './launcher.ts';
 
-test('a notification is one line of JSON', async () => {
+test('a notification to the launcher is one line of JSON', async () => {
   const { own, happened } = fakeProcess();
   notifyLauncher(own, { warning: 'two\nlines' });
   assert.deepEqual(await happened(), [['stdout', '{"warning":"two\\nlines"}\n']]);
 });
 
-test('the first line names the broker, and the end of the input reports that the launcher is gone', async () => {
+test("the launcher's first stdin line gives the broker URLs, and end of input means the launcher exited", async () => {
   const { stdin, note, happened } = fakeProcess();
   const { natsUrls, gone } = readLauncher(stdin);
   void natsUrls.then(note);

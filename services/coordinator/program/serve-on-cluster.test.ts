@@ -38,16 +38,16 @@ async function served(context: TestContext, takeOver: boolean, errors: Error[] =
   return await happened();
 }
 
-test('a job is served once its files are there, until a signal leaves it to the next coordinator', async (context) => {
+test('on a cluster, a job starts once its files are uploaded, and SIGTERM exits with status 0', async (context) => {
   const wait = /^spec\.data\.source: file:images .*workspace/;
   assertMatches(await served(context, false), [[wait], ['served'], ['exit', 0]]);
 });
 
-test('a job that is taken over waits for no upload', async (context) => {
+test('a coordinator that takes over a job does not wait for uploads', async (context) => {
   assert.deepEqual(await served(context, true), [['served'], ['exit', 0]]);
 });
 
-test('a hub that cannot be reached is asked again, and any other error ends the job', async (context) => {
+test('an unreachable model hub is retried, and any other error ends the job', async (context) => {
   const away = new ThawError('SourceNotFound', 'no model', { cause: new HubUnreachable('nobody answers') });
   assert.deepEqual(await served(context, true, [away]), [['served'], ['no model'], ['served'], ['exit', 0]]);
   await assert.rejects(served(context, true, [new ThawError('JobInvalid', 'wrong')]), { code: 'JobInvalid' });

@@ -36,7 +36,7 @@ const noChoices = {
   ...{ pause: undefined, finish: undefined, allowEngineChange: undefined, brokerMilliseconds: undefined },
 };
 
-test('the environment is passed on, with the text of the job file and no choices', async (context) => {
+test("serveOptions passes on the environment and the job file's text, with all overrides off by default", async (context) => {
   const { at, least, optionsWith } = await aCoordinator(context);
   const { jobFile, logFile, logLevel, certificates, ...passed } = readEnvironment(least);
   const { runToken, coordinatorId, ...options } = await optionsWith();
@@ -48,7 +48,7 @@ test('the environment is passed on, with the text of the job file and no choices
   assert.match(options.newUid(), /^[\dA-Z]{26}$/);
 });
 
-test('each override makes its own choice', async (context) => {
+test('each THAW_JOB_OVERRIDES field sets only its own option', async (context) => {
   const { optionsWith } = await aCoordinator(context);
   const pause = { stage: 1, epochs: 2 };
   const flags = ['overwrite', 'resume', 'takeOver', 'finish', 'allowEngineChange'].map((name) => ({ [name]: true }));
@@ -60,7 +60,7 @@ test('each override makes its own choice', async (context) => {
   assert.deepEqual([await since(false), await since(12), await since(true)], [0, 12, 99]);
 });
 
-test('a job file is named from the current folder where it is below it, else in full', async (context) => {
+test('the job file name is relative if the file is below the working directory, and absolute otherwise', async (context) => {
   const { at, root, optionsWith } = await aCoordinator(context);
   const given = async (env: NodeJS.ProcessEnv) => (await optionsWith(env)).given;
   assert.deepEqual(await given({ THAW_JOB_FILE: at('c.yaml') }), {
@@ -115,7 +115,7 @@ test('progress is reported on stdout, and a signal stops the job', async (contex
   assert.deepEqual(await happened(), [['stop', 'SIGINT']]);
 });
 
-test('a launcher answers the claim with the broker, and its end cancels the job', async (context) => {
+test('the launcher answers the claim with the broker URLs, and its exit cancels the job', async (context) => {
   const { stdin, optionsWith, ways, happened } = await aCoordinator(context);
   const options = await optionsWith({ THAW_LAUNCHED: '1' });
   options.onShutdownHandle(ways);
@@ -126,7 +126,7 @@ test('a launcher answers the claim with the broker, and its end cancels the job'
   assertMatches(await happened(), [['cancel', /launcher/]]);
 });
 
-test('on a cluster the job keeps its uid, waits ten minutes for a broker, and outlives signals', async (context) => {
+test('on a cluster a job keeps its uid, waits ten minutes for a broker, and is not stopped by SIGTERM', async (context) => {
   const { own, optionsWith, ways, note, happened } = await aCoordinator(context);
   const options = await optionsWith(onCluster);
   assert.deepEqual(choicesOf(options), { ...noChoices, overwrite: true, brokerMilliseconds: 600_000 });
@@ -138,7 +138,7 @@ test('on a cluster the job keeps its uid, waits ten minutes for a broker, and ou
   assert.deepEqual(await happened(), []);
 });
 
-test('only on a cluster is a job taken over that has started in the output folder', async (context) => {
+test('a job that has already started in the output folder is taken over only on a cluster', async (context) => {
   const { at, root, optionsWith } = await aCoordinator(context);
   await writeFiles(root, { [path.relative(root, resultFiles(at('out')).givenJob)]: '{}' });
   await writeJobMarker(at('out'), { uid: 'uid' } as never);
@@ -146,7 +146,7 @@ test('only on a cluster is a job taken over that has started in the output folde
   assert.equal((await optionsWith(onCluster)).takeOver, true);
 });
 
-test('the log goes to its file from its level on, and on a cluster to the output folder too', async (context) => {
+test('the log is filtered by level and written to its file, and on a cluster also to the output folder', async (context) => {
   const { at, optionsWith } = await aCoordinator(context);
   for (const [place, env] of Object.entries({ machine: {}, cluster: onCluster })) {
     const log = (await optionsWith({ ...env, THAW_LOG_FILE: at('log'), THAW_LOG_LEVEL: 'warn' })).openLog();

@@ -10,7 +10,7 @@ import { nightly, once, runOf, writeRun } from './testing/some-runs.ts';
 
 const log = { warn: () => assert.fail('nothing is to be warned of') };
 
-it('a run is served if it has succeeded, its report reports it, and it was compared with the served one', async (context) => {
+it('a run is served only if it succeeded and won the comparison with the currently served run', async (context) => {
   const folder = await temporaryFolder(context);
   const link = path.join(folder, 'films');
   await writeRun(path.join(folder, runOf(1)));
@@ -31,7 +31,7 @@ it('a run is served if it has succeeded, its report reports it, and it was compa
   assert.equal(await servedAfter(better), runOf(2));
 });
 
-it('old runs are removed, but not the served one, one in progress, its own, or what only has such a name', async (context) => {
+it('old runs are deleted, except the served, running and current runs and similarly named folders', async (context) => {
   const folder = await temporaryFolder(context);
   const at = (name: string): string => path.join(folder, name);
   await Promise.all([
@@ -53,7 +53,7 @@ it('old runs are removed, but not the served one, one in progress, its own, or w
   ]);
 });
 
-it('a run in a folder that is not named as one is left as it is', async (context) => {
+it('concludeRun does nothing for a folder that is not named like a recurring run', async (context) => {
   const folder = await temporaryFolder(context);
   await concludeRun(await writeRun(path.join(folder, 'mine')), { job: nightly.job, hasSucceeded: true, log });
   assert.deepEqual(await readdir(folder), ['mine']);

@@ -6,7 +6,7 @@ import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temp
 import { requireLinkPath, servedRun, serveRun } from './served-link.ts';
 import { once, runOf, writeRun } from './testing/some-runs.ts';
 
-it('the link leads to the run that was served last, as long as that is there and of this job', async (context) => {
+it('the symlink resolves to the last served run, if that run exists and belongs to this job', async (context) => {
   const folder = await temporaryFolder(context);
   const link = path.join(folder, 'films');
   assert.equal(await servedRun(link), null);
@@ -25,7 +25,7 @@ it('the link leads to the run that was served last, as long as that is there and
   assert.deepEqual((await readdir(folder)).sort(), ['films', runOf(1), 'songs-300101-020000']);
 });
 
-it('the result of a job that did not repeat is set aside when a run is served, and no sooner', async (context) => {
+it("a non-recurring job's output at the symlink path is renamed only when a run is served", async (context) => {
   const folder = await temporaryFolder(context);
   const link = await writeRun(path.join(folder, 'films'), once);
   await requireLinkPath(link);
@@ -42,7 +42,7 @@ it('a symlink path that is an unrelated folder or not writable is rejected', asy
   await assert.rejects(requireLinkPath(path.join(folder, 'file', 'films')), { code: 'StorageFailed' });
 });
 
-it('the folder of a first run is made for its link, and holds nothing yet', async (context) => {
+it('requireLinkPath creates the empty parent folder for a first run', async (context) => {
   const out = path.join(await temporaryFolder(context), 'out');
   await requireLinkPath(path.join(out, 'films'));
   assert.deepEqual(await readdir(out), []);

@@ -52,7 +52,7 @@ function scaledBy(scale: number, offset: number): PreparedJob {
   return { ...withModel({ head: [{ kind: 'rescaling', scale, offset }] }), graph };
 }
 
-it('a first run has only the rules and needs a free symlink path; other jobs are unchanged', async (context) => {
+it('a first recurring run gets only serving rules and needs a free symlink path; other jobs are unchanged', async (context) => {
   const folder = await temporaryFolder(context);
   const out = path.join(folder, runOf(1));
   assert.equal(await withServed(once, out), once);
@@ -75,7 +75,7 @@ it("a later run gets the served model's trained tensors, even if its source has 
   assert.deepEqual(valuesIn(servedState), { [kernel]: 6, [bias]: 2 });
 });
 
-it('a served model that cannot be tested reports why', async (context) => {
+it('an incompatible served model is not tested, and the plan records the reason', async (context) => {
   const { out, second } = await afterFirstRun(context);
   const whyNot = async (prepared: PreparedJob): Promise<string> => {
     const { plan, servedState } = await second(prepared);
@@ -101,7 +101,7 @@ it('a served model that cannot be tested reports why', async (context) => {
   assert.match(await whyNot(nightly), /tensors cannot be read/);
 });
 
-it('a served regression model makes the same predictions at the scale of the new labels', async (context) => {
+it('a served regression model is rescaled to the new label scale, so that its predictions stay the same', async (context) => {
   const { out, second } = await afterFirstRun(context, scaledBy(2, 9));
   // The served model predicts 2 (6 x + 2) + 9, which is 12 x + 13.
   for (const [scale, offset, values] of [
@@ -118,7 +118,7 @@ it('a served regression model makes the same predictions at the scale of the new
   assertMatches(plan.repeat?.served?.unlike, new RegExp(`scale.* ${kernel}$`));
 });
 
-it('a served model is tested with its own thresholds, and with a half where it has none', async (context) => {
+it('a served model is tested with its own thresholds, and with 0.5 for labels that have none', async (context) => {
   const { out, second } = await afterFirstRun(context);
   await writeFile(resultFiles(out).thresholds, JSON.stringify({ version: 1, thresholds: { yes: 0.25 } }));
   const { plan } = await second({ ...nightly, plan: { ...nightly.plan, calibrate: 'thresholds' } });

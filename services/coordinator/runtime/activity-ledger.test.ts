@@ -12,7 +12,7 @@ const [first, second, stranger] = [incarnationOf(0), incarnationOf(1), incarnati
 const only = (seconds: Partial<ActivitySeconds>) => activitySecondsOf((activity) => seconds[activity] ?? 0);
 const aLedger = () => activityLedger({ members: [] }, 1000);
 
-it('an activity takes the mean time of the members, and the rest of the wall time is start-up', () => {
+it("an activity's time is the mean over the trainers, and the remaining wall time counts as startup", () => {
   const ledger = aLedger();
   ledger.observe(state, first, { steps: 2 });
   ledger.observe(state, first, { steps: 6, exchange: 1, startup: 50 });
@@ -20,7 +20,7 @@ it('an activity takes the mean time of the members, and the rest of the wall tim
   assert.deepEqual(ledger.advance(state, 11_000), only({ steps: 5, exchange: 2, startup: 3 }));
 });
 
-it('totals that arrive out of order or are not numbers count nothing twice', () => {
+it('out-of-order and NaN activity totals are not counted twice', () => {
   const ledger = aLedger();
   for (const steps of [6, 2, Number.NaN, 8]) ledger.observe(state, first, { steps });
   assert.equal(ledger.advance(state, 11_000).steps, 4);
@@ -34,7 +34,7 @@ it("a trainer's time counts only while it is a member", () => {
   assert.equal(ledger.advance(state, 11_000).features, 1);
 });
 
-it('the export counts, and a suspension or the time after the end does not', () => {
+it('export time is counted, but not time while suspended or after the job ends', () => {
   const ledger = aLedger();
   ledger.advance({ phase: 'Gathering' }, 2000);
   ledger.advance({ phase: 'Suspended' }, 60_000);
@@ -42,7 +42,7 @@ it('the export counts, and a suspension or the time after the end does not', () 
   assert.deepEqual(ledger.advance({ phase: 'Succeeded' }, 70_000), only({ startup: 1, export: 2 }));
 });
 
-it('start-up is never negative, and the totals match the wall time again once it has caught up', () => {
+it('startup time is never negative, and the totals match the wall time again once it catches up', () => {
   const ledger = aLedger();
   ledger.observe(state, first, { steps: 6 });
   assert.deepEqual(ledger.advance(state, 2000), only({ steps: 3 }));
@@ -55,7 +55,7 @@ it("the next coordinator continues the totals, without counting its members' ear
   assert.deepEqual(ledger.advance(state, 3000), only({ steps: 102, startup: 6 }));
 });
 
-it('the coordinator stores the totals of heartbeats and reports with the state', async () => {
+it('the coordinator stores the activity totals from heartbeats and reports in the job state', async () => {
   const { coordinator } = aWorld({ ...state, outbox: [] }, { startedAt: -10_000 });
   const say = (message: object) => coordinator.message(first, message as TrainerMessage__Output);
   say({ heartbeat: { phase: 'compute', ticks: 1, step: 0, activitySeconds: {} } });

@@ -23,7 +23,7 @@ function holds(holders: BlobHolders, holder: Holder, now = 0): void {
   holders.hold(holder, { stored: [digest], fetching: [], now });
 }
 
-it('makes a chain of those who start at once, and spreads those who come later over all that have it', () => {
+it('simultaneous blob downloads form a chain, and later ones are spread over all holders', () => {
   const holders = createBlobHolders();
   const first = [1, 2, 3].map((index) => locate(holders, trainer(index)));
   assert.deepEqual(first, ['coordinator', 'trainer-1', 'trainer-2']);
@@ -32,7 +32,7 @@ it('makes a chain of those who start at once, and spreads those who come later o
   assert.deepEqual(later, ['trainer-1', 'trainer-2', 'trainer-3']);
 });
 
-it('never returns a peer that failed, expired or is unreachable', () => {
+it('locate never returns a peer that failed, expired or is unreachable', () => {
   const cases: readonly [why: string, ask: Ask, isLoopback: boolean, expected: string][] = [
     ['nothing against it', {}, false, 'trainer-1'],
     ['tried in vain', { failed: ['i1'] }, false, 'coordinator'],
@@ -49,13 +49,13 @@ it('never returns a peer that failed, expired or is unreachable', () => {
   }
 });
 
-it('does not use a downloading peer whose source is unknown after a restart', () => {
+it('locate ignores a downloading peer whose source is unknown after a restart', () => {
   const holders = createBlobHolders();
   holders.hold(trainer(1), { stored: [], fetching: [digest], now: 0 });
   assert.equal(locate(holders, trainer(2)), 'coordinator');
 });
 
-it('keeps a downloading peer for as long as it refreshes its entry', () => {
+it('a downloading peer stays available as a source while it refreshes its entry', () => {
   const holders = createBlobHolders();
   locate(holders, trainer(1));
   holders.hold(trainer(1), { stored: [], fetching: [digest], now: holdMilliseconds });
@@ -70,7 +70,7 @@ const happening = fc.record({
   later: fc.constantFrom(0, 1000, holdMilliseconds + 1),
 });
 
-it('never creates a cycle', () => {
+it('peer-to-peer blob sources never form a cycle', () => {
   fc.assert(
     fc.property(fc.array(happening, { maxLength: 60 }), (happenings) => {
       let holders = createBlobHolders();
@@ -100,7 +100,7 @@ it('never creates a cycle', () => {
   );
 });
 
-it('gives a trainer at most two at once', () => {
+it('a trainer serves a blob to at most two peers at once', () => {
   const holders = createBlobHolders();
   holds(holders, trainer(1));
   // Trainers that have failed with all other peers can only be sent to the one that is left.
@@ -109,7 +109,7 @@ it('gives a trainer at most two at once', () => {
   assert.equal(childrenMax, 2);
 });
 
-it('prefers one that has the whole blob to one that still fetches it, and nobody who has another blob', () => {
+it('locate prefers a peer with the complete blob to a downloading one, and ignores other blobs', () => {
   const holders = createBlobHolders();
   holders.hold(trainer(9), { stored: ['sha256:2'], fetching: [], now: 0 });
   assert.equal(locate(holders, trainer(1)), 'coordinator');
@@ -117,14 +117,14 @@ it('prefers one that has the whole blob to one that still fetches it, and nobody
   assert.equal(locate(holders, trainer(3)), 'trainer-2');
 });
 
-it('keeps the slot of a trainer that asks again', () => {
+it('a trainer that repeats locate keeps its slot at the same source', () => {
   const holders = createBlobHolders();
   holds(holders, trainer(1));
   const all = [2, 3, 3].map((index) => locate(holders, trainer(index), { failed: ['i2', 'i3'] }));
   assert.deepEqual(all, ['trainer-1', 'trainer-1', 'trainer-1']);
 });
 
-it('forgets one that has stopped fetching, and one that had the blob and fetches it again', () => {
+it('a peer expires as a source if it stops refreshing its download or restarts a finished one', () => {
   const [stopped, anew] = [createBlobHolders(), createBlobHolders()];
   locate(stopped, trainer(1));
   stopped.hold(trainer(1), { stored: [], fetching: [digest], now: 0 });

@@ -15,13 +15,13 @@ function aWait(problem: string | null = null) {
   return { told, ...createBucketWait({ of }, { log, warn: () => told.push('user'), ownRequests: { problem } }) };
 }
 
-test('a running job waits while a member or its coordinator does', () => {
+test('a running job shows a bucket wait while a trainer or the coordinator has a bucket problem', () => {
   const jobs = [jobWith('ab'), jobWith('a'), jobWith('ab', 'Failed'), jobWith('ab', 'Suspended')];
   assert.deepEqual(jobs.map(aWait().status), [bucketWaitStatus('503'), null, null, null]);
   assert.deepEqual(aWait('no keys').status(jobWith('a')), bucketWaitStatus('no keys'));
 });
 
-test('each wait is announced once', () => {
+test('each bucket outage is logged and shown to the user once', () => {
   const { observe, told } = aWait();
   for (const names of ['a', 'ab', 'ab', 'a', 'a', 'b']) observe(jobWith(names));
   assert.deepEqual(told, ['start', 'user', 'end', 'start', 'user']);

@@ -25,7 +25,7 @@ async function afterMessages(coordinator: Coordinator, ...messages: readonly obj
   return state;
 }
 
-it('training continues after the stages and epochs that are found by their keys, whose bad samples count once', async () => {
+it('training continues after the cached stages and epochs, whose bad samples are counted once', async () => {
   const planOf = (steps: number) =>
     aPlan({ replicas: 1, stages: [aStage(), aStage({ facts: `${steps} steps`, epochFacts: 'epochs', steps })] });
   const [first, shorter] = new JobDriver(planOf(8)).gather(1).runToEnd().cachedStages();
@@ -58,14 +58,14 @@ it('a checkpoint is stored with the unreadable samples', async () => {
   assert.deepEqual(kept, [[2, [bad('a')]]]);
 });
 
-it('a job that has lost all trainers still wants as many as were asked for, and knows its bad samples', async () => {
+it('a job that has lost all trainers keeps its requested trainer count and its bad samples', async () => {
   const { coordinator } = aWorld({ ...training(1).state, wanted: 3 });
   const said = [{ badSamples: { samples: [bad('a')] } }, { goodbye: { reason: 'killed' } }];
   const { resumed, wanted, badSamples } = await afterMessages(coordinator, ...said);
   assert.deepEqual([resumed.times, wanted, badSamples.listed], [1, 3, [bad('a')]]);
 });
 
-it('a trainer is released under the term of the job, with a new revision and the reason', async () => {
+it("a release directive has the job's term, a new revision and the reason", async () => {
   const state = { ...training(2).state, term: 3 };
   const sent: unknown[] = [];
   const quiet = { disconnect: () => undefined, refuse: () => undefined, open: () => 0, closeAll: () => undefined };
@@ -75,7 +75,7 @@ it('a trainer is released under the term of the job, with a new revision and the
   assert.deepEqual(sent, [{ directive: { term: 3, revision: state.directivesIssued + 1, finish } }]);
 });
 
-it('writes of the state are counted with their time, and none is made before it is due', async () => {
+it('job state writes are counted and timed, and irrelevant messages cause no write', async () => {
   let now = 100_000;
   const save = async (): Promise<void> => {
     now += 250;
@@ -88,7 +88,7 @@ it('writes of the state are counted with their time, and none is made before it 
   assert.deepEqual([coordinator.stateWrites, coordinator.stateWriteSeconds], [2, 0.5]);
 });
 
-it('a broker that takes no state ends the job with that reason, where no other process follows', async () => {
+it('a broker write failure fails the job with BrokerLost if no coordinator will take over', async () => {
   const store = { save: () => Promise.reject(new ThawError('BrokerLost', 'no answer')) };
   const { failure } = await aWorld(new JobDriver(aPlan()).state, { store }).coordinator.run();
   assert.deepEqual([failure?.code, failure?.message], ['BrokerLost', 'no answer']);

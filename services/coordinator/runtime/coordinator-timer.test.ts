@@ -34,7 +34,7 @@ async function takenOver(context: TestContext, plan = aPlan()) {
   return { ...world, pass, says, stall };
 }
 
-it('a trainer has ten seconds to come back to a coordinator that has taken over', async (context) => {
+it('a trainer has ten seconds to reconnect after a coordinator failover', async (context) => {
   const { journal, pass, says } = await takenOver(context);
   const disconnected = () => journal.filter((line) => line.startsWith('disconnect'));
   await pass(9750);
@@ -44,7 +44,7 @@ it('a trainer has ten seconds to come back to a coordinator that has taken over'
   assert.deepEqual(disconnected(), ['disconnect 1']);
 });
 
-it('a directive is sent again every second to who has not acknowledged it, and no checkpoint is due yet', async (context) => {
+it('a directive is resent every second until it is acknowledged, and no checkpoint is requested early', async (context) => {
   const { coordinator, journal, pass, says } = await takenOver(context);
   says(0, { ack: { revision: coordinator.state.directive?.revision } });
   await pass(2500);
@@ -55,7 +55,7 @@ it('a directive is sent again every second to who has not acknowledged it, and n
   assert.equal(coordinator.directivesResent, 2);
 });
 
-it("the checkpoint's age counts from the first unsaved step, and not through feature extraction", async (context) => {
+it('the checkpoint age counts from the first unsaved step, and excludes feature extraction', async (context) => {
   const { coordinator, pass, says } = await takenOver(context);
   const ageAfter = async (seconds: number, heartbeat: object): Promise<number> => {
     for (let ticks = 0; ticks < seconds; ticks++) {
@@ -83,7 +83,7 @@ it('the state is written every second, with the newest step of any heartbeat', a
   assert.deepEqual([written(), coordinator.heartbeat(incarnationOf(1))?.step], [[3], 2]);
 });
 
-it('a slow exchange is logged once, and stays in the status', async (context) => {
+it('a slow gradient exchange is logged only once, but shown in the status whenever it occurs', async (context) => {
   const plan = aPlan({ usesAllTrainers: true, stages: [aStage({ stepsPerEpoch: 10_000, steps: 10_000 })] });
   const { coordinator, saved, pass, says } = await takenOver(context, plan);
   const train = async (exchangeSeconds: number): Promise<void> => {
@@ -133,7 +133,7 @@ it('a stall of the coordinator does not count against trainers', async (context)
   assert.equal(coordinator.state.members.length, 2);
 });
 
-it('a trainer whose session has closed is lost after a second, and counted among those that are gone', async (context) => {
+it('a trainer whose session has closed is lost after a second, and recorded as a departure', async (context) => {
   const { coordinator, pass } = await takenOver(context);
   coordinator.closed(incarnationOf(1));
   await pass(1000);
@@ -141,7 +141,7 @@ it('a trainer whose session has closed is lost after a second, and counted among
   assertMatches(coordinator.departures, [{ trainer: 'trainer-1', how: 'lost', reason, count: 1 }]);
 });
 
-it('the time until the next checkpoint counts from the last one, even if nobody had asked for that', async (context) => {
+it('the checkpoint interval restarts after any checkpoint, even an unrequested one', async (context) => {
   const { coordinator, pass, says } = await takenOver(context, aPlan({ snapshotSeconds: 1 }));
   await pass(500);
   for (const member of [0, 1])
@@ -153,7 +153,7 @@ it('the time until the next checkpoint counts from the last one, even if nobody 
   assert.equal(coordinator.state.syncPoint?.kind, 'checkpoint');
 });
 
-it('the status advises on the number of trainers by their heartbeats', async (context) => {
+it("the status includes scaling advice based on the trainers' heartbeats", async (context) => {
   const { coordinator, pass, says } = await takenOver(context);
   const heartbeat = { phase: 'compute', generation: 1, step: 1, ownSeconds: 400, exchangeSeconds: 0, gradientBytes: 0 };
   for (const trainer of [0, 1]) says(trainer, { heartbeat: { ...heartbeat, metrics: {} } });

@@ -44,8 +44,8 @@ function aJobNearItsEnd(): { readonly state: JobState; readonly last: readonly C
 const freshState = (): JobState => new JobDriver(aPlan()).state;
 const diskFull = { kind: 'broken', code: 'StorageFailed', message: 'disk full' } as const;
 
-describe('a turn', () => {
-  it('stores the state before any effect leaves and before events are published', async () => {
+describe("the coordinator's event loop", () => {
+  it('stores the state before it runs effects or publishes events', async () => {
     const { coordinator, journal } = aWorld(freshState());
     const run = coordinator.run();
     coordinator.post({ kind: 'hello', hello: aHello(0) });
@@ -61,7 +61,7 @@ describe('a turn', () => {
     ]);
   });
 
-  it('numbers what it stores, and stores nothing twice', async () => {
+  it('numbers its state writes, and does not rewrite an unchanged state', async () => {
     const { coordinator, saved } = aWorld(freshState());
     const run = coordinator.run();
     await settled();
@@ -75,7 +75,7 @@ describe('a turn', () => {
     assert.equal((await run).write, 2);
   });
 
-  it('that could not be stored runs no effect, fails the job and logs to the file', async () => {
+  it('runs no effect if the state cannot be stored, fails the job and logs to the file', async () => {
     const { coordinator, journal } = aWorld(freshState(), {
       store: { save: () => Promise.reject(new ThawError('StorageFailed', 'disk full')) },
     });
@@ -86,13 +86,13 @@ describe('a turn', () => {
     assert.deepEqual(journal, ['file jobFailed', 'close sessions']);
   });
 
-  it('that a full disk did not take ends the job, even if another process would follow', async () => {
+  it('fails the job on a full disk, even if another coordinator would take over', async () => {
     const store = { save: () => Promise.reject(new ThawError('StorageFailed', 'disk full')) };
     const { coordinator } = aWorld(freshState(), { store, isReplaced: true });
     assert.equal((await coordinator.run()).failure?.code, 'StorageFailed');
   });
 
-  it('that another coordinator overtook ends this one, and touches nothing', async () => {
+  it('exits without side effects if another coordinator has taken over', async () => {
     const { coordinator, journal } = aWorld(freshState(), {
       store: { save: () => Promise.reject(new ThawError('TermSuperseded', 'term 2 holds the job')) },
     });
@@ -121,7 +121,7 @@ describe('a turn', () => {
     );
   });
 
-  it('of more events than the inbox holds ends the job with a reason; posting never throws', async () => {
+  it('fails the job with a reason if the inbox overflows, and posting never throws', async () => {
     const { coordinator } = aWorld(freshState());
     for (let i = 0; i < inboxEventsMax + 10; i++) coordinator.post({ kind: 'lost', from: 'x', reason: 'flood' });
     const final = await coordinator.run();
@@ -130,8 +130,8 @@ describe('a turn', () => {
   });
 });
 
-describe('a job without a broker', () => {
-  it('is reported to trainers and to the file, not to the store or the stream', async () => {
+describe('a coordinator that loses its broker', () => {
+  it('reports the failure to the trainers and the event file, but not to the store or the stream', async () => {
     const { coordinator, journal } = aWorld(freshState());
     const run = coordinator.run();
     coordinator.post({ kind: 'hello', hello: aHello(0) });
@@ -142,7 +142,7 @@ describe('a job without a broker', () => {
     assert.deepEqual(journal, ['finish Failed to 0', 'file jobFailed', 'close sessions']);
   });
 
-  it('waits for the next process where there is one, and touches nothing', async () => {
+  it('exits without side effects if another coordinator will take over', async () => {
     const brokerLost = new ThawError('BrokerLost', 'not reachable for 600 s');
     const unreachable = { save: () => Promise.reject(brokerLost) };
     for (const store of [undefined, unreachable]) {
@@ -159,7 +159,7 @@ describe('a job without a broker', () => {
     }
   });
 
-  it('removes nothing that the stored state may name', async () => {
+  it('deletes no blob that the stored state may still reference', async () => {
     const play = new JobDriver(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
     const kept = (step: number): CoreEvent => {
       const taken = aCheckpointReport(play.state, { step, member: 0 });
@@ -196,7 +196,7 @@ describe('a job without a broker', () => {
 });
 
 describe('the export', () => {
-  it('starts when the state that asks for it is stored, and its result ends the job', async () => {
+  it('starts after the Exporting state is stored, and its result ends the job', async () => {
     const { state, last } = aJobNearItsEnd();
     const { coordinator, journal } = aWorld(state);
     const run = coordinator.run();
@@ -206,7 +206,7 @@ describe('the export', () => {
     assert.deepEqual(steps, ['store Exporting', 'export', 'store Succeeded']);
   });
 
-  it('continues when the job is cancelled in the same turn: it came too late', async () => {
+  it('ignores a cancel request that arrives in the same event batch', async () => {
     const { state, last } = aJobNearItsEnd();
     const { coordinator, journal } = aWorld(state);
     const run = coordinator.run();
@@ -215,7 +215,7 @@ describe('the export', () => {
     assert.equal(journal.filter((line) => line === 'export').length, 1);
   });
 
-  it('does not start when the same turn ended the job', async () => {
+  it('does not start if the same event batch has failed the job', async () => {
     const { state, last } = aJobNearItsEnd();
     const { coordinator, journal } = aWorld(state);
     const run = coordinator.run();
@@ -225,7 +225,7 @@ describe('the export', () => {
     assert.ok(!journal.includes('export'), journal.join(', '));
   });
 
-  it('is not disturbed by a cancel', async () => {
+  it('is not interrupted by a cancel request', async () => {
     const { state, last } = aJobNearItsEnd();
     const slow = aSlowExport(() => world.journal);
     const world = aWorld(state, { exporter: slow.exporter });
@@ -240,7 +240,7 @@ describe('the export', () => {
     assert.ok(!world.journal.includes('withdraw'));
   });
 
-  it('leaves nothing behind when the job fails meanwhile: it is waited for, then taken away', async () => {
+  it('is awaited and then removed if the job fails meanwhile', async () => {
     const { state, last } = aJobNearItsEnd();
     const slow = aSlowExport(() => world.journal);
     const world = aWorld(state, { exporter: slow.exporter });
@@ -259,7 +259,7 @@ describe('the export', () => {
     ]);
   });
 
-  it('that fails ends the job with its reason', async () => {
+  it('fails the job with its own error if it fails', async () => {
     const { state, last } = aJobNearItsEnd();
     const exporter = { export: () => Promise.reject(new ThawError('StorageFailed', 'disk full')) };
     const { coordinator, journal } = aWorld(state, { exporter });
@@ -297,7 +297,7 @@ describe('checkpoints', () => {
     return { ...world, run };
   }
 
-  it('are asked for as often as the job reports, by a sync point that is stored first; then the restore point moves', async () => {
+  it('are requested at the configured interval by a stored sync point, and advance the restore point', async () => {
     const { coordinator, journal, saved, run } = await aLongEpoch(async () => `sha256:${'5'.repeat(64)}`);
     const asked = journal.indexOf('syncPoint 1 to 0');
     assert.ok(asked > 0, journal.join(', '));
@@ -311,7 +311,7 @@ describe('checkpoints', () => {
     await run;
   });
 
-  it('of a coordinator that another has overtaken move nothing: it leaves', async () => {
+  it('of a superseded coordinator do not advance the restore point, and that coordinator exits', async () => {
     const save = async ({ restorePoints }: JobState): Promise<void> => {
       if (restorePoints.length > 0) throw new ThawError('TermSuperseded', 'another reigns');
     };
@@ -347,7 +347,7 @@ describe('training progress', () => {
     assert.deepEqual(kept, [['head', samples]]);
   });
 
-  it('is resumed only when the checkpoint that is being written counts', async () => {
+  it('is restored only after the checkpoint that is being written has been stored', async () => {
     const play = new JobDriver(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
     const taken = aCheckpointReport(play.state, { step: 10, member: 0 });
     const [keep] = play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });
@@ -366,7 +366,7 @@ describe('training progress', () => {
 describe('a trainer that hangs', () => {
   afterEach(() => mock.timers.reset());
 
-  it('is lost though its heartbeats continue', async () => {
+  it('is marked as lost even though its heartbeats continue', async () => {
     mock.timers.enable({ apis: ['setInterval'] });
     let now = 0;
     const clock = { monotonic: () => now, wall: () => 5_000_000 + now };
@@ -391,8 +391,8 @@ describe('a trainer that hangs', () => {
   });
 });
 
-describe('trainers that come and go', () => {
-  it('are released when the job scales down, within its limits', async () => {
+describe('trainer membership', () => {
+  it('scaling down releases trainers, and a number outside the limits is refused', async () => {
     const play = new JobDriver(aPlan()).gather(2);
     const { coordinator, journal } = aWorld({ ...play.state, outbox: [] });
     const run = coordinator.run();
@@ -407,7 +407,7 @@ describe('trainers that come and go', () => {
     await run;
   });
 
-  it('have the job resumed from the newest checkpoint once nobody is left', async () => {
+  it('the job resumes from its newest checkpoint once all trainers are lost', async () => {
     const play = new JobDriver(aPlan()).gather(2);
     const { coordinator, journal } = aWorld({ ...play.state, outbox: [] });
     const run = coordinator.run();
@@ -424,8 +424,8 @@ describe('trainers that come and go', () => {
   });
 });
 
-describe('a job that waits', () => {
-  it('is suspended and resumed once, and reports why not where it cannot be', async () => {
+describe('a waiting job', () => {
+  it('logs suspend and resume once each, and explains why an invalid request is refused', async () => {
     const { coordinator, journal } = aWorld(freshState());
     const run = coordinator.run();
     assert.match(coordinator.resume() ?? '', /not suspended/);
@@ -441,7 +441,7 @@ describe('a job that waits', () => {
     );
   });
 
-  it('refuses a trainer of another job, and is left when a trainer has seen a later term', async () => {
+  it("refuses another job's trainer, and its coordinator exits if a trainer has seen a later term", async () => {
     const { coordinator, journal } = aWorld(freshState());
     coordinator.post({ kind: 'hello', hello: aHello(0, { jobDigest: 'sha256:other' }) });
     coordinator.post({ kind: 'hello', hello: aHello(1, { highestTerm: 3 }) });
@@ -450,7 +450,7 @@ describe('a job that waits', () => {
     assert.ok(journal.some((line) => line.startsWith('refuse')) && !journal.includes('welcome to 0'));
   });
 
-  it('for a checkpoint that cannot be read fails with the reason', async () => {
+  it('fails with the read error if its checkpoint cannot be loaded', async () => {
     const takeUp = () => Promise.reject(new ThawError('StorageFailed', 'no permission'));
     const { state } = new JobDriver(aPlan({ replicas: 1 })).gather(1);
     const { coordinator } = aWorld({ ...state, outbox: [] }, { loadCheckpoint: takeUp });

@@ -22,7 +22,7 @@ it('trainer exits are counted by name and reason, and aggregated beyond the card
   assert.equal(departures.all()[0]?.count, 3, 'a kind that is known is counted on');
 });
 
-it('a refusal is reported by its code, and a long reason by its first 200 characters', () => {
+it('a refused trainer is counted by error code, and a long reason is truncated to 200 characters', () => {
   const refused = { kind: 'trainerRefused', trainer: 'a', pid: 1, code: 'AccessDenied', message: 'no token' } as const;
   assert.deepEqual(
     createDepartures([refused, { kind: 'trainerLeft', trainer: 'b', pid: 2, reason: 'x'.repeat(201) }]).all(),

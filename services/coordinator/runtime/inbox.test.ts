@@ -5,7 +5,7 @@ import { createInbox, inboxEventsMax } from './inbox.ts';
 
 const anEvent = (sequence: number): CoreEvent => ({ kind: 'published', sequence });
 
-it('hands out what waits, oldest first, once', async () => {
+it('the inbox delivers each event once, oldest first', async () => {
   const inbox = createInbox();
   const filled = inbox.filled();
   inbox.post(anEvent(1));
@@ -15,7 +15,7 @@ it('hands out what waits, oldest first, once', async () => {
   assert.deepEqual(inbox.drain(), []);
 });
 
-it('ends the job with a reason when it is full, and never throws', () => {
+it('a full inbox posts an event that fails the job, and never throws', () => {
   const inbox = createInbox();
   for (let i = 0; i < inboxEventsMax + 50; i++) inbox.post(anEvent(i));
   assert.equal(inbox.depth, inboxEventsMax + 1);

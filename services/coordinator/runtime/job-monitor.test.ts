@@ -107,7 +107,7 @@ it('progress neither falls nor jumps through scaling, a lost trainer, an outage 
   );
 });
 
-it('the steps of a quick stage do not count with the time of a slow stage that has just started', () => {
+it('the progress ratio does not jump when a slow stage follows a fast one', () => {
   const times = { ...usualTimes, stages: [...usualTimes.stages, { passSeconds: 0, shardSeconds: 15 }] };
   const { play, run } = aPass(1, { stages: [aStage(), aStage({ name: 'blocks' })], usualTimes: times });
   // The pass and the second stage take about 1000 s each.
@@ -130,7 +130,7 @@ it('the time left counts down during a long step, but not beyond that step', () 
   assert.deepEqual([leftAt(100), leftAt(110), leftAt(150)], [151, 141, 126]);
 });
 
-it('a resumed job keeps its progress until the trainers have checked the store', () => {
+it('a resumed job keeps its progress while it waits for trainers', () => {
   const { play, run, progress } = aPass(1);
   const { ratio, samplesDone } = run(500);
   const { plan, runToken } = play.state;
@@ -146,30 +146,30 @@ for (const [spentOn, bottleneck] of [
   ['cache', 'cache'],
   ['compute', 'cpu'],
 ] as const) {
-  it(`trainers that have spent the last minute on ${spentOn} are limited by ${bottleneck}`, () => {
+  it(`the bottleneck is ${bottleneck} if trainers spent most of the last minute on ${spentOn}`, () => {
     const { run } = aPass(2);
     run(200, { spentOn: 'exchange' });
     assert.equal(run(40, { spentOn }).bottleneck, bottleneck);
   });
 }
 
-it('twice the trainers are expected to halve the pass, minus their startup', () => {
+it('doubling the trainers is estimated to halve feature extraction, minus their startup time', () => {
   assertAbout(aPass(1).run(200).doublingSavedSeconds, 400);
 });
 
-it('no gain is promised once more trainers have only shared the same throughput', () => {
+it('doubling the trainers is estimated to save nothing if earlier scaling did not raise throughput', () => {
   const { run, scale } = aPass(1);
   run(100, { spentOn: 'bucket' });
   scale(1, 2);
   assert.equal(run(100, { spentOn: 'bucket', rowsPerSecond: 1 }).doublingSavedSeconds, 0);
 });
 
-it('no gain is promised at trainers.max, or from trainers that decode on the same cores', () => {
+it('doubling the trainers is estimated to save nothing at trainers.max, or if they share decoding cores', () => {
   assert.equal(aPass(2, { trainersMax: 2 }).run(100).doublingSavedSeconds, 0);
   assert.equal(aPass(1, {}, 8).run(100, { spentOn: 'decoding' }).doublingSavedSeconds, 0);
 });
 
-it('the test counts only its own measured rest, and the export is not yet 100 %', () => {
+it("the test's remaining time uses only its own heartbeats, and progress during export is below 100%", () => {
   const { play, run, progress } = aPass(1, { usualTimes: { ...usualTimes, testSeconds: 270, cachedTestSeconds: 270 } });
   run(1001);
   while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.reportAll();

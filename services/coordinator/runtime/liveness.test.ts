@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createLiveness, hungMilliseconds, reconnectMilliseconds, silenceMilliseconds, type Work } from './liveness.ts';
 
-it('loses a trainer whose session closed and did not come back in time', () => {
+it('a trainer is lost if its session closes and it does not reconnect in time', () => {
   const liveness = createLiveness();
   liveness.observe('a', 0);
   liveness.closed('a', 100);
@@ -11,7 +11,7 @@ it('loses a trainer whose session closed and did not come back in time', () => {
   assert.deepEqual(liveness.check(10_000, 0), [], 'once');
 });
 
-it('keeps one that came back', () => {
+it('a trainer that reconnects in time is kept', () => {
   const liveness = createLiveness();
   liveness.observe('a', 0);
   liveness.closed('a', 100);
@@ -19,21 +19,21 @@ it('keeps one that came back', () => {
   assert.deepEqual(liveness.check(2000, 0), []);
 });
 
-it('loses one that falls silent', () => {
+it('a trainer is lost after five seconds without a heartbeat', () => {
   const liveness = createLiveness();
   liveness.observe('a', 0);
   assert.deepEqual(liveness.check(silenceMilliseconds - 1, 0), []);
   assert.match(liveness.check(silenceMilliseconds, 0)[0]?.reason ?? '', /no heartbeat for 5 s/);
 });
 
-it("gives back the time by which the coordinator's own check was late", () => {
+it("the heartbeat timeout is extended by the delay of the coordinator's own check", () => {
   const liveness = createLiveness();
   liveness.observe('a', 0);
   assert.deepEqual(liveness.check(8000, 4000), []);
   assert.equal(liveness.check(9000, 0).length, 1);
 });
 
-it('gives that time back to a trainer whose session has closed too', () => {
+it("the reconnect timeout is extended by the delay of the coordinator's own check", () => {
   const liveness = createLiveness();
   liveness.observe('a', 0);
   liveness.closed('a', 100);
@@ -41,7 +41,7 @@ it('gives that time back to a trainer whose session has closed too', () => {
   assert.equal(liveness.check(3100, 0).length, 1);
 });
 
-it('ignores unknown and forgotten trainers', () => {
+it('the liveness check ignores unknown and forgotten trainers', () => {
   const liveness = createLiveness();
   liveness.closed('a', 0);
   liveness.observe('b', 0);
@@ -49,7 +49,7 @@ it('ignores unknown and forgotten trainers', () => {
   assert.deepEqual(liveness.check(60_000, 0), []);
 });
 
-describe('a trainer whose heartbeats continue', () => {
+describe('hang detection for a trainer whose heartbeats continue', () => {
   const beats = [0, 1, 2, 3, 4].map((second) => second * 1000);
   const limit = hungMilliseconds / 1000;
 
@@ -67,7 +67,7 @@ describe('a trainer whose heartbeats continue', () => {
   }
 
   for (const phase of ['features', 'compute', 'evaluate']) {
-    it(`is lost when its ticks stall in ${phase}`, () => {
+    it(`the trainer is lost if its progress ticks stall in phase ${phase}`, () => {
       assert.deepEqual(
         watched(limit + 5, () => ({ phase })),
         [`${limit} s: hung in ${phase}: no progress for ${limit} s`],
@@ -76,14 +76,14 @@ describe('a trainer whose heartbeats continue', () => {
   }
 
   for (const phase of ['loading', 'idle', 'exchange', 'apply']) {
-    it(`is kept in ${phase}, which does not tick`, () =>
+    it(`the trainer is kept in phase ${phase}, which has no progress ticks`, () =>
       assert.deepEqual(
         watched(10 * limit, () => ({ phase })),
         [],
       ));
   }
 
-  it('is kept while it waits for another, and counts from when it no longer does', () => {
+  it('the timeout is paused while the trainer waits for a peer, and restarts afterwards', () => {
     assert.deepEqual(
       watched(10 * limit, () => ({ waitingFor: 'trainer-1' })),
       [],
@@ -92,12 +92,12 @@ describe('a trainer whose heartbeats continue', () => {
     assert.deepEqual(losses, [`${100 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('gets no extra time for a stall before it waited', () => {
+  it('a stall before a wait does not lengthen the timeout', () => {
     const losses = watched(3 * limit, (second) => ({ waitingFor: second === 50 ? 'trainer-1' : '' }));
     assert.deepEqual(losses, [`${51 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('gets no more time for a block of its probe during which the coordinator was late', () => {
+  it('a coordinator delay during the determinism check does not lengthen the timeout', () => {
     const liveness = createLiveness();
     const says = (second: number, phase: string, ticks: number) =>
       liveness.observe('a', 1000 * second, { phase, ticks, waitingFor: '' });
@@ -108,7 +108,7 @@ describe('a trainer whose heartbeats continue', () => {
     assert.equal(liveness.check(1000 * (103 + limit), 0).length, 1);
   });
 
-  it('gets no more time for what lay between two ticks in other phases, or for a wait between two ticks', () => {
+  it('idle or waiting time between two progress ticks does not lengthen the timeout', () => {
     const phaseAt = (second: number): string => (second < 2 ? 'loading' : second <= 100 ? 'idle' : 'compute');
     const ticksAt = (second: number): number => (second < 100 ? Math.min(second, 1) : 2);
     const idle = watched(300, (second) => ({ phase: phaseAt(second), ticks: ticksAt(second) }));
@@ -120,7 +120,7 @@ describe('a trainer whose heartbeats continue', () => {
     assert.deepEqual([idle, waiting], [[`${101 + limit} s: ${hung}`], [`${100 + limit} s: ${hung}`]]);
   });
 
-  it('gets no more time after an outage that ends with a tick', () => {
+  it('a bucket outage that ends with a progress tick does not lengthen the timeout', () => {
     const losses = watched(500, (second) => ({
       ticks: second < 300 ? Math.min(second, 1) : 2,
       waitingFor: second > 6 && second < 300 ? 'the bucket' : '',
@@ -128,12 +128,12 @@ describe('a trainer whose heartbeats continue', () => {
     assert.deepEqual(losses, [`${300 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('counts again in another phase', () => {
+  it('the timeout restarts when the phase changes', () => {
     const losses = watched(3 * limit, (second) => ({ phase: second < 30 ? 'features' : 'compute' }));
     assert.deepEqual(losses, [`${30 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('gets ten times its slowest tick', () => {
+  it('the timeout grows to ten times the slowest progress tick', () => {
     const slow = (second: number) => ({ ticks: Math.min(3, Math.floor(second / 20)) });
     assert.deepEqual(watched(300, slow), ['260 s: hung in compute: no progress for 200 s']);
     assert.deepEqual(
@@ -142,13 +142,13 @@ describe('a trainer whose heartbeats continue', () => {
     );
   });
 
-  it('gets ten times the longest block of its probe, before its first block counts', () => {
+  it('the initial timeout is ten times the slowest block of the determinism check', () => {
     const probing = (second: number) => ({ phase: 'loading', ticks: Math.min(2, Math.floor(second / 20)) });
     const work = (second: number) => (second < 50 ? probing(second) : { phase: 'features', ticks: 2 });
     assert.deepEqual(watched(300, work), ['250 s: hung in features: no progress for 200 s']);
   });
 
-  it("is not charged for the coordinator's own lateness", () => {
+  it("the coordinator's own delay does not count toward the timeout", () => {
     const liveness = createLiveness();
     for (const now of beats) liveness.observe('a', now, { phase: 'compute', ticks: 1, waitingFor: '' });
     assert.deepEqual(liveness.check(100_000, 96_000), []);

@@ -20,7 +20,7 @@ test('an unreadable sample counts once per split, even across a resume', () => {
   assert.equal(seen.all().length, 2);
 });
 
-test('a message becomes an event where a decision depends on it', () => {
+test('a trainer message becomes a core event only if a decision depends on it', () => {
   const event = (message: object) => coreEvent('x', message as never, (samples) => samples.slice(1));
   const hello = aHello(1);
   assert.deepEqual(event({ hello }), { kind: 'hello', hello });
@@ -41,7 +41,7 @@ test('a message becomes an event where a decision depends on it', () => {
   assert.equal(event({ badSamples: { samples: samples.slice(1) } }), null);
 });
 
-test('heartbeats are those of who trains, or of all before training', () => {
+test("only the training members' heartbeats are used, or those of all members before training", () => {
   const play = new JobDriver(aPlan({ replicas: 2 }), null);
   play.gather(2);
   const beats = createHeartbeats();
@@ -59,7 +59,7 @@ test('heartbeats are those of who trains, or of all before training', () => {
   assert.equal(beats.of(incarnationOf(5)), null);
 });
 
-test('a directive is repeated to those who have not acknowledged it', () => {
+test('a directive is resent only to trainers that have not acknowledged it', () => {
   const { state } = new JobDriver(aPlan({ replicas: 2 })).gather(2);
   const sent: string[] = [];
   const directives = createDirectives({ send: (to: string) => sent.push(to) } as never);
@@ -74,7 +74,7 @@ test('a directive is repeated to those who have not acknowledged it', () => {
   assert.equal(directives.resent, 1);
 });
 
-test('an open sync point goes to members alone, and is repeated also to those who have their directive', () => {
+test('an open sync point is sent only to members, and resent even after they acknowledge the directive', () => {
   const play = new JobDriver(aPlan({ replicas: 1 })).gather(1);
   play.dispatch({ kind: 'checkpointDue' });
   const sent: string[] = [];
@@ -88,7 +88,7 @@ test('an open sync point goes to members alone, and is repeated also to those wh
   assert.deepEqual(sent, ['directive to 0', 'syncPoint to 0', 'syncPoint to 0']);
 });
 
-test('a number of trainers is advised once all of them work, and never while the job is suspended', () => {
+test('scaling advice appears once all trainers are working, and never while the job is suspended', () => {
   const { state } = new JobDriver(aPlan({ replicas: 2, shards: 64, trainersMax: 64 })).gather(2);
   const beat = (given: Partial<Heartbeat__Output> = {}) =>
     ({

@@ -20,7 +20,7 @@ function recorded(append: (event: OutboxEvent) => Promise<void> = async () => un
   return { publisher, published, projected, failed };
 }
 
-it('publishes each entry once and in order, however often it is offered', async () => {
+it('the publisher publishes each event once and in order, however often it is offered', async () => {
   const { publisher, published } = recorded();
   publisher.offer([anEvent(1), anEvent(2)]);
   publisher.offer([anEvent(1), anEvent(2), anEvent(3)]);
@@ -30,7 +30,7 @@ it('publishes each entry once and in order, however often it is offered', async 
   assert.deepEqual(published, [1, 2, 3, 4]);
 });
 
-it('reports that the file could not be written, once, and continues to the end', async () => {
+it('the publisher reports a write failure once, and sends the remaining events to the file', async () => {
   const { publisher, published, projected, failed } = recorded(async ({ sequence }) => {
     if (sequence === 2) throw new ThawError('StorageFailed', 'disk full');
   });
@@ -44,7 +44,7 @@ it('reports that the file could not be written, once, and continues to the end',
   );
 });
 
-it('writes what is left to the file alone when the stream is gone, also what just waits for an answer', async () => {
+it('after the stream is lost, the publisher writes in-flight and remaining events only to the file', async () => {
   const { publisher, published, projected, failed } = recorded(async ({ sequence }) => {
     if (sequence === 1) return;
     publisher.streamGone();
@@ -56,7 +56,7 @@ it('writes what is left to the file alone when the stream is gone, also what jus
   assert.deepEqual([published, projected, failed], [[1], [2, 3], []]);
 });
 
-it('writes nothing after a line that the file did not take, which would be a gap', async () => {
+it('the publisher stops after a failed file write, so that the event log has no gap', async () => {
   const tried: number[] = [];
   const failed: ThawError[] = [];
   const diskFull = (): Promise<never> => Promise.reject(new ThawError('StorageFailed', 'disk full'));
@@ -71,7 +71,7 @@ it('writes nothing after a line that the file did not take, which would be a gap
   assert.deepEqual([tried, failed.length], [[1, 2], 1]);
 });
 
-it('keeps the newest lines for those who watch', async () => {
+it('the publisher keeps the newest event lines for watchers', async () => {
   const { publisher } = recorded();
   publisher.offer(Array.from({ length: linesMax + 5 }, (_, i) => anEvent(i + 1)));
   await publisher.idle();
@@ -83,7 +83,7 @@ it('keeps the newest lines for those who watch', async () => {
   assert.equal(publisher.lines(next - 2).lines.length, 2);
 });
 
-it('starts with the newest lines of an earlier process', () => {
+it('the publisher starts with the newest event lines of the previous process', () => {
   const nothing = async () => undefined;
   const before = Array.from({ length: linesMax + 2 }, (_, i) => String(i));
   const publisher = createPublisher(
@@ -95,7 +95,7 @@ it('starts with the newest lines of an earlier process', () => {
   assert.deepEqual([lines[0], lines.length, next], ['2', linesMax, linesMax]);
 });
 
-it('tries again while the broker is unreachable', async () => {
+it('the publisher retries while the broker is unreachable', async () => {
   const errors = [new ThawError('BrokerLost', 'no answer')];
   const { publisher, published, projected, failed } = recorded(async () => {
     if (errors.length > 0) throw errors.pop();

@@ -25,17 +25,17 @@ function adviceOn({ state }: Pick<JobDriver, 'state'>, observe: readonly Heartbe
   return advisor.advice;
 }
 
-it('the advice is capped by shards or slots, and includes the time saved', () => {
+it('scaling advice is capped by shards or trainer slots, and includes the time saved', () => {
   assert.deepEqual(adviceOn(aJob(), beats()), { trainers: 8, savedSeconds: 900 * (4 - 1) - 4, limit: 'computing' });
   assert.deepEqual(adviceOn(aJob(), beats(), 4), { trainers: 4, savedSeconds: 900 * (4 - 2) - 4, limit: 'computing' });
 });
 
-it('without trainers.max, the advice stays within the autoscaling limit or the current number', () => {
+it('without trainers.max, scaling advice stays within the autoscaling limit or the current number', () => {
   assert.equal(adviceOn(aJob({ trainersMax: 4096, autoscaleMax: 4 }), beats())?.trainers, 4);
   assert.equal(adviceOn(aJob({ autoscaleMax: 1 }), beats()), null);
 });
 
-it('nothing is advised before all who are wanted have timed a step of their generation', () => {
+it('no scaling is advised until all requested trainers have timed a step in the current generation', () => {
   const play = aJob();
   for (const observe of [beats().slice(1), beats({ generation: 0 }), beats({ ownSeconds: 0, exchangeSeconds: 1 })]) {
     assert.equal(adviceOn(play, observe), null);
@@ -43,13 +43,13 @@ it('nothing is advised before all who are wanted have timed a step of their gene
   assert.equal(adviceOn({ state: { ...play.state, wanted: 3 } }, beats()), null);
 });
 
-it('fewer are advised only if trainers share their features', () => {
+it('fewer trainers are advised only if they share their feature cache', () => {
   const slow = beats({ ownSeconds: 0.004, exchangeSeconds: 10 });
   assert.equal(adviceOn({ state: { ...aJob().state, firstUnsharedStage: 0 } }, slow), null);
   assert.equal(adviceOn(aJob(), slow)?.trainers, 1);
 });
 
-it('a pass is advised on after three seconds, and that advice ends with it', () => {
+it('scaling advice for feature extraction starts after three seconds, and ends with the extraction', () => {
   const play = aJob({ chunks: 10 });
   const passing = (phaseSeconds: number) => beats({ phase: 'features', done: 30, total: 1030, phaseSeconds });
   const advisor = scaleAdvisor();
@@ -62,7 +62,7 @@ it('a pass is advised on after three seconds, and that advice ends with it', () 
   assert.equal(advisor.advice, null);
 });
 
-it('advice holds through an evaluation, and not through a suspension', () => {
+it('scaling advice persists through an evaluation, but not through a suspension', () => {
   const play = aJob();
   const advisor = scaleAdvisor();
   advisor.observe(play.state, beats(), 0, extraction);
@@ -75,7 +75,7 @@ it('advice holds through an evaluation, and not through a suspension', () => {
 /** Heartbeats of which only the second one has these changes. */
 const unlike = (changes: Partial<Heartbeat__Output>) => [...beats().slice(1), ...beats(changes).slice(1)];
 
-it('one trainer that has not timed a step is waited for, and one that lags or counts something is not', () => {
+it('scaling advice waits for a trainer without a timed step, but not for one that only lags', () => {
   const play = aJob();
   for (const changes of [{ generation: 0 }, { ownSeconds: 0 }]) assert.equal(adviceOn(play, unlike(changes)), null);
   for (const changes of [{ step: 90 }, { total: 50 }, { phase: 'features' }]) {
@@ -84,7 +84,7 @@ it('one trainer that has not timed a step is waited for, and one that lags or co
   assert.equal(adviceOn(play, beats({ step: 999 })), null, 'the last step is over before another trainer has started');
 });
 
-it('a pass is in progress as long as one trainer is in it', () => {
+it('feature extraction counts as running while any trainer is still extracting', () => {
   const observe = unlike({ phase: 'features', total: 1030, done: 30 }).map((beat) => {
     return { ...beat, done: beat.done ?? 0, phaseSeconds: 3 };
   });
@@ -104,7 +104,7 @@ it('a number of trainers that was faster before is advised again', () => {
   assert.deepEqual(advisor.advice, { trainers: 2, savedSeconds: 900 * (8 - 4), limit: 'computing' });
 });
 
-it('advice ends with its stage, and counts the steps that are left from the first one of the next', () => {
+it("scaling advice is reset by a new stage, and then counts that stage's remaining steps", () => {
   const play = aJob({
     stages: [aStage({ stepsPerEpoch: 500, steps: 500 }), aStage({ stepsPerEpoch: 500, steps: 1500 })],
   });
@@ -118,7 +118,7 @@ it('advice ends with its stage, and counts the steps that are left from the firs
   assert.deepEqual([after([]), after(beats({ step: 1100 }))], [undefined, 900 * (4 - 1) - 4]);
 });
 
-it('a slow exchange is reported after ten seconds, and holds until it recovers or the trainers change', () => {
+it('a slow exchange is reported after ten seconds, until it recovers or the trainers change', () => {
   const { state } = aJob();
   const advisor = scaleAdvisor();
   const shareAt = (seconds: number, exchangeSeconds: number, step = 100 + seconds) => {
@@ -134,7 +134,7 @@ it('a slow exchange is reported after ten seconds, and holds until it recovers o
   assert.equal(advisor.slowExchange, null);
 });
 
-it("the advice on local steps starts from the stage's own", () => {
+it("the advised number of local steps scales with the stage's current setting", () => {
   const advised = (localSteps: number) => {
     const { state } = aJob({ stages: [aStage({ stepsPerEpoch: 512, steps: 5120, localSteps })] });
     const advisor = scaleAdvisor();
@@ -156,19 +156,19 @@ function observing(play: JobDriver) {
   return { play, advisor, train };
 }
 
-it('idle trainers are tried only after two minutes, and are not released before', () => {
+it('idle trainers are tried only after two minutes, and are not released before that', () => {
   const { play, advisor, train } = observing(aJob({ stageSeconds: [[10, 100]] }).reportAll());
   const generation = play.state.generation?.number ?? 0;
   assert.deepEqual([train(1, 120, { generation }), advisor.advice], [null, null]);
   assert.equal(train(121, 121, { generation })?.trainers, 2);
 });
 
-it('one unusually fast step does not shrink a group', () => {
+it('one unusually fast step does not shrink the trainer group', () => {
   const { train } = observing(aJob());
   assert.deepEqual([train(1, 20, {}), train(21, 21, { ownSeconds: 1 })], [null, null]);
 });
 
-it('a slow group shrinks after its trial, and autoscaling is then advised to release the idle trainer', () => {
+it('a slow trainer group shrinks once measured, and autoscaling is advised to release the idle trainer', () => {
   const { play, advisor, train } = observing(aJob());
   const slow = { ownSeconds: 0.4, exchangeSeconds: 10 };
   const [early, size] = [train(1, 12, slow), train(13, 13, slow)];
@@ -180,7 +180,7 @@ it('a slow group shrinks after its trial, and autoscaling is then advised to rel
   assert.deepEqual([train(16, 26, alone), advisor.advice?.trainers], [null, 1]);
 });
 
-it('idle trainers are called back when the group has many features to compute', () => {
+it('idle trainers are reactivated when many features remain to be extracted', () => {
   const { state } = aJob({ stageSeconds: [[10, 100]] }).reportAll();
   const sizes = [5, 1000].map((secondsLeft) => {
     const filling = beats({ phase: 'features', done: 50, total: 100, phaseSeconds: 5 }).slice(1);

@@ -4,7 +4,7 @@ import { aPreparedJob } from '../testing/a-prepared-job.ts';
 import { aStage } from '../testing/builders.ts';
 import { jobParameters } from './job-parameters.ts';
 
-test('names settings by their paths, and strips credentials', () => {
+test('tracked job parameters are named by their paths, with credentials stripped from URLs', () => {
   const { job } = aPreparedJob({ stages: [aStage()] });
   const source = 'https://user:word@example.com/pictures.zip?sig=abc';
   const found = jobParameters({ ...job, data: { ...job.data, source } });
@@ -15,7 +15,7 @@ test('names settings by their paths, and strips credentials', () => {
   assert.ok(Object.values(found).every((value) => typeof value !== 'object'));
 });
 
-test('writes a list without names as JSON, and leaves out what is empty', () => {
+test('tracked job parameters encode unnamed arrays as JSON, and omit empty values', () => {
   const { job } = aPreparedJob({ stages: [aStage()] });
   const found = jobParameters(job);
   assert.equal(found['stages.head.select'], '["head/**"]');

@@ -16,7 +16,7 @@ import { aStage } from '../testing/builders.ts';
 import { openStore, startTracking } from './start-tracking.ts';
 
 for (const trackingUri of ['databricks', 'databricks://team', 'sqlite:///runs.db'])
-  test(`${trackingUri} is no folder for runs of MLflow`, () =>
+  test(`the unsupported MLflow tracking URI ${trackingUri} is rejected`, () =>
     assert.rejects(openStore({ trackingUri, credentialsFile: '' }, systemClock), {
       code: 'SettingInvalid',
       message: new RegExp(`^MLFLOW_TRACKING_URI: found ${trackingUri};`),
@@ -44,7 +44,7 @@ async function tracked(
   return { out, warnings };
 }
 
-test('a run is shown in a folder of MLflow, under its experiment and its name', async (context) => {
+test('a run is logged to an MLflow folder, under its experiment and its name', async (context) => {
   for (const uriOf of [(runs: string) => runs, (runs: string) => pathToFileURL(runs).href]) {
     const { out, warnings } = await tracked(context, (folder) => uriOf(path.join(folder, 'my runs')));
     const runs = path.join(out, 'my runs');
@@ -56,24 +56,24 @@ test('a run is shown in a folder of MLflow, under its experiment and its name', 
   }
 });
 
-test('an invalid tracking URI is a warning that does not show its password', async (context) => {
+test('an invalid tracking URI causes a warning that hides its password', async (context) => {
   const { warnings } = await tracked(context, () => 'postgresql://ann:secret@localhost/runs');
   assert.match(warnings.join(), /MLflow.*MLFLOW_TRACKING_URI/);
   assert.doesNotMatch(warnings.join(), /secret/);
 });
 
-test('a URL opens a server store without sending a request', async () => {
+test('an HTTP tracking URI opens a server store without sending a request', async () => {
   for (const trackingUri of ['http://127.0.0.1:5000', 'https://127.0.0.1:5000'])
     await assert.doesNotReject(openStore({ trackingUri, credentialsFile: '' }, systemClock));
 });
 
-test('a folder that takes no run is a warning, as is the end that it has missed', async (context) => {
+test('an unwritable MLflow folder causes a warning, and a second one for the unrecorded outcome', async (context) => {
   const { out, warnings } = await tracked(context, (folder) => resultFiles(folder).events);
   const missed = new RegExp(`outcome .* ${resultFiles(out).events};`);
   assertMatches([warnings.length, warnings.at(-1)], [2, missed]);
 });
 
-test('the environment may name an experiment by its id, or a run that somebody has started', async (context) => {
+test('the environment may select an MLflow experiment by id, or an existing run', async (context) => {
   const { out } = await tracked(context, (folder) => path.join(folder, 'runs'), { experimentId: '7' });
   const [run = ''] = await readdir(path.join(out, 'runs', '7'));
   const read = (name: string) => readFile(path.join(out, 'runs', '7', run, name), 'utf8');

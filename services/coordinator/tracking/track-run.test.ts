@@ -38,7 +38,7 @@ function listener(): Tracker & { readonly heard: RunUpdate[] } {
 }
 
 for (const kind of ['stageReused', 'stageContinued']) {
-  test(`tells the epochs that were trained before, by ${kind}, then what is new, and no epoch twice`, async () => {
+  test(`trackers receive the cached epochs of ${kind}, then new events, and no epoch twice`, async () => {
     const tool = listener();
     const { run, write } = aRun({ [kind]: tool });
     await write({ kind, stage: 0 });
@@ -58,7 +58,7 @@ for (const kind of ['stageReused', 'stageContinued']) {
   });
 }
 
-test('records the losses of steps, and of a long run only some', async () => {
+test('step losses are sent to trackers, and are subsampled in a long run', async () => {
   const tool = listener();
   const { run, progress } = aRun({ tool });
   for (progress.step = 1; progress.step <= 5000; progress.step++) await run.flush();
@@ -68,7 +68,7 @@ test('records the losses of steps, and of a long run only some', async () => {
   assert.ok((steps.at(-1) ?? 0) >= 4994);
 });
 
-test('records no invalid loss, and none while the job is not training', async () => {
+test('step losses are not tracked if they are invalid or the job is not training', async () => {
   const tool = listener();
   const { run, job, progress } = aRun({ losses: tool });
   for (const [phase, loss] of [
@@ -97,7 +97,7 @@ test('a failing tracker is disabled, and the others continue', async () => {
   assertMatches(warnings, [/stopped.* failing$/]);
 });
 
-test('a log that cannot be read is one warning', async () => {
+test('an unreadable event log causes one warning', async () => {
   const { run, warnings } = aRun({ unread: listener() });
   await mkdir(path.join(folder, 'unread.jsonl'));
   await run.flush();
@@ -105,7 +105,7 @@ test('a log that cannot be read is one warning', async () => {
   assertMatches(warnings, [/event log/]);
 });
 
-test('retention has its own curve', async () => {
+test('retention metrics are tracked as a separate split', async () => {
   const tool = listener();
   const { run, write } = aRun({ retention: tool });
   await write({ kind: 'epochEvaluated', epoch: 2, validation: { loss: 2 }, retention: { accuracy: 0.5 } });

@@ -5,7 +5,7 @@ import { entriesToEvict } from './limits.ts';
 
 const some = fc.array(fc.record({ bytes: fc.nat(100), usedAt: fc.nat(1000) }), { maxLength: 20 });
 
-it('the remaining entries fit and have not expired, and older entries are evicted first', () => {
+it('eviction removes the oldest entries first, until the rest fit the size and age limits', () => {
   const limits = fc.record({ bytesMax: fc.nat(500), millisecondsMax: fc.nat(1000), now: fc.constant(1000) });
   fc.assert(
     fc.property(some, limits, (things, { bytesMax, millisecondsMax, now }) => {
@@ -20,7 +20,7 @@ it('the remaining entries fit and have not expired, and older entries are evicte
   );
 });
 
-it('nothing is evicted while everything fits', () => {
+it('no cache entry is evicted while all fit the limits', () => {
   fc.assert(
     fc.property(some, (things) => {
       const bytesMax = things.reduce((sum, { bytes }) => sum + bytes, 0);

@@ -69,7 +69,7 @@ const stateFile = (digest: string): string => path.join(stageFolder(cacheDirecto
 const fileOf = ({ key }: StageResult): string => resultFile(stageFolder(cacheDirectory), key);
 
 describe('cached stages', () => {
-  it("are found again where they were rolled back to the source's weights", async () => {
+  it('are found even if they were rolled back to the pretrained weights', async () => {
     const job = aJob('job');
     const stage = await withStates(first, job, 'first');
     const best = { epoch: 0, value: 0.5, stored: null };
@@ -78,7 +78,7 @@ describe('cached stages', () => {
     assert.deepEqual((await search(aJob('other'), [undone])).results, [undone]);
   });
 
-  it('are found by the key of their epochs, for a longer stage', async () => {
+  it('are found by their epochs key, so that a longer stage can extend them', async () => {
     const job = aJob('job');
     const stage = await withStates(first, job, 'first');
     const shorter = { ...stage, record: { ...stage.record, epochsKey } };
@@ -89,7 +89,7 @@ describe('cached stages', () => {
     await other.blobs.verify(shorter.latestState.digest);
   });
 
-  it('have every field that a record may have, and need none that only some have', async () => {
+  it('round-trip all optional record fields, and may omit the accuracy', async () => {
     const job = aJob('job');
     const stage = await withStates(first, job, 'first');
     const retention = { accuracy: 0.5, loss: 2, drop: 0.25 };
@@ -106,7 +106,7 @@ describe('cached stages', () => {
     assert.deepEqual((await search(aJob('other'), [stage])).results, [{ ...stage, record }]);
   });
 
-  it('are found by another job, with their states in its own store', async () => {
+  it('are found by another job, which copies their states into its own blob store', async () => {
     const kept = await keepBoth();
     const other = aJob('other');
     const { results, badSamples } = await search(other, kept);
@@ -117,7 +117,7 @@ describe('cached stages', () => {
     for (const digest of digests) assert.equal((await other.blobs.read(digest)).length, 100);
   });
 
-  it('have the bad samples of every split', async () => {
+  it('include the bad samples of every split', async () => {
     const job = aJob('job');
     const badSamples = ['train', 'validation', 'test', 'retention'].map((split) => ({
       split,
@@ -128,7 +128,7 @@ describe('cached stages', () => {
     assert.deepEqual((await search(aJob('other'), [first])).badSamples, badSamples);
   });
 
-  it('have the metrics of their task', async () => {
+  it('keep task-specific metrics such as MAE', async () => {
     const job = aJob('job');
     const measured = JSON.parse(JSON.stringify(first), (_, value) =>
       value?.macroF1 === undefined ? value : { loss: value.loss, mae: 12, r2: 0.5, count: value.count },
@@ -140,14 +140,14 @@ describe('cached stages', () => {
     assert.deepEqual(warnings, []);
   });
 
-  it('are found up to the first one that is not there', async () => {
+  it('are not used after the first cache miss', async () => {
     const kept = await keepBoth();
     await rm(fileOf(kept[0]));
     assert.deepEqual(await search(aJob('other'), kept), { results: [], badSamples: [] });
     assert.deepEqual(warnings, []);
   });
 
-  it('leave nothing half done', async () => {
+  it('leave no partial files', async () => {
     await keepBoth();
     const names = await readdir(cacheDirectory, { recursive: true });
     assert.deepEqual(
@@ -157,23 +157,20 @@ describe('cached stages', () => {
   });
 
   const damages: readonly (readonly [string, (kept: StageResult) => Promise<unknown>])[] = [
-    ['a result cut short', async (kept) => writeFile(fileOf(kept), (await readFile(fileOf(kept))).subarray(0, 200))],
-    ['a changed figure', (kept) => edited(fileOf(kept), '"steps":8', '"steps":9')],
+    ['a truncated entry', async (kept) => writeFile(fileOf(kept), (await readFile(fileOf(kept))).subarray(0, 200))],
+    ['a checksum mismatch', (kept) => edited(fileOf(kept), '"steps":8', '"steps":9')],
     ['an unknown version', (kept) => edited(fileOf(kept), '{"version":2', '{"version":3')],
-    ['the figures of another Thaw', (kept) => resealed(fileOf(kept), '"count"', '"counted"')],
+    ['metrics in an unknown format', (kept) => resealed(fileOf(kept), '"count"', '"counted"')],
+    ['a malformed key', (kept) => resealed(fileOf(kept), `"stage":1,"key":"${kept.key}"`, '"stage":1,"key":"other"')],
     [
-      'a key that is no digest',
-      (kept) => resealed(fileOf(kept), `"stage":1,"key":"${kept.key}"`, '"stage":1,"key":"other"'),
-    ],
-    [
-      'the name of another',
+      'an entry stored under the wrong key',
       async (kept) => writeFile(fileOf(kept), await readFile(fileOf({ ...kept, key: first.key }))),
     ],
-    ['a lost state', (kept) => rm(stateFile(kept.latestState.digest))],
-    ['a changed state', (kept) => edited(stateFile(kept.latestState.digest), 'second', 'secona')],
+    ['a missing state blob', (kept) => rm(stateFile(kept.latestState.digest))],
+    ['a corrupt state blob', (kept) => edited(stateFile(kept.latestState.digest), 'second', 'secona')],
   ];
   for (const [what, damage] of damages) {
-    it(`are skipped with a log line for ${what}, and earlier stages are used`, async () => {
+    it(`are skipped with a warning for ${what}, and earlier stages are still used`, async () => {
       const kept = await keepBoth();
       await damage(kept[1]);
       const other = aJob('other');
@@ -191,7 +188,7 @@ describe('cached stages', () => {
     assert.deepEqual((await search(aJob('other'), [kept])).results, [kept]);
   });
 
-  it('are not used by a run that is to train again, but for those that were trained since', async () => {
+  it('are used by a fresh run only if they were trained after its start', async () => {
     const [kept] = await keepBoth();
     const endedAt = kept.record.endedAt as number;
     const fresh = aJob('job', { since: endedAt + 1 });
@@ -210,8 +207,8 @@ describe('cached stages', () => {
   });
 });
 
-describe('finished stages', () => {
-  it('do not end a job that cannot write them', async () => {
+describe('caching a finished stage', () => {
+  it('only logs a warning if the cache cannot be written', async () => {
     await writeFile(cacheDirectory, 'a file where the folder should be');
     const job = aJob('job');
     await job.stages.keep(await withStates(first, job, 'first'), []);
@@ -219,20 +216,20 @@ describe('finished stages', () => {
     assert.equal(warnings.length, 2);
   });
 
-  it('leave no part of a state that could not be read to its end', async () => {
+  it('leaves no partial file if reading a state fails', async () => {
     const job = aJob('job');
     const stream = () => assert.fail('the disk is gone');
     await aJob('job', { blobs: { ...job.blobs, stream } }).stages.keep(await withStates(first, job, 'first'), []);
     assert.deepEqual([await readdir(stageFolder(cacheDirectory).states), warnings.length], [[], 1]);
   });
 
-  it('with more than 50,000 bad samples are not cached', async () => {
+  it('is skipped with more than 50,000 bad samples', async () => {
     const job = aJob('job', { bytesMax: 1e9 });
     await job.stages.keep(await withStates(first, job, 'first'), new Array(50_001).fill(bad[0]));
     assert.deepEqual([await listStages(stageFolder(cacheDirectory)), warnings.length], [[], 1]);
   });
 
-  it('that exceed the size limit are not cached', async () => {
+  it('is skipped if the stage exceeds the size limit', async () => {
     const job = aJob('job', { bytesMax: 150 });
     await job.stages.keep(await withStates(first, job, 'first'), []);
     assert.deepEqual(await listStages(stageFolder(cacheDirectory)), []);
@@ -240,7 +237,7 @@ describe('finished stages', () => {
   });
 });
 
-describe('cached stages that a longer one starts with', () => {
+describe('the cache lookup for a stage with more epochs than a cached one', () => {
   /** Caches both stages, the second also under its epochs key. Returns a lookup for a longer second stage. */
   async function keepShorter(changes: Partial<StageResult['record']> = {}) {
     const [before, last] = await keepBoth();
@@ -251,34 +248,34 @@ describe('cached stages that a longer one starts with', () => {
     return { before, last, other, find };
   }
 
-  it('bring the states of the stage before along with the epochs of a shorter one', async () => {
+  it('fetches the states of both the shorter stage and the preceding stage', async () => {
     const { before, last, other, find } = await keepShorter();
     const { results, shorter, badSamples } = await find();
     assert.deepEqual([results, shorter?.latestState, badSamples], [[before], last.latestState, bad]);
     for (const digest of [before, last].flatMap(statesOf)) assert.ok(await other.blobs.has(digest));
   });
 
-  it('count as used, and so do the stages before them', async () => {
+  it('marks the shorter stage and the preceding stages as recently used', async () => {
     const { before, find } = await keepShorter();
     await find();
     const used = (await listStages(stageFolder(cacheDirectory))).filter(({ usedAt }) => usedAt === now);
     assert.deepEqual(new Set(used.map(({ key }) => key)), new Set([before.key, epochsKey]));
   });
 
-  it('are found without the epochs of a shorter one whose state is lost', async () => {
+  it("returns only the preceding stages if the shorter stage's state is missing", async () => {
     const { before, last, find } = await keepShorter();
     await rm(stateFile(last.latestState.digest));
     assert.deepEqual([await find(), warnings.length], [{ results: [before], badSamples: bad }, 1]);
   });
 
-  it('offer no epochs of a stage that was rolled back', async () => {
+  it('ignores a shorter stage that was rolled back', async () => {
     const { find } = await keepShorter({ rolledBack: { toEpoch: 0 }, best: { epoch: 3, value: 0.5, stored: null } });
     assert.deepEqual([(await find()).shorter, warnings], [undefined, []]);
   });
 });
 
-describe('the oldest stages', () => {
-  it('are evicted for a new one, with the states that only they reference', async () => {
+describe('stage cache eviction', () => {
+  it('makes room for a new stage, and keeps the states that another stage references', async () => {
     const bytesMax = 25_000;
     const job = aJob('job', { bytesMax });
     const sized = await withStates(first, job, 'first', 10_000);
@@ -295,7 +292,7 @@ describe('the oldest stages', () => {
     assert.ok(left.includes(fileNameOf(sized.latestState.digest)), 'a state that the new one shares stays');
   });
 
-  it('are the least recently used ones', async () => {
+  it('orders stages by last use, which a cache hit updates', async () => {
     const kept = await keepBoth();
     for (const [i, one] of kept.entries()) await utimes(fileOf(one), 1, now / 1000 - 100 + i);
     await search(aJob('other', { wall: () => now }), kept.slice(0, 1));
@@ -303,7 +300,7 @@ describe('the oldest stages', () => {
     assert.equal(newest?.key, first.key);
   });
 
-  it('are listed by their keys where they are as old, with shared states once and without other files', async () => {
+  it('lists stages of equal age by key, counts shared states once, and ignores unrelated files', async () => {
     const job = aJob('job');
     const kept = [await withStates(first, job, 'same'), await withStates(second, job, 'same')];
     for (const one of kept) await job.stages.keep(one, []);
@@ -320,7 +317,7 @@ describe('the oldest stages', () => {
     );
   });
 
-  it('expire by age, and two processes may evict them concurrently', async () => {
+  it('removes expired stages, and may run concurrently', async () => {
     const [old] = await keepBoth();
     await utimes(fileOf(old), 1, (now - stageMillisecondsMax) / 1000 - 1);
     const files = await removable(stageMillisecondsMax);
@@ -331,7 +328,7 @@ describe('the oldest stages', () => {
     assert.equal((await readdir(states)).length, 2);
   });
 
-  it('are evicted along with orphaned files, but not files that may still be written', async () => {
+  it('removes old orphaned files, but not recent ones that may still be written', async () => {
     await keepBoth();
     const { states } = stageFolder(cacheDirectory);
     const [dead, alive] = ['incoming.1.part', 'incoming.2.part'].map((name) => path.join(states, name)) as [
@@ -344,7 +341,7 @@ describe('the oldest stages', () => {
     assert.deepEqual(await removable(Number.POSITIVE_INFINITY), [dead]);
   });
 
-  it('leave alone the states of a Thaw that writes another version', async () => {
+  it('keeps the states of entries with an unknown format version', async () => {
     const [, kept] = await keepBoth();
     await edited(fileOf(kept), '{"version":2', '{"version":3');
     await utimes(stateFile(kept.latestState.digest), 1, 1);

@@ -88,7 +88,7 @@ describe('a new best epoch', () => {
     assert.deepEqual([instruction(play), bestOf(play.state)], [{ epoch: 0, isTested: true }, stateOfEpoch(0)]);
   });
 
-  it('is not kept after its upload unless the test needs it', () => {
+  it("stays in the trainers' memory after its upload only if the test needs it", () => {
     for (const changes of [{ weights: 'last' as const }, { stages: [aStage(), aStage()] }]) {
       const play = uploading(changes);
       assert.deepEqual(instruction(play), { epoch: 0, member: 0, isTested: false });
@@ -102,7 +102,7 @@ describe('a new best epoch', () => {
     assert.deepEqual([logged(play, 'stateStored').length, commit(play, takeCheckpoint(play, 6)[0])], [1, []]);
   });
 
-  it('is awaited at the end of its stage, with another directive if its report was lost', () => {
+  it('must be uploaded before its stage ends, and the directive is reissued if the report was lost', () => {
     const play = uploading({ stages: [aStage(), aStage()] });
     const { revision = 0 } = play.reportAll().reportAll().state.directive ?? {};
     assert.deepEqual([play.reportAll().kind(), play.state.directive?.revision], ['store', revision + 1]);
@@ -112,7 +112,7 @@ describe('a new best epoch', () => {
   });
 });
 
-describe('a checkpoint whose best epoch is not stored', () => {
+describe('a checkpoint whose best epoch is not uploaded yet', () => {
   it('waits for the upload', () => {
     const play = uploading();
     assert.deepEqual(takeCheckpoint(play, 6), []);
@@ -132,7 +132,7 @@ describe('a checkpoint whose best epoch is not stored', () => {
     assert.deepEqual([instruction(play), bestOf(play.state)], [{ epoch: 1, member: 0, isTested: true }, undefined]);
   });
 
-  it('is deleted with the next restore point if the upload is skipped', () => {
+  it('is deleted at the next restore point if that upload is skipped', () => {
     const play = uploading();
     takeCheckpoint(play, 6);
     assert.deepEqual(upload(play.reportAll().reportAll(rising), 1), []);
@@ -140,7 +140,7 @@ describe('a checkpoint whose best epoch is not stored', () => {
     assert.deepEqual([commit(play, takeCheckpoint(play, 10)[0]), play.state.pending.checkpoints], [[abandoned], []]);
   });
 
-  it('resumes at the start of the next epoch if it ends the better epoch', () => {
+  it('resumes at the start of the next epoch if it was taken at the end of a new best epoch', () => {
     const play = uploading();
     assert.deepEqual(takeCheckpoint(play, 8), []);
     const [checkpoint] = upload(play.reportAll().reportAll(rising), 1);
@@ -155,20 +155,20 @@ describe('a checkpoint whose best epoch is not stored', () => {
   });
 });
 
-describe('the copies of the best epoch', () => {
-  it('let another member take over the upload', () => {
+describe("the trainers' in-memory copies of the best epoch", () => {
+  it('another trainer takes over the upload if the uploader is lost', () => {
     const play = setSteps(lose(uploading(), 0), { 1: 6 }).reportAll();
     assert.deepEqual([membersOf(play), instruction(play)?.member, play.work('train').train.firstStep], [[1], 0, 7]);
     assert.equal(bestOf(play.storeBest().state), stateOfEpoch(0));
   });
 
-  it('roll the job back when the last one is lost before the upload, and not after it', () => {
+  it('losing the last copy rolls the job back before the upload, but not after it', () => {
     const play = lose(withOneCopy(), 0);
     assert.deepEqual([play.state.phase, play.effects.at(-1)], ['Gathering', { kind: 'takeUp' }]);
     assert.equal(lose(withOneCopy().storeBest(), 0).kind(), 'halt');
   });
 
-  it('keep a leaving member in the job until it has uploaded the last one', () => {
+  it('a leaving trainer with the last copy stays until it has uploaded the copy', () => {
     const play = withOneCopy();
     play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assert.deepEqual([play.kind(), membersOf(play), play.state.syncPoint], ['train', [0, 5], null]);
@@ -176,7 +176,7 @@ describe('the copies of the best epoch', () => {
     assert.deepEqual([play.work('train').train.firstStep, membersOf(play)], [7, [5]]);
   });
 
-  it('are not accepted from before a rollback, which has deleted their blobs', () => {
+  it('an upload report from before a rollback is ignored', () => {
     const play = uploading();
     const stale = aBestReport(play.state, 0);
     resume(lose(play, 0, 1), null)
@@ -187,7 +187,7 @@ describe('the copies of the best epoch', () => {
     assert.equal(bestOf(play.storeBest().state), stateOfEpoch(0));
   });
 
-  it('are stored before a stop completes', () => {
+  it('a graceful shutdown waits for the upload', () => {
     const play = setSteps(uploading(), { 0: 6, 1: 6 });
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
     play.reportAll().reportAll();
@@ -198,7 +198,7 @@ describe('the copies of the best epoch', () => {
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Cancelled', 6]);
   });
 
-  it('are known to the next coordinator, whose checkpoints wait for the same upload', () => {
+  it('after a coordinator failover, checkpoints still wait for the same upload', () => {
     const play = takeOver(uploading());
     assert.deepEqual([instruction(play)?.member, takeCheckpoint(play, 6)], [0, []]);
     assert.equal(upload(play, 0)[0]?.step, 6);
@@ -211,7 +211,7 @@ describe('the last stage', () => {
     return play;
   };
 
-  it("is tested from the members' copies, then stored, and only then cached", () => {
+  it("is tested from the trainers' in-memory best weights, then stored, and only then cached", () => {
     const play = untilTest(uploading());
     const { isOfBest, restoreDigest } = play.work('evaluate');
     assert.deepEqual([isOfBest, restoreDigest, play.state.latestState], [true, '', null]);
@@ -223,7 +223,7 @@ describe('the last stage', () => {
     assert.deepEqual(cached, [[stateOfEpoch(3), stateOfEpoch(0)]]);
   });
 
-  it('is calibrated from the same copies', () => {
+  it("is calibrated from the trainers' in-memory best weights", () => {
     const play = uploading({ calibrate: 'temperature' });
     while (play.kind() !== 'evaluate' || play.work('evaluate').temperatures.length === 0) play.reportAll();
     const [fit, test] = [play.work('evaluate'), play.reportAll().work('evaluate')];
@@ -236,14 +236,14 @@ describe('the last stage', () => {
     assert.deepEqual([isOfBest, restoreDigest, play.reportAll().state.test?.epoch], [undefined, '', 3]);
   });
 
-  it('is stored first if a member has no copy, so that it can restore the best epoch', () => {
+  it('is stored before the test if a trainer has to restore the best epoch', () => {
     const play = untilTest(withOneCopy().storeBest());
     const { isOfBest, restoreDigest } = play.work('evaluate');
     assert.deepEqual([isOfBest, restoreDigest, play.cachedStages().length], [true, stateOfEpoch(0), 1]);
     assert.equal(play.reportAll().state.phase, 'Exporting');
   });
 
-  it("survives a failover during the test, but not one after it, which loses the test's sums", () => {
+  it('survives a failover during the test, but a failover after the test loses the test metrics', () => {
     const play = takeOver(untilTest(uploading().storeBest()));
     assert.equal(isLostWithProcess(play.state), false);
     assert.equal(isLostWithProcess(play.reportAll().state), true);

@@ -55,7 +55,7 @@ function answerAll(play: JobDriver, step: number, changes: Partial<CheckpointTak
 }
 
 describe('a checkpoint', () => {
-  it('is asked of all members by a numbered plan, one at a time, and only while they train', () => {
+  it('is requested from all trainers by a numbered sync point, one at a time and only during training', () => {
     const play = new JobDriver(longEpochs).gather(2);
     assert.deepEqual(play.dispatch({ kind: 'checkpointDue' }), [
       { kind: 'syncPoint', to: [incarnationOf(0), incarnationOf(1)] },
@@ -88,7 +88,7 @@ describe('a checkpoint', () => {
     assert.equal(play.kinds().at(-1), 'snapshotStored');
   });
 
-  it('after stages that were reused names no state that was not fetched for them', () => {
+  it('taken after reused stages references only states that were fetched from the cache', () => {
     const stages = ['a', 'b', 'c'].map((digit) => aStage({ name: digit, facts: `sha256:${digit.repeat(64)}` }));
     const kept = new JobDriver(aPlan({ stages })).gather(2).runToEnd([6, 5, 7, 8, 9, 7]).cachedStages().slice(0, 2);
     const play = new JobDriver(aPlan({ stages }), kept).gather(2);
@@ -105,7 +105,7 @@ describe('a checkpoint', () => {
     );
   });
 
-  it('that is older than the restore point does not move it back', () => {
+  it('that is older than the current restore point is discarded', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const older = answerAll(play, 10).checkpoint;
     takeSnapshot(play, 20);
@@ -144,7 +144,7 @@ describe('a checkpoint', () => {
     assert.deepEqual([cursor.epoch, cursor.step, stages[0]?.epochsDone, latestState], [0, 0, 0, null]);
   });
 
-  it('that comes when its stage is long over is dropped, with the state that nobody names', () => {
+  it('reported long after its stage ended is ignored, and its unreferenced state is deleted', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const late = aCheckpointReport(play.state, { step: 50, member: 0 });
     while (play.state.cursor.stage === 0) play.reportAll();
@@ -153,7 +153,7 @@ describe('a checkpoint', () => {
     assert.ok(digestsDropped(takeSnapshot(play, 302)).includes(late.digest), 'with the next restore point');
   });
 
-  it('is not asked for while members evaluate', () => {
+  it('is not requested during evaluation', () => {
     assertIgnored(training(2).reportAll(), { kind: 'checkpointDue' });
   });
 
@@ -170,7 +170,7 @@ describe('a checkpoint', () => {
     assert.ok(effects.some(({ kind }) => kind === 'discard'));
   });
 
-  it('replaces older ones, and what only they name is dropped; a best state that they name stays', () => {
+  it('evicts older checkpoints and their unshared states, but keeps a referenced best state', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const dropped: string[] = [];
     for (const step of [10, 20, 30, 40]) {
@@ -193,7 +193,7 @@ describe('a checkpoint', () => {
 });
 
 describe('a checkpoint that members report', () => {
-  it("combines the reports for its own step, and records the slowest member's pause", () => {
+  it("combines only the reports of the same step, and records the slowest member's pause", () => {
     const play = new JobDriver(longEpochs).gather(2);
     say(play, aCheckpointReport(play.state, { step: 10, member: 0 }), 0);
     const stored = aCheckpointReport(play.state, { step: 20, member: 0, pauseSeconds: 1 });
@@ -216,21 +216,21 @@ describe('a checkpoint that members report', () => {
     for (const step of [110, 120]) assert.deepEqual(answerAll(play, step).effects, []);
   });
 
-  it('stops the job where their states are equal and their sums are not', () => {
+  it("fails the job if the members' states match but their metric sums differ", () => {
     const play = new JobDriver(longEpochs).gather(2);
     for (const member of [0, 1])
       say(play, aCheckpointReport(play.state, { step: 10, member, sums: sumsAfter(member) }), member);
     assert.equal(play.state.failure?.code, 'StateDiverged');
   });
 
-  it('closes no plan that is newer than the one that it answers', () => {
+  it('does not close a newer sync point than the one it answers', () => {
     const play = new JobDriver(longEpochs).gather(2);
     play.dispatch({ kind: 'checkpointDue' });
     takeSnapshot(play, 10, { syncPoint: 0 });
     assert.equal(syncPointMessage(play.state)?.number, 1);
   });
 
-  it('without a stored state or sums is ignored, and its plan is closed', () => {
+  it('without a stored state or metric sums is ignored, and its sync point is closed', () => {
     for (const changes of [{ bytes: 0 }, { sums: null }]) {
       const play = new JobDriver(longEpochs).gather(2);
       play.dispatch({ kind: 'checkpointDue' });
@@ -241,7 +241,7 @@ describe('a checkpoint that members report', () => {
     }
   });
 
-  it('counts for nothing once the job is over', () => {
+  it('is ignored once the job has ended', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const { checkpoint } = answerAll(play, 10);
     assert.ok(checkpoint);
@@ -255,8 +255,8 @@ describe('a checkpoint that members report', () => {
   });
 });
 
-describe('the states that a checkpoint names', () => {
-  it('are there even if a better epoch came while it was written', () => {
+describe('the best state that a checkpoint references', () => {
+  it('is kept even if a better epoch arrives while the checkpoint is written', () => {
     const stages = [aStage({ stepsPerEpoch: 100, steps: 100 * (schedulesKeptMax + 3) })];
     const rising = [1, 2, 3, 4, 5, 6, 7, 8, 9];
     const play = new JobDriver(aPlan({ stages })).gather(2);
@@ -272,7 +272,7 @@ describe('the states that a checkpoint names', () => {
     assert.ok(!digestsDropped(play.effects.slice(seen)).includes(best));
   });
 
-  it('are there too where its answers come after the better epoch; when it cannot come any more, they are dropped', () => {
+  it('is kept if the checkpoint is reported after a better epoch, and deleted once it is unreferenced', () => {
     const play = new JobDriver(longEpochs).gather(2);
     play.reportAll([5, 9]).reportAll([5, 9]);
     const best = play.state.latestState?.digest;
@@ -292,12 +292,12 @@ describe('the states that a checkpoint names', () => {
   });
 });
 
-describe('the state of a checkpoint that is not complete', () => {
+describe('the state blob of an incomplete checkpoint', () => {
   for (const [epochs, isAwaited] of [
     [schedulesKeptMax - 1, true],
     [schedulesKeptMax, false],
   ] as const) {
-    it(`is ${isAwaited ? 'still of use' : 'dropped'} when the last answer comes ${epochs} epochs late`, () => {
+    it(`is ${isAwaited ? 'kept' : 'dropped'} when the last member reports ${epochs} epochs late`, () => {
       const play = training(2, { stages: [aStage({ steps: 4 * (epochs + 1) })] });
       const first = aCheckpointReport(play.state, { step: 4, member: 0 });
       say(play, first, 0);
@@ -308,7 +308,7 @@ describe('the state of a checkpoint that is not complete', () => {
     });
   }
 
-  it('is deleted once, and not before the restore point is beyond its step, which may be trained again', () => {
+  it('is deleted once, and only after the restore point has passed its step', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const abandoned = aCheckpointReport(play.state, { step: 30, member: 0 });
     say(play, abandoned, 7);
@@ -344,7 +344,7 @@ describe('a graceful shutdown', () => {
     assert.deepEqual(play.kinds().slice(-2), ['snapshotStored', 'jobCancelled']);
   });
 
-  it('continues without one that is lost meanwhile', () => {
+  it('still saves a checkpoint if a trainer is lost meanwhile', () => {
     const play = new JobDriver(longEpochs).gather(2);
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
     play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
@@ -369,7 +369,7 @@ describe('a graceful shutdown', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('is not brought about by an older checkpoint than that of the epoch', () => {
+  it('is not completed by a checkpoint from before the end of the epoch', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const { checkpoint } = answerAll(play, 10);
     assert.ok(checkpoint);
@@ -382,7 +382,7 @@ describe('a graceful shutdown', () => {
     ['stop', 'Cancelled'],
     ['suspend', 'Suspended'],
   ] as const) {
-    it(`by ${kind} comes at once while members evaluate what the newest checkpoint holds`, () => {
+    it(`by ${kind} is immediate during evaluation if the evaluated step is already checkpointed`, () => {
       const play = new JobDriver(longEpochs).gather(2);
       takeSnapshot(play, 100);
       play.reportAll().dispatch({ kind, reason: 'asked' });
@@ -398,7 +398,7 @@ describe('a graceful shutdown', () => {
     assert.deepEqual([play.state.phase, play.state.failure?.message], ['Cancelled', 'SIGINT']);
   });
 
-  it('waits for a checkpoint of just that step that is being stored', () => {
+  it('waits for a checkpoint of the halted step that is already being written', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const taken = [0, 1].map((member) => aCheckpointReport(play.state, { step: 10, member, syncPoint: 1 }));
     const [keep] = taken.flatMap((one, member) => say(play, one, member));
@@ -426,11 +426,11 @@ describe('a graceful shutdown', () => {
   for (const { what, before } of [
     { what: 'before training', before: (play: JobDriver) => play.dispatch({ kind: 'started' }) },
     {
-      what: 'when asked again',
+      what: 'on a second stop request',
       before: (play: JobDriver) => play.gather(2).dispatch({ kind: 'stop', reason: 'SIGINT' }),
     },
   ]) {
-    it(`comes at once ${what}`, () => {
+    it(`is immediate ${what}`, () => {
       const play = new JobDriver(longEpochs);
       before(play);
       play.dispatch({ kind: 'stop', reason: 'SIGTERM' });

@@ -70,8 +70,8 @@ function outcomeOf({ stages, test, latestState, cursor, generation }: JobState) 
   return { results, test, latestState, step: cursor.step, generation: generation?.number };
 }
 
-describe('a coordinator that is replaced', () => {
-  it('at any moment changes nothing but the term', () => {
+describe('a replacement coordinator', () => {
+  it('reaches the same result as an uninterrupted job, whenever the failover happens', () => {
     const undisturbed = outcomeOf(playReplaced(new Set()).state);
     fc.assert(
       fc.property(fc.uniqueArray(fc.nat(30), { minLength: 1, maxLength: 4 }), (at) => {
@@ -111,7 +111,7 @@ describe('a coordinator that is replaced', () => {
     );
   });
 
-  it('opens another plan though nobody answers for the one before', () => {
+  it('issues a new checkpoint sync point even if the previous one is unanswered', () => {
     const play = new JobDriver(plan).gather(members);
     play.dispatch({ kind: 'checkpointDue' });
     replaced(play);
@@ -123,7 +123,7 @@ describe('a coordinator that is replaced', () => {
     assert.equal(play.state.syncPoint?.number, 2);
   });
 
-  it('continues looking for stages that were trained before', () => {
+  it('resumes the lookup of cached stages', () => {
     const play = new JobDriver(plan, null).gather(members);
     assert.deepEqual(replaced(play), [{ kind: 'findStages' }]);
   });

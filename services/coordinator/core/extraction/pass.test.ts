@@ -40,7 +40,7 @@ const chunksOf = (play: JobDriver) =>
   membersOf(play).map((index) => chunksFor(play.state, incarnationOf(index))?.chunks);
 const statusOf = ({ state }: JobDriver) => jobStatus(state, [], 0);
 
-describe('the extraction pass', () => {
+describe('the feature extraction pass', () => {
   it('assigns only the missing chunks, and only to trainers that have asked for them', () => {
     const play = report(gathered(2), 0, [1, 2]);
     assert.deepEqual(chunksOf(play), [[0, 3], undefined]);
@@ -74,7 +74,7 @@ describe('the extraction pass', () => {
     });
   }
 
-  it('releases the trainers beyond the shards at its end', () => {
+  it('releases the trainers in excess of the shard count when it ends', () => {
     const play = gathered(3);
     assert.deepEqual([play.kind(), membersOf(play), statusOf(play).trainersWanted], ['pass', [0, 1, 2], 3]);
     report(play, 2, allChunks);
@@ -124,7 +124,7 @@ describe('the extraction pass', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['rankBlocks', [0]]);
   });
 
-  it("keeps all trainers training only if the current stage's features are not all shared", () => {
+  it("keeps all trainers for training only if the current stage's features do not fit the shared cache", () => {
     const membersAfter = (room: string) =>
       membersOf(report(gathered(2, { shards: 2, stageSeconds: [[10, 50]] }), 0, allChunks, { room }));
     assert.deepEqual(['job', 'stage', 'none'].map(membersAfter), [[0], [0], [0, 1]]);

@@ -6,7 +6,7 @@ import { assignShards } from './assignment.ts';
 const memberSets = fc.uniqueArray(fc.integer({ min: 0, max: 20 }), { minLength: 1, maxLength: 8 });
 const names = (indices: readonly number[]): string[] => indices.map((i) => `m${String(i).padStart(2, '0')}`).sort();
 
-it('gives everybody the same number of shards, plus or minus one, in contiguous runs', () => {
+it('assignShards gives each member a contiguous range, with sizes that differ by at most one', () => {
   fc.assert(
     fc.property(memberSets, fc.integer({ min: 8, max: 64 }), (indices, shards) => {
       const members = names(indices);
@@ -18,7 +18,7 @@ it('gives everybody the same number of shards, plus or minus one, in contiguous 
   );
 });
 
-it('moves no more shards than the new loads ask for', () => {
+it('assignShards moves the minimum number of shards when the members change', () => {
   fc.assert(
     fc.property(memberSets, memberSets, fc.integer({ min: 8, max: 64 }), (before, after, shards) => {
       const previous = assignShards(null, names(before), shards);
@@ -34,22 +34,22 @@ it('moves no more shards than the new loads ask for', () => {
   );
 });
 
-it('changes nothing when nobody came or went', () => {
+it('assignShards keeps the assignment if the members are unchanged', () => {
   const members = names([1, 2, 3]);
   const owners = assignShards(null, members, 8);
   assert.deepEqual(assignShards(owners, members, 8), owners);
 });
 
-it('leaves the extra shard with the member that had the most', () => {
+it('assignShards leaves the extra shard with the member that had the most shards', () => {
   assert.deepEqual(assignShards(['c', 'a', 'b', 'b', 'b'], ['a', 'b'], 5), ['a', 'a', 'b', 'b', 'b']);
 });
 
-it('takes one member at least, and one for each shard at most', () => {
+it('assignShards rejects zero members, and more members than shards', () => {
   assert.throws(() => assignShards(null, [], 2), /0 members for 2 shards/);
   assert.throws(() => assignShards(null, ['a', 'b', 'c'], 2), /3 members for 2 shards/);
 });
 
-it('gives the extra shards to the first members, unless a later one had more', () => {
+it('assignShards gives extra shards to the first members, unless a later member had more before', () => {
   assert.deepEqual(assignShards(null, ['a', 'b', 'c'], 5), ['a', 'a', 'b', 'b', 'c']);
   assert.deepEqual(assignShards(['c', 'c', 'c', 'c'], ['a', 'b', 'c'], 4), ['c', 'c', 'a', 'b']);
 });

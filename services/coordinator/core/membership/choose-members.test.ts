@@ -13,7 +13,7 @@ function greet(play: JobDriver, index: number, changes: Parameters<typeof aHello
   play.dispatch({ kind: 'ready', from: incarnationOf(index), ready: aReady() });
 }
 
-it('the lowest-numbered trainers stay regardless of incarnation, and a guest displaces none', () => {
+it('scaling down keeps the lowest-numbered trainers, and guest trainers do not count toward the target', () => {
   const play = new JobDriver(aPlan({ replicas: 4 })).gather(0);
   for (const [index, name] of ['trainer-10', 'trainer-2', 'trainer-1'].entries()) greet(play, index, { name });
   greet(play, 3, { name: 'a-guest', isGuest: true });
@@ -23,7 +23,7 @@ it('the lowest-numbered trainers stay regardless of incarnation, and a guest dis
   assert.deepEqual(surplusMembers({ ...fewer, suspended: 'for the night' }), play.state.members);
 });
 
-it('while training is stopped, all its members stay and nobody joins them', () => {
+it('during a shutdown, the current trainers stay and no new trainer joins', () => {
   const play = training(2);
   play.dispatch({ kind: 'scale', replicas: 3 });
   const state = { ...play.join(1, 5).state, stopping: { reason: 'SIGINT', next: 'end' } as const };
@@ -32,7 +32,7 @@ it('while training is stopped, all its members stay and nobody joins them', () =
     assert.deepEqual(namesOf(chosenMembers({ ...state, wanted })), ['trainer-0', 'trainer-1']);
 });
 
-it('a group of the same size with a different member is not the generation', () => {
+it('isGeneration is true only for exactly the members of the current generation', () => {
   const { state } = training(2);
   const [first, second] = state.members as [Member, Member];
   const other = { ...second, incarnation: incarnationOf(5) };
@@ -42,7 +42,7 @@ it('a group of the same size with a different member is not the generation', () 
   );
 });
 
-it('"all leaving" requires at least one member and none that stays', () => {
+it('areAllLeaving is true only for a non-empty group in which every member is leaving', () => {
   const [staying] = training(1).state.members as [Member];
   const leaving = { ...staying, leaving: 'SIGTERM' };
   assert.deepEqual([[leaving], [leaving, staying], []].map(areAllLeaving), [true, false, false]);
@@ -70,9 +70,9 @@ function readsOfDecision(state: JobState): number {
 
 const situations: Record<string, (play: JobDriver, trainers: number) => JobDriver> = {
   'all trainers train': (play) => play,
-  'as many trainers prepare to join': doubled,
-  'training halts for them': (play, trainers) => doubled(play, trainers).prepared(),
-  'they receive the state': (play, trainers) => doubled(play, trainers).prepared().reportAll(),
+  'an equal number of trainers prepare to join': doubled,
+  'training halts for joining trainers': (play, trainers) => doubled(play, trainers).prepared(),
+  'joining trainers receive the state': (play, trainers) => doubled(play, trainers).prepared().reportAll(),
 };
 
 function doubled(play: JobDriver, trainers: number): JobDriver {
@@ -81,7 +81,7 @@ function doubled(play: JobDriver, trainers: number): JobDriver {
 }
 
 for (const [situation, reach] of Object.entries(situations)) {
-  it(`the work of a decision is linear in the number of trainers while ${situation}`, () => {
+  it(`the cost of a coordinator decision is linear in the number of trainers while ${situation}`, () => {
     const reads = (trainers: number) =>
       readsOfDecision(reach(training(trainers, { shards: 256, trainersMax: 256 }), trainers).state);
     const growth = reads(128) / reads(16);

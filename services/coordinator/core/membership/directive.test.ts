@@ -53,7 +53,7 @@ for (const [event, finish, failure] of [
     { code: 'BrokerLost', message: 'gone' },
   ],
 ] as const) {
-  it(`a job that ends as ${finish.outcome} reports why to every trainer, also to one that does not train yet`, () => {
+  it(`a job that ends as ${finish.outcome} sends the reason to every trainer, even one that has not started training`, () => {
     const play = training(1);
     play.dispatch({ kind: 'hello', hello: aHello(5) });
     assert.equal(directiveFor(play.state, incarnationOf(5)), null);
@@ -62,7 +62,7 @@ for (const [event, finish, failure] of [
   });
 }
 
-it('a plan for a checkpoint outlasts the directive under which it was made', () => {
+it('a checkpoint sync point stays open when the next directive is issued', () => {
   const play = training(2);
   play.dispatch({ kind: 'checkpointDue' });
   assert.equal(play.reportAll().state.syncPoint?.kind, 'checkpoint');

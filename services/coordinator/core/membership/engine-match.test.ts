@@ -52,7 +52,7 @@ for (const [what, changes] of Object.entries(differing)) {
       assert.deepEqual(logged(play, 'engineChanged'), [{ kind: 'engineChanged', ...play.state.engineChange }]);
     });
 
-    it('does not replace it as a guest', () => {
+    it("does not replace the job's engine if the trainer is a guest", () => {
       assert.equal(joins(abandoned({ allowsEngineChange: true }), 1, changes, true), false);
     });
   });

@@ -26,8 +26,8 @@ function started(changes: Partial<JobPlan> = {}): JobDriver {
 for (const [what, changes, members] of [
   ['a stage starts on the number of trainers that is estimated to be fastest', {}, [0]],
   ['trainers.min limits the idle trainers', { trainersMin: 2 }, [0, 1]],
-  ['a small estimated gain idles no trainer', { stageSeconds: [[100, 102, 105]] }, [0, 1, 2]],
-  ['a job that uses all trainers idles none', { usesAllTrainers: true }, [0, 1, 2]],
+  ['no trainer is left idle for a small estimated gain', { stageSeconds: [[100, 102, 105]] }, [0, 1, 2]],
+  ['a job that is set to use all trainers leaves none idle', { usesAllTrainers: true }, [0, 1, 2]],
 ] as const) {
   test(what, () => assert.deepEqual(membersOf(started(changes)), members));
 }
@@ -46,7 +46,7 @@ test('idle trainers prepare and join when the next stage is faster with them', (
   assert.deepEqual(membersOf(play.prepared(...[1, 2].map(incarnationOf))), [0, 1, 2]);
 });
 
-test('a measurement replaces the estimate', () => {
+test('a measured optimal group size overrides the estimate and activates idle trainers', () => {
   const play = started();
   play.dispatch({ kind: 'groupMeasured', size: { stage: 0, trainers: 2, reason: 'measured' } });
   assert.deepEqual(

@@ -33,7 +33,7 @@ describe('a joining trainer', () => {
     );
   });
 
-  it('is ready once, and only with an engine', () => {
+  it('has its ready message ignored if it is a duplicate or has no engine class', () => {
     const play = new JobDriver(aPlan()).gather(1);
     play.dispatch({ kind: 'hello', hello: aHello(1) });
     assertIgnored(
@@ -43,7 +43,7 @@ describe('a joining trainer', () => {
     );
   });
 
-  it('is refused with another engine class, though its probe is the same', () => {
+  it('is refused if its engine class differs, even with the same determinism check digest', () => {
     const play = new JobDriver(aPlan()).gather(1);
     const engineClass = {
       engine: 'tensorflow',
@@ -61,7 +61,7 @@ describe('a joining trainer', () => {
     assert.match(play.state.reason, /^refused: trainer-1 .*different engine class/);
   });
 
-  it('is refused with both versions where it speaks another protocol, which is logged by its name', () => {
+  it('is refused if its protocol version differs, and the log names the trainer and both versions', () => {
     const play = training(1);
     play.dispatch({ kind: 'hello', hello: aHello(5, { protocolVersion: 999 }) });
     const message = new RegExp(`^trainer-5 .* 999;.* ${protocolVersion}$`);
@@ -71,13 +71,13 @@ describe('a joining trainer', () => {
     assert.equal(play.state.reason, 'stage "head", epoch 1 of at most 2');
   });
 
-  it('fails the job by an error of its own while nothing has been trained', () => {
+  it('fails the job if it reports an error before training has started', () => {
     const play = new JobDriver(aPlan()).gather(1);
     play.dispatch({ kind: 'failure', from: incarnationOf(0), failure });
     assert.deepEqual(play.state.failure, { code: failure.code, message: 'trainer-0: no addon', trainer: 'trainer-0' });
   });
 
-  it('as a guest is not waited for, and trains from the first step if it is ready by then', () => {
+  it('that is a guest does not delay the start, and trains from the first step if it is ready by then', () => {
     const play = new JobDriver(aPlan()).gather(1);
     for (const index of [7, 8]) play.dispatch({ kind: 'hello', hello: aHello(index, { isGuest: true }) });
     play.dispatch({ kind: 'ready', from: incarnationOf(7), ready: aReady() });
@@ -88,7 +88,7 @@ describe('a joining trainer', () => {
 });
 
 describe('a departing trainer', () => {
-  it('is lost when a process of both its name and its id has ended', () => {
+  it('is marked as lost only if the exited process matches both its name and its PID', () => {
     const play = training(2);
     const exited = { kind: 'exited', name: 'trainer-1', pid: 101, reason: 'SIGKILL' } as const;
     assertIgnored(play, { ...exited, pid: 100 }, { ...exited, name: 'trainer-7' });
@@ -98,7 +98,7 @@ describe('a departing trainer', () => {
     ]);
   });
 
-  it('with a goodbye has left, and the others continue without it', () => {
+  it('that sends a goodbye is logged as having left, and the others continue without it', () => {
     const play = training(2);
     play.dispatch({ kind: 'goodbye', from: incarnationOf(0), reason: 'done' });
     assert.deepEqual(logged(play, 'trainerLeft'), [
@@ -108,21 +108,21 @@ describe('a departing trainer', () => {
   });
 
   for (const code of ['CoordinatorLost', 'TermSuperseded', 'BlobNotFound']) {
-    it(`with ${code} has only lost its connection, and does not fail the job`, () => {
+    it(`that reports ${code} is marked as lost, and does not fail the job`, () => {
       const play = training(2);
       play.dispatch({ kind: 'failure', from: incarnationOf(1), failure: { ...failure, code } });
       assert.deepEqual([play.state.failure, logged(play, 'trainerLost')[0]?.reason], [null, `${code}: no addon`]);
     });
   }
 
-  it('is released for the reason that it gave first', () => {
+  it('is logged with the first reason that it gave for leaving', () => {
     const play = training(2).reportAll();
     play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assertIgnored(play, { kind: 'leaving', from: incarnationOf(0), reason: 'SIGINT' });
     assert.equal(logged(play.reportAll().reportAll(), 'trainerLeft')[0]?.reason, 'SIGTERM');
   });
 
-  it('before it is ready is released at once', () => {
+  it('that is not ready yet is released immediately', () => {
     const play = training(1);
     play.dispatch({ kind: 'hello', hello: aHello(5) });
     const effects = play.dispatch({ kind: 'leaving', from: incarnationOf(5), reason: 'SIGTERM' });
@@ -130,15 +130,15 @@ describe('a departing trainer', () => {
   });
 });
 
-it('news of a trainer that was never admitted changes nothing', () => {
+it('events from a trainer that was never admitted are ignored', () => {
   assertIgnored(training(2), ...newsOf(7));
 });
 
-it('a number of trainers that the job has, or may not have, changes nothing', () => {
+it('a scale request for the current or an out-of-range number of trainers is ignored', () => {
   assertIgnored(training(2), ...[2, 0, 9].map((replicas) => ({ kind: 'scale', replicas }) as const));
 });
 
-it('once the job is trained, nobody is admitted and no news of trainers counts', () => {
+it('after training has finished, new trainers are refused and trainer events are ignored', () => {
   const play = training(2);
   play.dispatch({ kind: 'hello', hello: aHello(5) });
   assertIgnored(play.runToEnd(), ...newsOf(0), ...newsOf(5), { kind: 'scale', replicas: 3 });
@@ -159,7 +159,7 @@ it('a late trainer has its metrics port recorded, and recomputes features only a
   assert.ok(logged(play, 'trainerReady').every((entry) => !('computesApart' in entry)));
 });
 
-it("a trainer's failure has only the location that it reports", () => {
+it("a trainer's failure includes only the stage, step and tensor that the trainer reported", () => {
   const failure = { code: 'NonFinite', message: 'NaN', stage: 1, step: 7, tensor: '' };
   const member = { name: 'trainer-1' } as Parameters<typeof failureOf>[0];
   const named = { code: 'NonFinite', message: 'trainer-1: NaN', trainer: 'trainer-1' };

@@ -4,8 +4,8 @@ import { adviseOnPass, adviseOnSteps } from './scale-advice.ts';
 
 const room = { min: 1, max: 64, startSeconds: 30, isOneMachine: false };
 
-describe('feature extraction', () => {
-  it('gets more trainers as long as each works longer than its startup time', () => {
+describe('scaling advice for feature extraction', () => {
+  it('adds trainers as long as each would work longer than its startup time', () => {
     const advice = adviseOnPass({ secondsLeft: 900, limit: 'decoding' }, 1, room);
     assert.deepEqual([advice?.trainers, advice?.limit, Math.round(advice?.savedSeconds ?? 0)], [29, 'decoding', 840]);
   });
@@ -22,12 +22,12 @@ describe('feature extraction', () => {
     assert.deepEqual(advice, { trainers: 21, savedSeconds: (1 - 2 / 21) * (465 - 40), limit: 'frozen layers' });
   });
 
-  it('gets no advice if it ends before new trainers have started', () => {
+  it('is omitted if extraction ends before new trainers could start', () => {
     for (const secondsLeft of [40, 60]) assert.equal(adviseOnPass({ secondsLeft, limit: null }, 1, room), null);
   });
 });
 
-describe('steps', () => {
+describe('scaling advice for training steps', () => {
   const beats = (trainers: number, changes = {}) =>
     Array.from({ length: trainers }, () => ({
       ownSeconds: 8 / trainers,
@@ -37,38 +37,38 @@ describe('steps', () => {
     }));
   const steps = { shards: 8, left: 1000, exchangesPerStep: 1, tried: new Map(), nodes: [] };
 
-  it('are divided among more trainers while computing takes longest', () => {
+  it('adds trainers while compute is the bottleneck', () => {
     const advice = adviseOnSteps(beats(1), room, steps);
     assert.deepEqual([advice?.trainers, advice?.limit], [8, 'computing']);
     assert.ok((advice?.savedSeconds ?? 0) > 6000, `${advice?.savedSeconds} s`);
   });
 
-  it('cost trainers of one machine less to exchange than those of several', () => {
+  it('adds trainers for large gradients on a single machine, but not across machines', () => {
     const large = beats(1, { gradientBytes: 600e6 });
     assert.equal(adviseOnSteps(large, room, steps), null);
     assert.equal(adviseOnSteps(large, { ...room, isOneMachine: true }, steps)?.trainers, 8);
   });
 
-  it('are divided among more trainers if local steps make the exchange rare', () => {
+  it('adds trainers if local steps make the gradient exchange rare', () => {
     const large = beats(1, { gradientBytes: 600e6 });
     assert.equal(adviseOnSteps(large, room, { ...steps, exchangesPerStep: 1 / 64 })?.trainers, 8);
   });
 
-  it('are left to fewer where the exchange takes longer', () => {
+  it('removes trainers if the gradient exchange is the bottleneck', () => {
     const advice = adviseOnSteps(beats(8, { ownSeconds: 0.001, exchangeSeconds: 0.1 }), room, steps);
     assert.deepEqual([advice?.trainers, advice?.limit], [1, 'exchange']);
   });
 
-  it('prefer measured step times to estimates', () => {
+  it('prefers measured step times to estimates', () => {
     const tried = new Map([2, 3, 4, 5, 6, 7, 8].map((trainers) => [trainers, 9]));
     assert.equal(adviseOnSteps(beats(1), room, { ...steps, tried }), null);
   });
 
-  it('are left alone where they are over before others have started', () => {
+  it('is omitted if training ends before new trainers could start', () => {
     assert.equal(adviseOnSteps(beats(1), room, { ...steps, left: 3 }), null);
   });
 
-  it('are estimated from the slowest compute time, the shortest exchange and the startup time', () => {
+  it('uses the slowest compute time, the shortest exchange time and the startup time', () => {
     const uneven = [
       { ownSeconds: 2, exchangeSeconds: 1, gradientBytes: 0 },
       { ownSeconds: 3, exchangeSeconds: 7 / 64, gradientBytes: 0 },
@@ -79,7 +79,7 @@ describe('steps', () => {
     assert.deepEqual(adviseOnSteps(uneven, room, steps), { trainers: 8, savedSeconds, limit: 'computing' });
   });
 
-  it("extrapolate the measured exchange by the members' nodes", () => {
+  it("extrapolates the measured exchange time from the trainers' placement on nodes", () => {
     const exchangeOfEight = (nodes: readonly string[], isOneMachine = false): string => {
       const measured = beats(nodes.length, {
         ownSeconds: 800 / nodes.length,
@@ -100,12 +100,12 @@ describe('steps', () => {
     assert.equal(exchangeOfEight(['a', 'a'], true), '4.0');
   });
 
-  it('cost a single trainer no exchange', () => {
+  it('assumes no exchange time for a single trainer', () => {
     const advice = adviseOnSteps(beats(2, { ownSeconds: 0.25, exchangeSeconds: 1 }), room, steps);
     assert.deepEqual(advice, { trainers: 1, savedSeconds: 1250 - 500, limit: 'exchange' });
   });
 
-  it('get more trainers only for a gain of 5%, and fewer even without a gain', () => {
+  it('adds trainers only for a gain of at least 5%, and removes them even without a gain', () => {
     const advised = (...seconds: number[]) => {
       const tried = new Map(seconds.map((one, i) => [i + 1, one]));
       return adviseOnSteps(beats(2), { ...room, max: 4, startSeconds: 0 }, { ...steps, tried })?.trainers;
@@ -113,7 +113,7 @@ describe('steps', () => {
     assert.deepEqual([advised(2, 1, 0.96, 0.93), advised(2, 1, 0.94, 0.93), advised(1, 1, 1, 1)], [undefined, 3, 1]);
   });
 
-  it('keep to trainers.min', () => {
+  it('respects trainers.min', () => {
     const advice = adviseOnSteps(beats(8, { ownSeconds: 0.001, exchangeSeconds: 0.1 }), { ...room, min: 3 }, steps);
     assert.equal(advice?.trainers, 3);
   });

@@ -24,28 +24,28 @@ const remedies = (beats: typeof slow, changes: Partial<RunningStage> = {}, min =
   return found && [found.localSteps, found.trainers];
 };
 
-it('reports the share of the exchange, with local steps and fewer trainers as remedies', () => {
+it('a slow gradient exchange is reported with its time share, and suggests local steps and fewer trainers', () => {
   const found = findSlowExchange([beat(0.25, 0.75), beat(0.25, 0.75)], { min: 1, isOneMachine: false }, stage);
   assert.deepEqual(found, { stage: 'all', share: 0.75, localSteps: 64, trainers: 1 });
 });
 
-it('offers fewer trainers only if they are clearly faster and allowed', () => {
+it('slow-exchange advice suggests fewer trainers only if that is clearly faster and allowed', () => {
   assert.deepEqual(remedies(slow), [32, 0]);
   assert.deepEqual(remedies([beat(0.25, 0.75), beat(0.25, 0.75)], {}, 2), [64, 0]);
 });
 
-it('does not count waiting for a slower trainer, or an exchange of half a step', () => {
+it('waiting for a straggler, or an exchange of only half the step time, is not a slow exchange', () => {
   assert.equal(remedies([beat(0.1, 0.95), beat(1, 0.05)]), null);
   assert.equal(remedies([beat(0.25, 0.25), beat(0.25, 0.25)]), null);
 });
 
-it('advises more local steps than the stage has, or none', () => {
+it("slow-exchange advice suggests local steps only if that raises the stage's current number", () => {
   assert.deepEqual(remedies(slow, { exchangesPerStep: 1 / 2 }), [64, 0]);
   assert.deepEqual(remedies([beat(0.25, 0.75), beat(0.25, 0.75)], { exchangesPerStep: 1 / 64 }), [0, 1]);
   assert.equal(remedies(slow, { exchangesPerStep: 1 / 64 }), null);
 });
 
-it('is silent if the stage ends soon, or feature extraction took most of its time', () => {
+it('a slow exchange is not reported if the stage ends soon or feature extraction dominated its time', () => {
   assert.equal(remedies(slow, { expectedLeft: 60, elapsedSeconds: 0 }), null);
   assert.equal(remedies(slow, { elapsedSeconds: 36_000 }), null);
 });

@@ -29,13 +29,13 @@ function told({ state }: JobDriver): StateTransfer {
 }
 
 describe('a state transfer', () => {
-  it('names the sender, the receivers, the size of the state and of its parts', () => {
+  it('names the sender, the receivers, the state size and the part size', () => {
     const play = joined(2);
     assert.equal(play.work('train').train.firstStep, 3);
     assert.deepEqual(told(play), { member: 0, receiving: [1, 2], bytes: 3500, partBytes });
   });
 
-  it('is held by the members that confirmed it, and all get the same directive', () => {
+  it('continues from a receiver that confirmed it if the sender is lost', () => {
     const play = joined(2);
     const before = directiveMessage(play.state);
     play.stateReceived(5);
@@ -47,12 +47,12 @@ describe('a state transfer', () => {
     assert.deepEqual([play.work('train').train.firstStep, told(play).member, told(play).receiving], [5, 0, [1]]);
   });
 
-  it('is confirmed once, and only by those who receive it', () => {
+  it('ignores duplicate confirmations and confirmations from non-receivers', () => {
     assert.deepEqual(joined(2).stateReceived(0, 5, 5).work('train').train.transfer?.done, [incarnationOf(5)]);
     assert.equal(training(2).stateReceived(1).work('train').train.transfer, null);
   });
 
-  it('retains only the leaving member that holds it', () => {
+  it('retains a leaving member only if that member holds the state', () => {
     const play = joined(2);
     for (const index of [0, 5]) play.dispatch({ kind: 'leaving', from: incarnationOf(index), reason: 'SIGTERM' });
     assert.deepEqual(membersOf(play), [0, 6]);
@@ -64,14 +64,14 @@ describe('a state transfer', () => {
     assert.deepEqual(membersOf(play.join(1, 7).prepared()), [0, 5]);
   });
 
-  it('is lost with the only one who holds it', () => {
+  it('causes a rollback if the only holder of the state is lost', () => {
     const play = lose(joined(1), 0);
     stand(play, 5, 4);
     play.reportAll();
     assert.equal(play.effects.at(-1)?.kind, 'takeUp', 'rolls back to the newest checkpoint');
   });
 
-  it('comes to its end before another one joins', () => {
+  it('completes before another trainer joins', () => {
     const play = joined(1);
     play.dispatch({ kind: 'scale', replicas: 3 });
     play.join(1, 7).prepared();
@@ -80,14 +80,14 @@ describe('a state transfer', () => {
     assert.equal(play.state.generation?.members.length, 3);
   });
 
-  it('continues when the sender wants to leave, which it may once the state has arrived', () => {
+  it('delays the departure of its sender until the state has arrived', () => {
     const play = joined(1);
     play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [0, 5]]);
     assert.deepEqual(membersOf(play.stateReceived(5)), [5]);
   });
 
-  it('retains the member that holds it when scaling down', () => {
+  it('retains the member that holds the state when scaling down', () => {
     const play = new JobDriver(aPlan({ replicas: 2, trainersMin: 1, transferPartBytes: partBytes })).gather(2);
     lose(play, 0);
     stand(play, 1, 2);

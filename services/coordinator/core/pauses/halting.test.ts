@@ -4,7 +4,7 @@ import { aCheckpointReport, incarnationOf, sumsAfter } from '../../testing/build
 import { lose, setSteps, training } from '../../testing/driver-actions.ts';
 import { directiveMessage, issueDirective } from '../membership/directive.ts';
 
-it('halted members have to agree on their sums from the first step on, and not before it', () => {
+it('halted trainers with different metric sums fail the job, unless no step was applied yet', () => {
   const haltedAfter = (appliedStep: number) => {
     const play = setSteps(lose(training(3), 1), { 0: appliedStep });
     play.positions.set(incarnationOf(2), { appliedStep, sums: sumsAfter(3) });
@@ -20,7 +20,7 @@ for (const [what, place] of [
   ['a step beyond its epoch', { appliedStep: 5, sums: sumsAfter(5) }],
   ['a step without its sums', { appliedStep: 3, sums: null }],
 ] as const) {
-  it(`a halted member that names ${what} gets the state from another`, () => {
+  it(`a halted trainer that reports ${what} receives the state from another trainer`, () => {
     const play = setSteps(lose(training(3), 1), { 0: 2 });
     play.positions.set(incarnationOf(2), place);
     const { firstStep, transfer } = play.reportAll().work('train').train;
@@ -35,20 +35,20 @@ it('members that had to restore a state are directed to do so again after a halt
   assert.deepEqual(setSteps(lose(play, 1), { 0: 0, 2: 0 }).reportAll().work('train').train, train);
 });
 
-it('a graceful shutdown stores nothing where no halted member holds the state', () => {
+it('a graceful shutdown saves no checkpoint if no halted trainer holds the current state', () => {
   const play = training(2).reportAll().reportAll();
   play.dispatch({ kind: 'stop', reason: 'SIGINT' });
   const { phase, restorePoints } = setSteps(play, { 0: 0, 1: 0 }).reportAll().state;
   assert.deepEqual([phase, restorePoints], ['Cancelled', []]);
 });
 
-it('a halted member that names the first step without its sums is not followed', () => {
+it('training restarts at step 1 if a halted trainer reports that step without metric sums', () => {
   const play = setSteps(lose(training(3), 1), { 0: 0 });
   play.positions.set(incarnationOf(2), { appliedStep: 1, sums: null });
   assert.equal(play.reportAll().work('train').train.firstStep, 1);
 });
 
-it('a graceful shutdown has the state stored by the member that is ahead', () => {
+it('in a graceful shutdown, the trainer that is furthest ahead stores the state', () => {
   const play = training(2);
   play.dispatch({ kind: 'stop', reason: 'SIGINT' });
   assert.deepEqual(directiveMessage(setSteps(play, { 0: 2, 1: 3 }).reportAll().state)?.store, { member: 1 });
@@ -76,7 +76,7 @@ describe('members that have started to take steps', () => {
     assert.deepEqual([play.kind(), play.state.syncPoint], ['halt', null]);
   });
 
-  it('get the plan to halt under a number that no other plan has', () => {
+  it('receive a halt sync point with a new number if a checkpoint sync point is open', () => {
     const play = training(2);
     play.dispatch({ kind: 'reached', step: 1 });
     play.dispatch({ kind: 'checkpointDue' });

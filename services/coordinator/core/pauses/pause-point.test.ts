@@ -58,16 +58,16 @@ function takeUp(play: JobDriver): void {
   });
 }
 
-describe('a run that stops by itself', () => {
+describe('a run with a pause point', () => {
   for (const isWrittenLate of [false, true]) {
-    it(`does so after its epochs, with a checkpoint written ${isWrittenLate ? 'late' : 'early'}`, () => {
+    it(`stops after the given number of epochs, with a checkpoint written ${isWrittenLate ? 'late' : 'early'}`, () => {
       const play = paused({ stage: 0, epochs: 1 });
       trainEpoch(play, isWrittenLate);
       assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Cancelled', 4]);
     });
   }
 
-  it('counts the epochs from a stage on, and trains those before it whole', () => {
+  it('counts epochs from the given stage, and trains earlier stages in full', () => {
     const play = paused({ stage: 1, epochs: 1 });
     for (const step of [4, 8]) {
       assert.equal(play.work('train').train.lastStep, step);
@@ -96,7 +96,7 @@ describe('a run that stops by itself', () => {
     assert.deepEqual([again.state.phase, again.state.stages.length, again.state.test], ['Cancelled', 2, null]);
   });
 
-  it('waits for no checkpoint that its members will not take', () => {
+  it('stops without waiting for a checkpoint that a lost trainer cannot report', () => {
     const play = paused({ stage: 0, epochs: 1 });
     play.reportAll();
     play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'killed' });
@@ -110,7 +110,7 @@ describe('a trial whose coordinator outlives its trainers', () => {
   const pause = { stage: 0, epochs: 1, comparedBy: 'accuracy' };
 
   for (const isWrittenLate of [false, true]) {
-    it(`is suspended where it is compared, with a checkpoint written ${isWrittenLate ? 'late' : 'early'}`, () => {
+    it(`is suspended at its comparison point, with a checkpoint written ${isWrittenLate ? 'late' : 'early'}`, () => {
       const play = paused(pause);
       trainEpoch(play, isWrittenLate);
       assert.deepEqual([play.state.phase, scoreAtPause(play.state)?.epochs], ['Suspended', 1]);
@@ -164,7 +164,7 @@ describe('a trial whose coordinator outlives its trainers', () => {
   });
 });
 
-describe('a run whose epoch is judged before its checkpoint is stored', () => {
+describe('a trial whose pause epoch is evaluated before its checkpoint is stored', () => {
   const pause = { stage: 0, epochs: 1, comparedBy: 'accuracy' };
 
   /** Trains the epoch before the pause. Returns the members' checkpoint reports without delivering them. */
@@ -191,7 +191,7 @@ describe('a run whose epoch is judged before its checkpoint is stored', () => {
   };
   const judgements = (play: JobDriver): number => play.kinds().filter((kind) => kind === 'epochEvaluated').length;
 
-  it('waits for no checkpoint whose schedule its former coordinator knew', () => {
+  it('does not wait for a checkpoint whose schedule was lost in a coordinator failover', () => {
     const play = paused(pause);
     const taken = trained(play);
     replaced(play);
@@ -209,7 +209,7 @@ describe('a run whose epoch is judged before its checkpoint is stored', () => {
     assert.deepEqual([play.state.phase, play.state.pending.writing[0]?.step], ['Storing', 4]);
   });
 
-  it('trains the epoch again where its coordinator is replaced meanwhile, and judges it but once', () => {
+  it('evaluates the epoch once, and needs a rollback if the coordinator fails before the write', () => {
     const play = paused(pause);
     trained(play);
     judge(play);
@@ -217,14 +217,14 @@ describe('a run whose epoch is judged before its checkpoint is stored', () => {
     assert.ok(isLostWithProcess(decodeState(encodeState(play.state))));
   });
 
-  it('waits for a checkpoint whose file is being written, though a member was lost before the judgment', () => {
+  it('waits for a checkpoint that is being written, even if a trainer was lost before the evaluation', () => {
     const play = paused(pause);
     for (const one of trained(play)) play.dispatch(one);
     judge(lose(play, 1));
     assertMatches([play.state.phase, play.state.reason], ['Storing', /checkpoint/]);
   });
 
-  it('waits no longer once a member is lost that has not stored it', () => {
+  it('stops waiting for the checkpoint only if a trainer is lost before reporting it', () => {
     const play = paused(pause);
     const taken = trained(play);
     judge(play);

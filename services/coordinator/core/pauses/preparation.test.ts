@@ -19,7 +19,7 @@ function trainersOf(play: JobDriver): number {
 }
 
 describe('trainers that join while others train', () => {
-  it('are taken in together, once all of them are prepared', () => {
+  it('are admitted together, once all of them are prepared', () => {
     const play = growing(3).join(2, 1);
     assert.deepEqual([play.kind(), trainersOf(play)], ['train', 1]);
     play.prepared(incarnationOf(1));
@@ -29,7 +29,7 @@ describe('trainers that join while others train', () => {
     assert.equal(play.state.preparation, null);
   });
 
-  it('receive their future generation and a whole epoch', () => {
+  it('receive their future generation and the step range of a whole epoch', () => {
     const play = growing(3).join(2, 1);
     const told = directiveFor(play.state, incarnationOf(2));
     play.prepared();
@@ -41,7 +41,7 @@ describe('trainers that join while others train', () => {
     assert.ok(Number(told?.revision) < Number(play.state.directive?.revision), 'so that the halt replaces it');
   });
 
-  it('receive the directive until they report, except for one that is still loading', () => {
+  it('receive the prepare directive only once they have finished loading', () => {
     const play = growing(3).join(1, 1);
     play.dispatch({ kind: 'hello', hello: aHello(2) });
     assert.deepEqual(Object.fromEntries(revisionsToSend(play.state)), { [incarnationOf(0)]: 1, [incarnationOf(1)]: 2 });
@@ -57,7 +57,7 @@ describe('trainers that join while others train', () => {
     assert.deepEqual(play.state.preparation?.prepared, [incarnationOf(1)]);
   });
 
-  it('start again with one that comes later', () => {
+  it('get a new prepare directive when another trainer joins later', () => {
     const play = growing(3).join(1, 1);
     const before = play.state.preparation;
     play.join(1, 2).prepared(incarnationOf(2));
@@ -67,7 +67,7 @@ describe('trainers that join while others train', () => {
     assert.deepEqual([play.kind(), trainersOf(play)], ['halt', 3]);
   });
 
-  it('do not wait for one that is gone', () => {
+  it('do not wait for a joining trainer that is lost', () => {
     const play = growing(3).join(2, 1).prepared(incarnationOf(1));
     play.dispatch({ kind: 'lost', from: incarnationOf(2), reason: 'gone' });
     assert.deepEqual([play.kind(), trainersOf(play)], ['halt', 2]);
@@ -82,7 +82,7 @@ describe('trainers that join while others train', () => {
     assert.equal(play.kind(), 'halt');
   });
 
-  it('are needed at once where nobody trains any more, or too few do', () => {
+  it('skip preparation if no trainers, or fewer than trainers.min, are left', () => {
     const alone = growing(2).join(1, 1);
     alone.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
     assert.deepEqual([alone.kind(), trainersOf(alone), alone.state.preparation], ['halt', 1, null]);
@@ -93,7 +93,7 @@ describe('trainers that join while others train', () => {
     assert.deepEqual([few.kind(), trainersOf(few)], ['halt', 2]);
   });
 
-  it('are released where they are not wanted any more', () => {
+  it('are released if the job is scaled back down', () => {
     const play = growing(2).join(1, 1);
     const effects = play.dispatch({ kind: 'scale', replicas: 1 });
     assert.ok(effects.some((effect) => effect.kind === 'release' && effect.to === incarnationOf(1)));
@@ -101,7 +101,7 @@ describe('trainers that join while others train', () => {
   });
 });
 
-it('a trainer that joins in the middle of an epoch prepares for all of it, and neither restores nor resets anything', () => {
+it('a trainer that joins mid-epoch prepares for the whole epoch, without a restore or optimizer reset', () => {
   const play = training(2, { stages: [aStage({ steps: 4 }), aStage({ name: 'block' })] });
   while (play.state.stages.length < 2) play.reportAll();
   const { train } = play.work('train');
@@ -110,7 +110,7 @@ it('a trainer that joins in the middle of an epoch prepares for all of it, and n
   assert.equal(play.state.directivesIssued, play.state.preparation?.revision);
 });
 
-it('nobody prepares for training that is being stopped', () => {
+it('a joining trainer gets no prepare directive during a shutdown', () => {
   const play = growing(2).join(1, 1);
   play.dispatch({ kind: 'stop', reason: 'SIGINT' });
   assert.equal(directiveFor(play.state, incarnationOf(1)), null);

@@ -33,8 +33,8 @@ function reasonsOf({ state }: JobDriver): string[] {
   return state.outbox.flatMap(({ entry }) => (entry.kind === 'generationStarted' ? [entry.reason] : []));
 }
 
-describe('a trainer that is lost while it trains', () => {
-  it('halts the others, who continue after the step that they all have', () => {
+describe('losing a trainer during training', () => {
+  it('halts the others, which then continue after their last common step', () => {
     const play = lose(training(3), 1);
     assert.equal(play.kind(), 'halt');
     assert.deepEqual(membersOf(play), [0, 2]);
@@ -49,7 +49,7 @@ describe('a trainer that is lost while it trains', () => {
     assert.deepEqual(reasonsOf(play), ['every trainer is ready', 'without trainer-1']);
   });
 
-  it('moves no shard that need not move', () => {
+  it("reassigns only the lost trainer's shards", () => {
     const play = training(3);
     const before = play.state.generation;
     lose(play, 1);
@@ -69,21 +69,21 @@ describe('a trainer that is lost while it trains', () => {
     assert.deepEqual([member, receiving, bytes], [1, [0], 300], 'trainer-2 is the second member');
   });
 
-  it('starts the same work again when nobody has applied a step of it', () => {
+  it('reissues the same work if no trainer has applied a step', () => {
     const play = training(2);
     const { train } = play.work('train');
     setSteps(lose(play, 0), { 1: 0 }).reportAll();
     assert.deepEqual(play.work('train').train, train);
   });
 
-  it('leaves only the report to give when all steps were applied', () => {
+  it('leaves only the epoch report to send if all steps were applied', () => {
     const play = setSteps(lose(training(2), 0), { 1: 4 }).reportAll();
     assert.deepEqual([play.work('train').train.firstStep, play.work('train').train.lastStep], [5, 4]);
     play.reportAll();
     assert.equal(play.kind(), 'evaluate');
   });
 
-  it('resets the optimizer where a stage starts, and not again after a step of it', () => {
+  it("repeats a stage's optimizer reset only if no step of the stage was applied", () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, optimizerState: 'reset' })];
     for (const applied of [4, 5, 7]) {
       const play = training(3, { stages });
@@ -94,7 +94,7 @@ describe('a trainer that is lost while it trains', () => {
     }
   });
 
-  it('halts once more when another one is lost before all have answered, and when the state is handed over', () => {
+  it('halts again if another trainer is lost during the halt or the state transfer', () => {
     const play = lose(training(4), 1);
     setSteps(play, { 0: 2, 2: 3, 3: 3 });
     lose(play, 3);
@@ -111,7 +111,7 @@ describe('a trainer that is lost while it trains', () => {
     );
   });
 
-  it('ends the checkpoints that are not complete, and asks for none of the former members', () => {
+  it('abandons incomplete checkpoints, and requests new ones only from the remaining trainers', () => {
     const play = training(2);
     play.dispatch({ kind: 'checkpointDue' });
     const taken = aCheckpointReport(play.state, { step: 2, member: 0, syncPoint: 1 });
@@ -132,7 +132,7 @@ describe('a trainer that is lost while it trains', () => {
     );
   });
 
-  it('pauses below the least number of trainers, and continues by itself', () => {
+  it('pauses the job below trainers.min, until another trainer joins', () => {
     const play = setSteps(lose(training(2, { trainersMin: 2 }), 0), { 1: 3 }).reportAll();
     assert.deepEqual([play.kind(), play.kinds().at(-1)], ['halt', 'trainingPaused']);
     assert.match(play.state.reason, /^paused: .*1 of .*2 trainers/);
@@ -142,8 +142,8 @@ describe('a trainer that is lost while it trains', () => {
   });
 });
 
-describe('a trainer that is lost at other times', () => {
-  it('has its parts of an evaluation done by the others', () => {
+describe('losing a trainer outside of training steps', () => {
+  it('reassigns its evaluation parts to the other trainers', () => {
     const play = training(3).reportAll();
     const [[from, report] = ['', undefined]] = play.reports();
     assert.ok(report);
@@ -154,7 +154,7 @@ describe('a trainer that is lost at other times', () => {
     assert.equal(play.reportAll().work('train').train.epoch, 1);
   });
 
-  it('leaves no checkpoint of an epoch that waits for its answer', () => {
+  it('abandons an epoch checkpoint that still awaits its report', () => {
     const play = training(2);
     const taken = aCheckpointReport(play.state, { step: 4, member: 0 });
     play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });
@@ -167,7 +167,7 @@ describe('a trainer that is lost at other times', () => {
     assert.equal(play.kind(), 'storeHalted', 'where it stands is stored once more');
   });
 
-  it('has the state stored by another', () => {
+  it('makes another trainer store the state', () => {
     const play = training(2, { stages: [aStage({ steps: 4 }), aStage()] })
       .reportAll()
       .reportAll();
@@ -177,7 +177,7 @@ describe('a trainer that is lost at other times', () => {
     assert.equal(play.kind(), 'train');
   });
 
-  it('takes the job back to its newest checkpoint when nobody is left to evaluate', () => {
+  it('rolls the job back to its newest checkpoint if no trainer is left to evaluate', () => {
     const play = lose(training(2).reportAll(), 0, 1);
     assert.deepEqual(
       [play.state.phase, play.kind(), play.effects.at(-1)],
@@ -185,14 +185,14 @@ describe('a trainer that is lost at other times', () => {
     );
   });
 
-  it('is no loss once the job is trained', () => {
+  it('does not affect a job that has finished training', () => {
     const play = training(2).runToEnd();
     lose(play, 0, 1);
     play.dispatch({ kind: 'exported', weightsDigest: 'sha256:w' });
     assert.equal(play.state.phase, 'Succeeded');
   });
 
-  it('takes the job back to its newest checkpoint when nobody is left, and those who come then train on', () => {
+  it('rolls the job back to its newest checkpoint if none is left, and new trainers resume from there', () => {
     const play = training(2);
     const effects = play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: gone });
     assert.ok(!effects.some(({ kind }) => kind === 'takeUp'));
@@ -210,7 +210,7 @@ describe('a trainer that is lost at other times', () => {
     assert.equal(play.state.phase, 'Exporting');
   });
 
-  it('ends a job that was asked to end when nobody is left who could store anything', () => {
+  it('cancels a stopping job if no trainer is left to save a checkpoint', () => {
     const play = training(1);
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
     lose(play, 0);
@@ -222,9 +222,9 @@ describe('a trainer that is lost at other times', () => {
   });
 });
 
-describe('a job that was ended where a stage starts', () => {
+describe('a job that was stopped at a stage boundary', () => {
   for (const optimizerState of ['reset', 'keep'] as const) {
-    it(`begins it as if it had not been, with optimizerState: ${optimizerState}`, () => {
+    it(`starts the next stage normally when resumed, with optimizerState: ${optimizerState}`, () => {
       const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, optimizerState })];
       const play = training(1, { stages });
       while (play.kind() !== 'store') play.reportAll();
@@ -254,7 +254,7 @@ describe('a job that was ended where a stage starts', () => {
 });
 
 describe('a trainer that joins', () => {
-  it('takes the state over and trains from the next step on', () => {
+  it('receives the current state and trains from the next step', () => {
     const play = lose(training(2), 1);
     setSteps(play, { 0: 2 }).reportAll();
     play.join(1, 5).prepared();
@@ -264,7 +264,7 @@ describe('a trainer that joins', () => {
     assert.deepEqual([member, receiving, play.work('train').train.firstStep], [0, [1], 4]);
   });
 
-  it('is not trusted about the state that it holds', () => {
+  it('receives the state even if it claims to be a step ahead', () => {
     const play = lose(training(2), 1);
     setSteps(play, { 0: 2 }).reportAll();
     play.join(1, 5).prepared();
@@ -282,7 +282,7 @@ describe('a trainer that joins', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0, 5]]);
   });
 
-  it('replaces a process of the same name that was not missed yet', () => {
+  it('replaces a process of the same name whose loss was not detected yet', () => {
     const play = training(2);
     play.dispatch({ kind: 'hello', hello: aHello(5, { name: 'trainer-1' }) });
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
@@ -294,28 +294,28 @@ describe('a trainer that joins', () => {
 
   const failureOf = (code: string) => ({ code, message: 'no addon', stage: 0, step: 0, tensor: '' });
 
-  it('does not end the job by an error of its own', () => {
+  it('does not fail the job if it reports an error', () => {
     const play = training(2);
     play.dispatch({ kind: 'hello', hello: aHello(5) });
     play.dispatch({ kind: 'failure', from: incarnationOf(5), failure: failureOf('EngineUnavailable') });
     assert.deepEqual([play.kind(), play.state.failure, play.kinds().at(-1)], ['train', null, 'trainerLost']);
   });
 
-  it('does not end the job either when the others are gone and it wakes up with a stale directive', () => {
+  it('does not fail the job by an error even if all other trainers are gone', () => {
     const play = lose(training(2), 0, 1).join(1, 1);
     assert.equal(play.state.phase, 'Gathering');
     play.dispatch({ kind: 'failure', from: incarnationOf(1), failure: failureOf('Internal') });
     assert.deepEqual([play.state.phase, play.kinds().at(-1)], ['Gathering', 'trainerLost']);
   });
 
-  it('that only lost its connection does not end the job, even while training', () => {
+  it('and then only loses its connection does not fail the job, even during training', () => {
     const play = training(2);
     play.dispatch({ kind: 'failure', from: incarnationOf(1), failure: failureOf('CoordinatorLost') });
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
   });
 });
 
-describe('a change that can wait', () => {
+describe('a non-urgent membership change', () => {
   /** A job whose trainers have started to take steps. */
   function stepping(trainers: number): JobDriver {
     const play = training(trainers);
@@ -336,7 +336,7 @@ describe('a change that can wait', () => {
     return play;
   }
 
-  it('waits for the end of a step, which all members agree on', () => {
+  it('waits for a step boundary that all members agree on', () => {
     const play = stepping(3);
     const { directive } = play.state;
     const effects = play.dispatch({ kind: 'scale', replicas: 2 });
@@ -353,7 +353,7 @@ describe('a change that can wait', () => {
     assert.equal(reasonsOf(play).at(-1), 'without trainer-2 (2 requested)');
   });
 
-  it('continues without waiting for those who leave', () => {
+  it('does not wait for the departing trainers to halt', () => {
     const play = stepping(3);
     play.dispatch({ kind: 'scale', replicas: 2 });
     assert.deepEqual(membersOf(endStep(play, 2, [0])), [0, 1, 2], 'one who stays is still at it');
@@ -362,7 +362,7 @@ describe('a change that can wait', () => {
     assert.ok(play.effects.some((effect) => effect.kind === 'release' && effect.to === incarnationOf(2)));
   });
 
-  it('continues with the same ones when it was taken back meanwhile', () => {
+  it('keeps the same trainers if the scale request was reverted meanwhile', () => {
     const play = stepping(2);
     play.dispatch({ kind: 'scale', replicas: 1 });
     play.dispatch({ kind: 'scale', replicas: 2 });
@@ -371,7 +371,7 @@ describe('a change that can wait', () => {
     assert.equal(reasonsOf(play).at(-1), 'with the same trainers');
   });
 
-  it('has those who join take the state over at once', () => {
+  it('transfers the state to the joining trainers right after the agreed step', () => {
     const play = stepping(1);
     play.dispatch({ kind: 'scale', replicas: 3 });
     play.join(2, 1).prepared();
@@ -382,7 +382,7 @@ describe('a change that can wait', () => {
     assert.equal(play.work('train').train.firstStep, 3);
   });
 
-  it('comes with the end of the epoch, where that is sooner', () => {
+  it('is applied at the end of the epoch if that comes first', () => {
     const play = stepping(2);
     play.dispatch({ kind: 'scale', replicas: 1 });
     play.reportAll();
@@ -391,7 +391,7 @@ describe('a change that can wait', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
   });
 
-  it('waits for nothing once somebody is lost, or asks to leave', () => {
+  it('is applied immediately once a trainer is lost or asks to leave', () => {
     const lost = stepping(3);
     lost.dispatch({ kind: 'scale', replicas: 2 });
     assert.deepEqual([lose(lost, 0).kind(), membersOf(lost)], ['halt', [1, 2]]);
@@ -401,7 +401,7 @@ describe('a change that can wait', () => {
     assert.deepEqual([left.kind(), membersOf(left)], ['halt', [0, 2]]);
   });
 
-  it('is agreed on though the coordinator is replaced', () => {
+  it('survives a coordinator failover', () => {
     const play = stepping(2);
     play.dispatch({ kind: 'scale', replicas: 1 });
     play.dispatch({ kind: 'tookOver' });
@@ -410,8 +410,8 @@ describe('a change that can wait', () => {
   });
 });
 
-describe('another number of trainers', () => {
-  it('takes in those who wait, and lets the highest names go', () => {
+describe('scaling a job', () => {
+  it('admits new trainers when scaling up, and releases the highest-numbered ones when scaling down', () => {
     const play = training(1);
     play.dispatch({ kind: 'scale', replicas: 3 });
     assert.equal(play.kind(), 'train', 'nobody is there yet');
@@ -429,7 +429,7 @@ describe('another number of trainers', () => {
     assert.ok(chosenMembers(play.state).every(({ name }) => name !== 'trainer-2'));
   });
 
-  it('lets one go that nobody wants', () => {
+  it('releases a joining trainer in excess of the requested number', () => {
     const play = training(2, { trainersMax: 2 }).join(1, 5);
     assertMatches(logged(play, 'trainerLeft')[0]?.reason, /scaled to 2 trainers/);
     assert.ok(play.effects.some((effect) => effect.kind === 'release' && effect.to === incarnationOf(5)));
@@ -469,7 +469,7 @@ describe('another number of trainers', () => {
     assertMatches(released.at(-1), [incarnationOf(9), /limit.* 3$/]);
   });
 
-  it('is refused outside of what the job allows', () => {
+  it('is refused outside trainers.min to trainers.max, and after the job has ended', () => {
     const { state } = training(2, { trainersMin: 2 });
     assert.equal(
       scaleProblem(state, 9),

@@ -130,8 +130,8 @@ function outcomeOf({ state }: JobDriver) {
   return { stages, test, latestState, step: cursor.step, epoch: cursor.epoch };
 }
 
-describe('a job that was stopped', () => {
-  it('anywhere, once or twice, comes to the same result', () => {
+describe('a job that is stopped and resumed', () => {
+  it('reaches the same result as an uninterrupted job, wherever it is stopped, once or twice', () => {
     const whole = new JobDriver(plan).gather(2);
     playFor(whole, new Disk(), { events: Number.POSITIVE_INFINITY, snapshotAt: 2 });
     const expected = outcomeOf(whole);
@@ -163,7 +163,7 @@ describe('a job that was stopped', () => {
     );
   });
 
-  it('continues in the middle of its epoch, with the sums up to there, and reports what is done again', () => {
+  it('continues mid-epoch with the saved metric sums, and logs the number of repeated steps', () => {
     const disk = new Disk();
     const play = new JobDriver(plan).gather(2);
     playFor(play, disk, { events: 4, snapshotAt: 2 });
@@ -188,7 +188,7 @@ describe('a job that was stopped', () => {
     assert.deepEqual([told.step, told.stepsRedone, told.stage, told.epochInStage], [3, 1, 0, 0]);
   });
 
-  it('looks for stages that were trained before only when it starts again', () => {
+  it('looks up cached stages only if it has no checkpoint', () => {
     for (const { events, searches } of [
       { events: 1, searches: true },
       { events: 4, searches: false },
@@ -203,7 +203,7 @@ describe('a job that was stopped', () => {
     }
   });
 
-  it('waits for another when a trainer is lost before training continues, even if nothing was stored', () => {
+  it('waits for a replacement if a trainer is lost before training resumes, with or without a checkpoint', () => {
     for (const events of [1, 4]) {
       const disk = new Disk();
       playFor(new JobDriver(plan).gather(2), disk, { events, snapshotAt: 2 });
@@ -229,7 +229,7 @@ describe('a job that was stopped', () => {
     assert.ok(startedAt - ((disk.state as JobState).stages[0]?.startedAt ?? 0) >= stoodStill);
   });
 
-  it('leaves that time out of the time that is left, also while it waits for trainers', () => {
+  it('excludes the downtime from the remaining time, even while it waits for trainers', () => {
     const disk = new Disk();
     playFor(new JobDriver(plan).gather(2), disk, { events: 16, snapshotAt: 2 });
     const waiting = resume(disk, plan, 0);
@@ -265,7 +265,7 @@ describe('a job that is resumed', () => {
     return play;
   }
 
-  it('adds up the steps that are done again, each time from the furthest that a trainer had reached', () => {
+  it('accumulates the repeated steps over resumes, counted from the furthest step reached', () => {
     const play = training(1);
     for (const step of [3, 1]) play.dispatch({ kind: 'reached', step });
     takeUp(play).dispatch({ kind: 'reached', step: 2 });
@@ -290,18 +290,18 @@ describe('a job that is resumed', () => {
     assert.deepEqual(effects.slice(seen), [{ kind: 'findStages' }]);
   });
 
-  it('by the same coordinator wants as many trainers as its user has asked for since', () => {
+  it('by the same coordinator keeps the trainer count of the last scale request', () => {
     const play = training(1);
     play.dispatch({ kind: 'scale', replicas: 3 });
     assert.equal(takeUp(play, { isSameProcess: true }).state.reason, '1 of 3 trainers ready');
   });
 
-  it('before any trainer was ready looks for no stages, and logs no damage', () => {
+  it('before any trainer was ready looks up no cached stages, and logs no corrupt checkpoints', () => {
     const play = takeUp(new JobDriver(plan).gather(0));
     assert.deepEqual([play.effects, logged(play, 'jobResumed').map((entry) => 'damaged' in entry)], [[], [false]]);
   });
 
-  it('counts the time of its epoch up to the checkpoint, whose step it has reached', () => {
+  it("counts the training time before the checkpoint toward the epoch's duration", () => {
     const play = training(1);
     const state = { digest: 'sha256:state', bytes: 10 } as const;
     const taken = { step: 2, sums: sumsAfter(2), schedule: scheduleOf(play.state), at: play.now + 30_000 };
@@ -312,7 +312,7 @@ describe('a job that is resumed', () => {
     assert.equal(play.join(1, 5).reportAll().state.stages[0]?.epochs[0]?.trainSeconds, 30 + 1);
   });
 
-  it('makes no first pass a second time', () => {
+  it('does not repeat the feature extraction pass', () => {
     const play = training(1, { artifacts: { ...plan.artifacts, sharedFolder: '/features' } }).reportAll();
     assert.equal(takeUp(play).join(1, 5).kind(), 'train');
   });

@@ -57,7 +57,7 @@ describe('a job that is suspended', () => {
   });
 
   for (const [what, token, phase] of [
-    ['stays so when another coordinator takes over', null, 'Suspended'],
+    ['stays suspended after a coordinator failover', null, 'Suspended'],
     ['continues when the run is resumed', 'c'.repeat(16), 'Gathering'],
   ] as const) {
     it(what, () => {
@@ -71,7 +71,7 @@ describe('a job that is suspended', () => {
     });
   }
 
-  it('starts nothing before it is known where to continue, when it is resumed at once', () => {
+  it('and resumed immediately does not train until its checkpoint is loaded', () => {
     const play = training(1);
     play.dispatch({ kind: 'suspend', reason: '' });
     storeAt(play, 3);
@@ -82,7 +82,7 @@ describe('a job that is suspended', () => {
     assert.equal(play.work('train').train.firstStep, 4);
   });
 
-  it('suspends immediately before training, and while the newest checkpoint is being evaluated', () => {
+  it('before training releases joining trainers, and starts training when resumed', () => {
     const play = new JobDriver(aPlan({ replicas: 1 }));
     play.dispatch({ kind: 'started' });
     play.dispatch({ kind: 'suspend', reason: 'later' });
@@ -107,13 +107,13 @@ describe('a job that is suspended', () => {
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Suspended', 3]);
   });
 
-  it('reads no checkpoint before training, and keeps the reason that was given first', () => {
+  it('before training loads no checkpoint, and ignores a second suspend request', () => {
     const play = new JobDriver(aPlan()).gather(0);
     assert.deepEqual(play.dispatch({ kind: 'suspend', reason: 'for the night' }), []);
     assertIgnored(play, { kind: 'suspend', reason: 'again' });
   });
 
-  it('is neither resumed before, nor suspended when it is about to end', () => {
+  it('only accepts valid requests: resume is ignored while training, and suspend during a shutdown', () => {
     const play = training(1);
     assertIgnored(play, { kind: 'resume' });
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
@@ -128,7 +128,7 @@ describe('a job that is suspended', () => {
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Cancelled', 2]);
   });
 
-  it('ends where the end is asked for while its state is stored', () => {
+  it('is cancelled instead if a stop request arrives while its state is being stored', () => {
     const play = training(1);
     play.dispatch({ kind: 'suspend', reason: '' });
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
@@ -147,7 +147,7 @@ describe('a job that is suspended', () => {
     over: [{ phase: 'Exporting' }, /ended: Exporting/, /ended: Exporting/],
   };
   for (const [what, [changes, suspend, resume]] of Object.entries(cases)) {
-    it(`cannot be asked for what makes no sense: ${what}`, () => {
+    it(`validates suspend and resume requests by job state: ${what}`, () => {
       const state = { ...new JobDriver(aPlan()).state, ...changes };
       assertMatches([suspendProblem(state), resumeProblem(state)], [suspend, resume]);
     });
@@ -170,7 +170,7 @@ describe('a trainer that asks to leave', () => {
     assert.deepEqual(play.kinds().slice(-2), ['trainerLeaving', 'trainerLeft']);
   });
 
-  it('ends an evaluation first', () => {
+  it('finishes the current evaluation first', () => {
     const play = training(2).reportAll();
     assert.equal(play.kind(), 'evaluate');
     leave(play, 0);
@@ -179,7 +179,7 @@ describe('a trainer that asks to leave', () => {
     assert.deepEqual(released(play), [incarnationOf(0)]);
   });
 
-  it('stores its state where nobody else trains; then training waits for others', () => {
+  it('saves a checkpoint if it is the last trainer, and the job then waits for new trainers', () => {
     const play = training(1);
     leave(play, 0);
     assert.deepEqual(released(play), []);
@@ -190,7 +190,7 @@ describe('a trainer that asks to leave', () => {
     assert.equal(play.work('train').train.firstStep, 3);
   });
 
-  it('is named in the reason for which training waits, with all that leave too', () => {
+  it("is named in the job's status reason, along with all other leaving trainers", () => {
     for (const [trainers, who] of [
       [1, 'trainer-0 is leaving'],
       [2, 'trainer-0, trainer-1 are leaving'],
@@ -201,7 +201,7 @@ describe('a trainer that asks to leave', () => {
     }
   });
 
-  it('hands its state over first where it is the only one that holds it', () => {
+  it('transfers its state first if no other trainer holds it', () => {
     const play = new JobDriver(aPlan({ replicas: 2 })).gather(2);
     play.dispatch({ kind: 'lost', from: incarnationOf(1), reason: 'gone' });
     play.positions.set(incarnationOf(0), { appliedStep: 2, sums: sumsAfter(2) });

@@ -27,7 +27,8 @@ describe('the step time', () => {
     assert.equal(maxJobSeconds(plan), null);
   });
 
-  it('excludes the features of the first epoch', () => near(stepOf([stage({ epochs: [epoch(3620, 3600)] })]), 2));
+  it('excludes the feature extraction time of the first epoch', () =>
+    near(stepOf([stage({ epochs: [epoch(3620, 3600)] })]), 2));
 
   it('is the median of the newest three epochs, also for the next stage', () => {
     const ended = stage({ endedAt: 1, epochs: [1, 1, 80, 30, 900].map((seconds) => epoch(seconds)) });
@@ -43,7 +44,7 @@ describe('the step time', () => {
   });
 });
 
-describe("with the plan's estimates", () => {
+describe("the remaining time from the plan's estimates", () => {
   const stages = [aStage({ steps: 100, stepsPerEpoch: 100 }), aStage({ name: 'blocks', steps: 50, stepsPerEpoch: 50 })];
   /** One trainer computes nothing in a step of the head, and 2 s in one of the blocks. */
   const usualTimes = {
@@ -58,33 +59,33 @@ describe("with the plan's estimates", () => {
   const plan = aPlan({ stages, usualTimes, shards: 8, replicas: 2 });
   const unstarted = { plan, stages: [] };
 
-  it('the whole time is known before anything has run', () => {
+  it('is known before anything has run', () => {
     // Each step has 20 ms of overhead, and each epoch 100 ms.
     near(maxJobSeconds(plan) ?? 0, 30 + 100 * 0.02 + 50 * 1.02 + 2 * 0.1 + 5);
   });
 
-  it("the test set's features count toward the extraction pass, and not toward the test", () => {
+  it("counts the test set's features toward the extraction pass, and not toward the test", () => {
     const { features, test } = timesOf({ plan: { ...plan, chunks: 4 }, stages: [] });
     assertNear([features, test], [(60 + 8) / 2, 2 / 2]);
   });
 
-  it('a GPU job counts its training before the first step, and only the matmuls are calibrated', () => {
+  it("includes a GPU job's training before its first step, and calibrates only the matmul time", () => {
     const { usualTimes: _, ...gpuPlan } = { ...plan, engineTimes: { ...usualTimes, shardOverheadSeconds: 0.01 } };
     const seconds = training({ plan: gpuPlan, stages: [stage()] }, { computeSecondsPerRow: 50 });
     near(seconds, 150 * (0.02 + 4 * 0.01) + 0.2 + 50 * 100);
   });
 
-  it('a slow GPU does not scale the estimate for downloads and decoding', () => {
+  it('does not scale the download and decoding time for a slow GPU', () => {
     const state = { plan: { ...plan, usualTimes: { ...usualTimes, inputSeconds: 1000 } }, stages: [] };
     assertNear([timesOf(state).features, timesOf(state, { computeSecondsPerRow: 50 }).features], [500, 3000]);
   });
 
-  it("the frozen layers' compute time calibrates the machine's speed", () => {
+  it('is calibrated by the measured compute time of the frozen layers', () => {
     near(training(unstarted, { computeSecondsPerRow: 1.5 }), 150 * 0.02 + 0.2 + 3 * 50);
     near(timesOf(unstarted, { computeSecondsPerRow: 1.5 }).test, 15);
   });
 
-  it("a compute-bound step calibrates the machine's speed, and a step that mostly waits does not", () => {
+  it('is calibrated by a compute-bound step, but not by a step that mostly waits', () => {
     // A step usually computes for 1 s in the first stage, and for 2 s in the second.
     const computing = [0.25, 0.5].map((shardSeconds) => ({ passSeconds: 0, shardSeconds }));
     const state = { plan: { ...plan, usualTimes: { stages: computing, testSeconds: 0 } }, stages: [stage()] };
@@ -93,31 +94,31 @@ describe("with the plan's estimates", () => {
     near(training(state, { stepSeconds: 3 }), 100 * 3 + 50 * 4 + 0.2);
   });
 
-  it("a stage's first step lowers the estimate, but never raises it", () => {
+  it("can be lowered by a stage's first step, but never raised", () => {
     const state = { plan, stages: [stage({ epochs: [epoch(0.2)], endedAt: 1 }), stage()] };
     const after = (firstStepSeconds: number) => training(state, { stepShare: 100 / 150, firstStepSeconds });
     assertNear([after(0), after(30), after(0.5)], [50 * 1.02 + 0.1, 50 * 1.02 + 0.1, 50 * 0.5 + 0.1]);
   });
 
-  it('quick steps of the head are not taken for those of the blocks', () => {
+  it("does not assume the head stage's fast step time for the stage that trains blocks", () => {
     const head = stage({ epochs: [epoch(40, 30), epoch(1)], epochsDone: 2 });
     near(training({ plan, stages: [head] }, { stepShare: 20 / 150 }), 80 * 0.1 + 50 * 1.1 + 0.2);
   });
 
-  it("validation is estimated for each stage, and a measurement replaces the current stage's estimate", () => {
+  it('includes validation for each stage, using the measured time for the current stage', () => {
     const validating = usualTimes.stages.map((times, i) => ({ ...times, validationSeconds: [2, 20][i] as number }));
     const state = { plan: { ...plan, usualTimes: { ...usualTimes, stages: validating } }, stages: [stage()] };
     near(training(state) - training(unstarted), 1 + 10);
     near(training(state, { betweenSeconds: 4 }) - training(state), 2 * (4 - 1.1));
   });
 
-  it('the current trainers share the work, not those that the job started with', () => {
+  it('uses the current number of trainers, not the initial number', () => {
     const generation = { members: new Array(4).fill({}) } as unknown as Generation;
     near(timesOf({ ...unstarted, generation }).features, 15);
     near(training({ ...unstarted, generation }), 100 * 0.02 + 50 * 0.52 + 0.2);
   });
 
-  it('no training is left after the last step', () => {
+  it('includes no training after the last step', () => {
     assert.equal(training({ plan, stages: [stage(), stage()] }, { stepShare: 1 }), 0);
   });
 });

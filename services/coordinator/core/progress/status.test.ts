@@ -16,7 +16,7 @@ function received(state: JobState, heartbeats: readonly Heartbeat__Output[] = []
   return status.progress as JobProgress__Output;
 }
 
-describe('the metrics of a status', () => {
+describe('the metrics in a job status', () => {
   it('are absent until they are known', () => {
     const play = new JobDriver(aPlan()).gather(2);
     assert.deepEqual(received(play.state).metrics, {});
@@ -24,7 +24,7 @@ describe('the metrics of a status', () => {
     assert.deepEqual(received(play.state).metrics, { loss: 0.5, accuracy: 0.6 });
   });
 
-  it('are those of the last step while an epoch trains, and of the last evaluated epoch', () => {
+  it('come from the last training step and the last validated epoch', () => {
     const play = new JobDriver(aPlan()).gather(2).reportAll().reportAll([7]);
     const heartbeat = { step: 6, metrics: { loss: 0.25, accuracy: 0.875 } } as unknown as Heartbeat__Output;
     const { metrics, validationLoss, validationAccuracy } = received(play.state, [heartbeat]);
@@ -39,7 +39,7 @@ describe('the metrics of a status', () => {
     assert.deepEqual([validationLoss, validationAccuracy], [0.3, 0.7]);
   });
 
-  it('hold the test once the job is tested, and the top five only if there are enough classes for it', () => {
+  it('include the test metrics after the test, with top-5 accuracy only if it was measured', () => {
     const { state } = new JobDriver(aPlan()).gather(2).runToEnd();
     const { testLoss, testAccuracy, ...others } = received(state).metrics;
     assert.deepEqual([testLoss, testAccuracy], [0.5, 0.5]);
@@ -49,7 +49,7 @@ describe('the metrics of a status', () => {
   });
 });
 
-describe('while nobody has done a step', () => {
+describe('before the first training step', () => {
   const { state } = new JobDriver(aPlan()).gather(2);
   const beat = (changes: object): Heartbeat__Output =>
     ({ step: -1, metrics: {}, phase: 'features', done: 0, total: 400, phaseSeconds: 20, stepSeconds: 0, ...changes }) as unknown as Heartbeat__Output; // biome-ignore format: one line
@@ -60,13 +60,13 @@ describe('while nobody has done a step', () => {
     assertNear([remainingSeconds, phaseRemainingSeconds], [60 + 8 * 0.02 + 2 * 0.1 + 1, 60]);
   });
 
-  it('a trainer that waits for the features of another one does not train', () => {
+  it('the phase is feature extraction even if one trainer already waits in the gradient exchange', () => {
     const waiting = beat({ phase: 'exchange', total: 0 });
     assert.equal(received(state, [waiting, beat({ done: 100 })]).phase, 'features');
   });
 });
 
-it('counts the steps of the fastest trainer, and reports the throughput of the slowest', () => {
+it('the job progress shows the step of the fastest trainer and the throughput of the slowest', () => {
   const stages = [aStage(), aStage({ name: 'all', steps: 6 })];
   const play = new JobDriver(aPlan({ stages, pace: { unit: 'tokens', ofSample: 64 } })).gather(2);
   const beat = (step: number, samplesPerSecond: number, more: object = {}) =>
@@ -124,7 +124,7 @@ it('the slowest trainer determines the phase and the step time', () => {
   assert.equal(jobProgress(training(2).state, [begun], 0).phaseRemainingSeconds, 0);
 });
 
-it('a heartbeat reports the metrics only of steps that are being trained, and else the last epoch does', () => {
+it('progress metrics come from heartbeats only for current training steps, else from the last epoch', () => {
   const validating = training(1).reportAll().state;
   const { state } = training(1).reportAll().reportAll();
   const live = { step: 4, metrics: { loss: 0.25, accuracy: 0.75 }, learningRate: 0.125, samplesPerSecond: 9 };
@@ -139,7 +139,7 @@ it('a heartbeat reports the metrics only of steps that are being trained, and el
   }
 });
 
-it('the steps that early stopping has skipped are no longer planned, and steps count from the start of their epoch', () => {
+it("job progress excludes steps skipped by early stopping, and counts steps from the epoch's start", () => {
   const advanceOn = { metric: 'accuracy', mode: 'max', patience: 1, minDelta: 0 } as const;
   const stages = [aStage({ steps: 40, advanceOn }), aStage({ name: 'all', stepsPerEpoch: 6, steps: 10 })];
   const play = new JobDriver(aPlan({ stages })).gather(0);
@@ -155,7 +155,7 @@ it('the steps that early stopping has skipped are no longer planned, and steps c
   );
 });
 
-it('the time left has the first pass in it until trainers are past it', () => {
+it('the remaining time includes feature extraction until the trainers have finished it', () => {
   const { state, now } = training(2, {
     usualTimes: { stages: [{ passSeconds: 60, shardSeconds: 0 }], testSeconds: 10 },
   });

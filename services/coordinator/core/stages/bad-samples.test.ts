@@ -6,7 +6,7 @@ import { encodeState, stateBytesMax } from '../state/stored-form.ts';
 
 const bad = (id: string) => ({ split: 'train', id, reason: 'cut short' });
 
-it('counts all bad samples, and lists as many as fit into the stored state, however long their ids are', () => {
+it('all bad samples are counted, but only as many are listed as fit into the stored job state', () => {
   const plan = aPlan({ maxBadSamples: 1, samples: { train: 1000, validation: 20, test: 20 } });
   const play = new JobDriver(plan).gather(2);
   const samples = Array.from({ length: 500 }, (_, i) => bad(`${'folder/'.repeat(500)}${i}.png`));
@@ -22,7 +22,7 @@ it('counts all bad samples, and lists as many as fit into the stored state, howe
   assert.ok(encodeState(published).length < stateBytesMax / 2);
 });
 
-it('ends a job over its limit with a message of bounded length', () => {
+it('too many bad samples fail the job with a message of bounded length', () => {
   const play = new JobDriver(aPlan()).gather(2);
   const samples = Array.from({ length: 30 }, (_, i) => bad(`${'x'.repeat(4000)}${i}`));
   play.dispatch({ kind: 'badSamples', from: incarnationOf(0), samples });
@@ -31,7 +31,7 @@ it('ends a job over its limit with a message of bounded length', () => {
   assert.ok(encodeState(play.state).length < stateBytesMax);
 });
 
-it('names the first 20 of the split that exceeds its limit, and counts the others', () => {
+it('the TooManyBadSamples error lists the first 20 samples of the split, and counts the rest', () => {
   const play = training(2, { maxBadSamples: 0.2 });
   const ids = Array.from({ length: 23 }, (_, i) => `${i}.png`);
   play.dispatch({
@@ -46,7 +46,7 @@ it('names the first 20 of the split that exceeds its limit, and counts the other
   ]);
 });
 
-it('keeps the beginning of a long reason', () => {
+it("a bad sample's reason is truncated to 200 characters", () => {
   const play = training(2);
   play.dispatch({
     kind: 'badSamples',
@@ -56,14 +56,14 @@ it('keeps the beginning of a long reason', () => {
   assert.deepEqual(play.state.badSamples.listed, [{ ...bad('a.png'), reason: 'x'.repeat(200) }]);
 });
 
-it('ignores samples of an unknown split, and all samples after the job ends', () => {
+it('bad samples are ignored if their split is unknown or the job has ended', () => {
   const play = training(2);
   assertIgnored(play, { kind: 'badSamples', from: incarnationOf(0), samples: [{ ...bad('a.png'), split: 'other' }] });
   play.dispatch({ kind: 'cancel', reason: 'enough' });
   assertIgnored(play, { kind: 'badSamples', from: incarnationOf(0), samples: [bad('a.png')] });
 });
 
-it('prints the limit without floating-point error', () => {
+it('the bad sample limit is printed without floating-point error', () => {
   const play = training(2, { maxBadSamples: 0.07 });
   const samples = ['a', 'b'].map((id) => ({ ...bad(id), split: 'test' }));
   play.dispatch({ kind: 'badSamples', from: incarnationOf(0), samples });
@@ -71,7 +71,7 @@ it('prints the limit without floating-point error', () => {
   assert.equal(play.state.failure?.message, message);
 });
 
-it('names samples in an event up to 12 KiB of ids and reasons, and counts only those beyond', () => {
+it('a badSamples event lists up to 12 KiB of ids and reasons, and only counts further samples', () => {
   const sample = bad('x'.repeat(4096 - 'cut short'.length));
   const play = training(2, { maxBadSamples: 1 });
   const samples = [sample, sample, sample];

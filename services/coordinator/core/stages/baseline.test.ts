@@ -21,7 +21,7 @@ function writing(play: JobDriver): JobDriver {
   return play;
 }
 
-it('is tested before the first stage, on the weights of the source', () => {
+it('a language model is tested with its pretrained weights before the first stage', () => {
   const play = new JobDriver(plan).gather(2);
   const { split, restoreDigest } = play.work('evaluate');
   assert.deepEqual([split, restoreDigest, play.state.stages.length], ['test', 'source', 0]);
@@ -33,7 +33,7 @@ it('is tested before the first stage, on the weights of the source', () => {
   assert.ok(play.kinds().indexOf('sourceTested') < play.kinds().indexOf('stageStarted'));
 });
 
-it('completes each prompt once before and once after training, on any member', () => {
+it('a language model completes each prompt once before and once after training, on any trainer', () => {
   const play = writing(new JobDriver(plan).gather(2));
   while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.reportAll();
   writing(play);
@@ -42,7 +42,7 @@ it('completes each prompt once before and once after training, on any member', (
   assert.deepEqual([play.kind(), play.reportAll().kind()], ['store', 'finish']);
 });
 
-it('is tested before the stages that others have trained are taken over', () => {
+it("a language model's baseline is tested before cached stages are reused", () => {
   const first = writing(new JobDriver(plan).gather(2)).runToEnd();
   const again = new JobDriver(plan, first.cachedStages()).gather(2);
   assert.equal(again.work('evaluate').restoreDigest, 'source');

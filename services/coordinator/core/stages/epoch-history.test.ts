@@ -7,7 +7,7 @@ import { epochRecordsPerStageMax, retainedEpochs } from './epoch-history.ts';
 const epochs = (count: number): EpochRecord[] =>
   Array.from({ length: count }, (_, epoch) => ({ epoch }) as EpochRecord);
 
-test('of a long stage the newest epochs are kept, and the best one', () => {
+test('a long stage keeps only the records of its newest epochs and its best epoch', () => {
   const plan = (stages: number) => ({ stages: Array.from({ length: stages }, () => aStage()) });
   const kept = (count: number, best: number, stages = 1) =>
     retainedEpochs(epochs(count), best, plan(stages)).map(({ epoch }) => epoch);

@@ -4,7 +4,7 @@ import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { aPlan } from '../../testing/builders.ts';
 import { evaluatedModel } from './evaluated-model.ts';
 
-test("the previous task is judged as its own classifier, and an older plan's task is one of images", () => {
+test('the retention split is evaluated with its own classes, and the task defaults to classification', () => {
   const plan: JobPlan = aPlan({ classes: 3, retention: { classes: 1000, maxDrop: null, onExceed: 'stop' } });
   const outputsOf = (set: Parameters<typeof evaluatedModel>[1], given = plan) => {
     const { objective, outputs } = evaluatedModel(given, set);

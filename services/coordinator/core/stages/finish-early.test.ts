@@ -22,8 +22,8 @@ function finishedAfter(epochs: number): JobDriver {
   return play.join(1, 5);
 }
 
-describe('a stopped run that is finished early', () => {
-  it('is tested with its best epoch, which no trainer holds, and exported', () => {
+describe('a stopped run that is resumed with --finish', () => {
+  it('restores its best epoch, tests it and exports it', () => {
     const play = finishedAfter(4);
     const test = play.work('evaluate');
     const best = play.state.stages[1]?.best;
@@ -38,13 +38,13 @@ describe('a stopped run that is finished early', () => {
     );
   });
 
-  it('fails where no epoch at all was stored', () => {
+  it('fails if no epoch was stored', () => {
     const { failure } = finishedAfter(0).state;
     assert.equal(failure?.code, 'NothingLeft');
     assert.match(failure?.message ?? '', /without --finish$/);
   });
 
-  it('has the stage before where the last one has no epoch yet', () => {
+  it('tests the previous stage if the last stage has no finished epoch', () => {
     const play = finishedAfter(2);
     assert.deepEqual([play.work('evaluate').stage, play.state.stages.length], [0, 1]);
   });

@@ -124,8 +124,8 @@ function verdictOf({ best, plateau, ended }: Judgment, plan: StagePlan): Verdict
   return { best: best.epoch, stale: plateau?.stale ?? null, ended: why };
 }
 
-describe('a judgment', () => {
-  it('is that of the whole history: best epoch, patience, end, for every metric, either way, with ties', () => {
+describe('judgeEpoch', () => {
+  it('matches a reference implementation on best epoch, patience and stop reason for every metric', () => {
     fc.assert(
       fc.property(stagePlans, validations, fc.boolean(), (plan, epochs, watched) => {
         for (const [i, judgement] of judged(plan, epochs, watched).entries()) {
@@ -143,7 +143,7 @@ describe('a judgment', () => {
 
 describe('the best epoch', () => {
   for (const metric of metricNames) {
-    it(`is the earlier one of two with equal ${metric}, and whose it was is kept`, () => {
+    it(`is the earlier of two epochs with equal ${metric}`, () => {
       const better = isLowerBetter(metric) ? 0.25 : 0.75;
       const epochs = [0.5, better, better].map((value) => withMetric(metric, value));
       const judgements = judged(aStage({ metric, steps: 40 }), epochs, false);
@@ -155,7 +155,7 @@ describe('the best epoch', () => {
     });
   }
 
-  it('may be one that does not improve enough to count against patience', () => {
+  it('may be an epoch that improves by less than minDelta and so uses up patience', () => {
     const advanceOn = { metric: 'accuracy', mode: 'max', patience: 2, minDelta: 0.25 } as const;
     const epochs = [0.5, 0.625, 0.75].map((value) => withMetric('accuracy', value));
     const judgements = judged(aStage({ advanceOn, steps: 40 }), epochs, false);
@@ -171,7 +171,7 @@ describe('the best epoch', () => {
   });
 });
 
-describe('what a stage starts with', () => {
+describe('a new stage', () => {
   const advanceOn = { metric: 'accuracy', mode: 'max', patience: 2, minDelta: 0 } as const;
   const stages = [
     aStage({ name: 'good', steps: 40, advanceOn }),
@@ -181,7 +181,7 @@ describe('what a stage starts with', () => {
   // worse.
   const script = [5, 9, 9, 8, 3, 4, 4, 4];
 
-  it('is patience of its own and a best epoch of its own, however good the stage before was', () => {
+  it('tracks its own patience and best epoch, however good the previous stage was', () => {
     const play = new JobDriver(aPlan({ stages })).gather(2).runToEnd(script);
     const [good, worse] = play.state.stages;
     assert.deepEqual([good?.epochsDone, good?.best?.epoch, good?.best?.value], [4, 1, 0.9]);
@@ -189,7 +189,7 @@ describe('what a stage starts with', () => {
     assert.equal(play.state.test?.epoch, 5);
   });
 
-  it('is the state of the best epoch, the earlier one of two, where it asks for it', () => {
+  it('with restoreBest starts from the previous best epoch, the earlier one in a tie', () => {
     const play = new JobDriver(aPlan({ stages })).gather(2);
     while (play.state.cursor.stage === 0) play.reportAll(script);
     assert.equal(play.work('train').train.restoreDigest, `sha256:${(1).toString(16).padStart(64, 'e')}`);

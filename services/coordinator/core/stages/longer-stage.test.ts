@@ -18,8 +18,8 @@ function planOf(epochs: number, more: Partial<JobPlan['stages'][number]> = {}): 
 
 const shorter = new JobDriver(planOf(2)).gather(1).runToEnd([5, 7]);
 
-describe('a stage that was trained for fewer epochs before', () => {
-  it('is extended from the state after those epochs', () => {
+describe('a stage that is cached with a different number of epochs', () => {
+  it('continues from the state after the cached epochs, with the same result as a full run', () => {
     const play = new JobDriver(planOf(4), shorter.cachedStages()).gather(1);
     const { train } = play.work('train');
     assert.deepEqual([train.epoch, train.firstStep, train.stageFirstStep, train.resetOptimizer], [2, 9, 1, false]);
@@ -33,7 +33,7 @@ describe('a stage that was trained for fewer epochs before', () => {
     assert.equal(play.state.phase, 'Exporting');
   });
 
-  it('is logged with the job that trained those epochs, and their metrics', () => {
+  it('is logged with the job that trained the cached epochs, and their metrics', () => {
     const { startedAt, endedAt, epochs } = shorter.state.stages[0] as StageRecord;
     assert.deepEqual(logged(new JobDriver(planOf(4), shorter.cachedStages()).gather(1), 'stageContinued'), [
       {
@@ -44,7 +44,7 @@ describe('a stage that was trained for fewer epochs before', () => {
     ]);
   });
 
-  it('after another stage gets the key that it has when it is trained whole', () => {
+  it('gets the same cache key as in a full run when it follows another stage', () => {
     const second = (epochs: number) => aPlan({ replicas: 1, stages: [aStage(), ...planOf(epochs).stages] });
     const play = new JobDriver(second(3), new JobDriver(second(2)).gather(1).runToEnd().cachedStages()).gather(1);
     assert.equal(play.work('train').train.firstStep, 17);
@@ -52,36 +52,40 @@ describe('a stage that was trained for fewer epochs before', () => {
   });
 
   const unfit: Readonly<Record<string, (record: StageRecord) => Partial<StageRecord>>> = {
-    'it was rolled back': () => ({ rolledBack: { toEpoch: null } }),
-    'its last epoch was short': () => ({ steps: 7 }),
-    'its first epoch is no longer known': ({ epochs }) => ({ epochs: epochs.slice(1) }),
-    'an epoch was not validated': ({ epochs }) => ({ epochs: epochs.map((one) => ({ ...one, validation: null })) }),
-    'it kept the state of another epoch than is best now': ({ best }) => ({ best: best && { ...best, epoch: 0 } }),
+    'the cached stage was rolled back': () => ({ rolledBack: { toEpoch: null } }),
+    'the last cached epoch was partial': () => ({ steps: 7 }),
+    'the record of the first cached epoch is missing': ({ epochs }) => ({ epochs: epochs.slice(1) }),
+    'a cached epoch was not validated': ({ epochs }) => ({
+      epochs: epochs.map((one) => ({ ...one, validation: null })),
+    }),
+    'the cached best state is not from the epoch that is best now': ({ best }) => ({
+      best: best && { ...best, epoch: 0 },
+    }),
   };
   for (const [why, changes] of Object.entries(unfit)) {
-    it(`is trained again where ${why}`, () => {
+    it(`is retrained if ${why}`, () => {
       const kept = shorter.cachedStages().map((one) => ({ ...one, record: { ...one.record, ...changes(one.record) } }));
       assert.equal(new JobDriver(planOf(4), kept).gather(1).work('train').train.firstStep, 1);
     });
   }
 
   const again: Readonly<Record<string, readonly [JobPlan, firstStep: number]>> = {
-    'it was to be longer then': [planOf(1), 1],
-    'its epochs are other ones': [planOf(4, { epochFacts: facts('f') }), 1],
-    'it would have ended among them': [
+    'the cached stage has more epochs': [planOf(1), 1],
+    'its per-epoch settings differ': [planOf(4, { epochFacts: facts('f') }), 1],
+    'early stopping would have ended it within the cached epochs': [
       planOf(4, { advanceOn: { metric: 'accuracy', mode: 'max', patience: 1, minDelta: 0.5 } }),
       1,
     ],
   };
   for (const [why, [plan, firstStep]] of Object.entries(again)) {
-    it(`is trained again where ${why}`, () => {
+    it(`is retrained if ${why}`, () => {
       const play = new JobDriver(plan, shorter.cachedStages()).gather(1);
       assert.equal(play.work('train').train.firstStep, firstStep);
       assert.ok(!play.kinds().includes('stageContinued'));
     });
   }
 
-  it('is trained again where it advances on a metric that an earlier Thaw did not measure', () => {
+  it('is retrained if early stopping uses a metric that the cached epochs lack', () => {
     const kept = shorter.cachedStages().map(({ record, ...result }) => {
       const epochs = record.epochs.map(({ validation, ...epoch }) => {
         const { auc: _, ...measured } = validation as Metrics;
@@ -106,7 +110,7 @@ it('an extended stage has its own length, the remaining patience and the time al
   assert.deepEqual([plateau, startedAt], [{ best: 0.5, stale: 1 }, play.now - 5000]);
 });
 
-it('a job that watches the previous task looks for no shorter stage', () => {
+it('a job with a retention limit does not look up a shorter cached stage', () => {
   const plan = planOf(4);
   const retention = { classes: 2, maxDrop: 0.1, onExceed: 'rollback' } as const;
   const keys = [plan, { ...plan, retention }].map((one) => nextEpochsKey({ ...shorter.state, plan: one }, []));

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { JobState } from '../state/state.ts';
 import { withoutDowntime } from './progression.ts';
 
-test('the time between a stop and a resume counts for nothing, also in the stage in progress', () => {
+test('the downtime between a stop and a resume is excluded from the job, epoch and current stage times', () => {
   const stages = [
     { startedAt: 10, endedAt: 20 },
     { startedAt: 30, endedAt: null },

@@ -32,8 +32,8 @@ function played(maxDrop: number | null, epochs: readonly (readonly [number, numb
   return play;
 }
 
-describe('the previous task', () => {
-  it('is measured before the first stage, and after each validation', () => {
+describe('the previous task (retention set)', () => {
+  it('is evaluated before the first stage, and after each validation', () => {
     const play = new JobDriver(aWatchedPlan(null)).gather(2);
     assert.deepEqual([play.work('evaluate').split, play.state.stages.length], ['retention', 0]);
     play.reportAll([9]);
@@ -53,7 +53,7 @@ describe('the previous task', () => {
     assert.deepEqual(told, [epoch?.retention]);
   });
 
-  it('is measured with the source before training, and afterwards with what members hold', () => {
+  it('is evaluated with the pretrained weights before training, and with the current weights afterwards', () => {
     const play = new JobDriver(aWatchedPlan(null)).gather(2);
     const told = () => [play.work('evaluate').restoreDigest, play.state.reason];
     assertMatches(told(), ['source', /previous task before training$/]);
@@ -61,13 +61,13 @@ describe('the previous task', () => {
     assertMatches(told(), ['', /previous task$/]);
   });
 
-  it('is not asked for in a job without retention', () => {
+  it('is not evaluated in a job without retention', () => {
     const play = new JobDriver(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2).runToEnd();
     assert.ok(!play.kinds().includes('oldTaskMeasured'));
     assert.ok(!play.state.outbox.some(({ entry }) => 'retention' in entry));
   });
 
-  it('is measured again where all stages were trained before, whose metrics stay', () => {
+  it('is evaluated again even if all stages are cached, and their cached metrics are kept', () => {
     const first = new JobDriver(aWatchedPlan(null)).gather(2).reportAll([9]).runToEnd([8]);
     const again = new JobDriver(aWatchedPlan(null), first.cachedStages()).gather(2);
     assert.equal(again.work('evaluate').split, 'retention');
@@ -91,14 +91,14 @@ const rules: readonly (readonly [
   ended: RegExp | null,
   best: number,
 ])[] = [
-  ['without a limit nothing ends', null, [[5, 9], [6, 0]], null, 1], // biome-ignore format: a table
-  ['a drop of just the limit is allowed, whatever rounding does', 0.2, [[5, 9], [6, 7]], null, 1], // biome-ignore format: a table
-  ['one beyond it ends the stage, and leaves the best of before', 0.2, [[5, 9], [8, 6]], /fell by 30 points; retention.maxDrop allows 20$/, 0], // biome-ignore format: a table
-  ['one alone is best all the same', 0.2, [[5, 6]], /fell by 30 points/, 0], // biome-ignore format: a table
-  ['at a limit of 0 a rise is no drop', 0, [[5, 10], [6, 9]], null, 1], // biome-ignore format: a table
+  ['no drop ends a stage if the limit is unset', null, [[5, 9], [6, 0]], null, 1], // biome-ignore format: a table
+  ['a drop equal to the limit is allowed despite rounding', 0.2, [[5, 9], [6, 7]], null, 1], // biome-ignore format: a table
+  ['a drop above the limit ends the stage and keeps the earlier best', 0.2, [[5, 9], [8, 6]], /fell by 30 points; retention.maxDrop allows 20$/, 0], // biome-ignore format: a table
+  ['a first epoch above the limit is still the best epoch', 0.2, [[5, 6]], /fell by 30 points/, 0], // biome-ignore format: a table
+  ['a limit of 0 allows an accuracy at or above the baseline', 0, [[5, 10], [6, 9]], null, 1], // biome-ignore format: a table
 ];
 
-describe('the rule of retention', () => {
+describe('retention.maxDrop', () => {
   for (const [what, maxDrop, epochs, ended, best] of rules) {
     for (const replicas of [1, 3]) {
       it(`${what}, with ${replicas} trainers`, () => {

@@ -52,13 +52,23 @@ const sourceState = stateOf(0);
 const good: Epochs = [[6, 9], [5, 9]]; // biome-ignore format: a table
 const bad: Epochs = [[8, 8], [9, 3]]; // biome-ignore format: a table
 
-describe('a stage that costs the previous task more than the job allows', () => {
+describe('retention rollback', () => {
   for (const { what, stages, epochs, tests } of [
-    { what: 'the best of the stage before', stages: [head, block], epochs: [...good, ...bad], tests: [0, stateOf(0)] },
-    { what: 'the last one before', stages: [head, all], epochs: [...good, ...bad], tests: [0, stateOf(0)] },
-    { what: 'what two undone stages began with', stages: [head, block, all], epochs: [...good, ...bad, ...bad], tests: [0, stateOf(0)] }, // biome-ignore format: a table
+    {
+      what: 'the best earlier weights (onEnter: restoreBest)',
+      stages: [head, block],
+      epochs: [...good, ...bad],
+      tests: [0, stateOf(0)],
+    },
+    {
+      what: 'the best earlier weights (onEnter: continue)',
+      stages: [head, all],
+      epochs: [...good, ...bad],
+      tests: [0, stateOf(0)],
+    },
+    { what: 'the best weights from before two rollbacks', stages: [head, block, all], epochs: [...good, ...bad, ...bad], tests: [0, stateOf(0)] }, // biome-ignore format: a table
   ] as const) {
-    it(`is rolled back, and the job ends with ${what}`, () => {
+    it(`a stage that exceeds maxDrop is rolled back, and the job ends with ${what}`, () => {
       const ended = play(stages, epochs);
       const { stage, restoreDigest } = ended.work('evaluate');
       assert.deepEqual([stage, restoreDigest], tests);
@@ -67,14 +77,14 @@ describe('a stage that costs the previous task more than the job allows', () => 
     });
   }
 
-  it('leaves the last weights of the stage before, where the job exports the last ones', () => {
+  it('a job that exports the last weights ends with the last weights of the previous stage', () => {
     const ended = play([head, all], [...good, ...bad], { weights: 'last' });
     assert.equal(ended.work('evaluate').restoreDigest, stateOf(1));
     ended.reportAll([7]);
     assert.equal(ended.state.test?.epoch, 1);
   });
 
-  it('gives way to the next stage, which starts as if it had not been there, but for the counters', () => {
+  it('the next stage starts from the state before the rolled-back stage, but continues its counters', () => {
     for (const { next, restored } of [
       { next: { ...all, onEnter: 'restoreBest' as const }, restored: stateOf(0) },
       { next: all, restored: stateOf(0) },
@@ -105,7 +115,7 @@ describe('a stage that costs the previous task more than the job allows', () => 
     }
   });
 
-  it('is reported with its metrics, and loses its states', () => {
+  it('a rolled-back stage is reported with its metrics, and its states are deleted', () => {
     // The job is played to its end, because until then a checkpoint may still come that names the states.
     const ended = play([head, all], [...good, ...bad]).reportAll([7]);
     const [, undone] = ended.state.stages;
@@ -119,7 +129,7 @@ describe('a stage that costs the previous task more than the job allows', () => 
     for (const epoch of [0, 1]) assert.ok(!discarded.includes(stateOf(epoch)), `the state of epoch ${epoch} is`);
   });
 
-  it('goes back to the source where it is the first, whose state is stored before it', () => {
+  it('the first stage rolls back to the pretrained state, which is stored before training', () => {
     const halfway = new JobDriver(aRuledPlan([all, head])).gather(2).reportAll([9]);
     assert.equal(halfway.kind(), 'store');
     assert.equal(halfway.state.stages.length, 0);
@@ -128,13 +138,13 @@ describe('a stage that costs the previous task more than the job allows', () => 
     assert.equal(halfway.work('train').train.restoreDigest, sourceState);
   });
 
-  it('fails the job when no stage is left, and names what was tried', () => {
+  it('the job fails if all stages are rolled back, and the error names them', () => {
     const ended = play([all, block], [[8, 3], [8, 3]]); // biome-ignore format: a table
     assert.equal(ended.state.failure?.code, 'NothingLeft');
     assert.match(ended.state.failure?.message ?? '', /rolled back \("all", "block"\).*0\.2/);
   });
 
-  it('stays as it is while it keeps the limit, and where the job stops instead', () => {
+  it('a stage within maxDrop is kept, and onExceed: stop stores no state before the first stage', () => {
     const kept = play([head, block], [...good, ...good]);
     assert.ok(kept.state.stages.every(({ rolledBack }) => rolledBack === undefined));
     const plan = aRuledPlan([head, block]);
@@ -143,12 +153,12 @@ describe('a stage that costs the previous task more than the job allows', () => 
   });
 });
 
-describe('a stage that was rolled back before', () => {
+describe('a cached stage that was rolled back', () => {
   const first = play([head, block, all], [...good, ...bad, ...good]);
   const kept = cached([head, block, all], [...good, ...bad, ...good]);
 
   for (const reused of [1, 2, 3]) {
-    it(`is reused like any other: ${reused} of three`, () => {
+    it(`is reused like any other stage, with ${reused} of three stages cached`, () => {
       const again = play([head, block, all], [...good, ...bad, ...good], { kept: kept.slice(0, reused) });
       assert.equal(again.kinds().filter((kind) => kind === 'stageReused').length, reused);
       const [one, other] = [first, again].map(({ state }) =>
@@ -175,7 +185,7 @@ describe('a stage that was rolled back before', () => {
   });
 });
 
-describe('a stage that is rolled back where it is worse than the one before', () => {
+describe('a stage with onWorse: rollback', () => {
   const careful = aStage({ name: 'block', facts: facts('d'), onEnter: 'restoreBest', onWorse: 'rollback' });
   /** Plays two stages of two epochs up to the test. */
   const tested = (epochs: readonly number[], after: readonly StagePlan[] = []) => {
@@ -183,17 +193,17 @@ describe('a stage that is rolled back where it is worse than the one before', ()
     return { test: one.state.test, undone: one.state.stages.map(({ rolledBack }) => rolledBack?.toEpoch) };
   };
 
-  it('is rolled back, and the best epoch before it is the result', () => {
+  it('is rolled back if it is worse than the previous stage, whose best epoch becomes the result', () => {
     const { test, undone } = tested([6, 8, 7, 7]);
     assert.deepEqual([test?.stage, test?.epoch, undone], [0, 1, [undefined, 1]]);
   });
 
-  it('stays where it is as good', () => {
+  it('is kept if it ties the previous stage', () => {
     const { test, undone } = tested([6, 8, 7, 8]);
     assert.deepEqual([test?.stage, test?.epoch, undone], [1, 3, [undefined, undefined]]);
   });
 
-  it('makes the next stage compare with the last accepted one', () => {
+  it('is compared with the last accepted stage, not with a stage that was rolled back', () => {
     const { test, undone } = tested([6, 8, 7, 7, 7, 7], [careful]);
     assert.deepEqual([test?.stage, test?.epoch, undone], [0, 1, [undefined, 1, 1]]);
   });
@@ -208,8 +218,8 @@ describe('early stopping with the previous stage as its baseline', () => {
   };
 
   for (const [what, advanceOn, validation, epochs] of [
-    ['ends a stage that only recovers', baseline, [6, 8, 5, 7, 8, 9, 9], 2],
-    ['does not count a tie', baseline, [6, 8, 8, 8, 9, 9, 9], 2],
+    ['ends a stage that improves but does not beat the baseline in time', baseline, [6, 8, 5, 7, 8, 9, 9], 2],
+    ['does not count a tie with the baseline as an improvement', baseline, [6, 8, 8, 8, 9, 9, 9], 2],
     ['continues a stage that beats the baseline in time', baseline, [6, 8, 5, 9, 7, 7, 7], 4],
     ['is off by default', rule, [6, 8, 5, 7, 8, 9, 9], 5],
   ] as const) {
@@ -226,7 +236,7 @@ describe('early stopping with the previous stage as its baseline', () => {
   });
 });
 
-it('no source is stored where a reused stage is what training starts with', () => {
+it('the pretrained state is not stored for rollback if training starts from a cached stage', () => {
   const again = new JobDriver(aRuledPlan([head, block]), cached([head], good)).gather(2).reportAll([9]);
   assert.equal(again.work('train').train.restoreDigest, stateOf(0));
 });

@@ -25,7 +25,7 @@ function tested(play: JobDriver, right: number): JobDriver {
   return play;
 }
 
-it('takes its own weights back after the served ones, though they are those of the last epoch', () => {
+it('a recurring run restores its own weights after testing the served model', () => {
   const play = atTest();
   assert.equal(play.work('evaluate').restoreDigest, 'sha256:served');
   assert.equal(tested(play, 7).work('evaluate').restoreDigest, play.state.latestState?.digest);
@@ -36,18 +36,18 @@ for (const [right, isServed] of [
   [8, true],
   [6, false],
 ] as const) {
-  it(`with ${right} of 10 right against 7 is ${isServed ? '' : 'not '}served`, () => {
+  it(`a new model with ${right} of 10 correct against the served model's 7 is ${isServed ? '' : 'not '}served`, () => {
     const play = tested(tested(atTest(), 7), right);
     assert.deepEqual([play.kind(), servingOf(play.state)?.isServed], ['finish', isServed]);
   });
 }
 
-it('generates no completions with the served model', () => {
+it('testing the served model generates no completions', () => {
   const { state } = atTest();
   assert.deepEqual(directiveMessage({ ...state, plan: { ...plan, prompts: [[1, 2]] } })?.evaluate?.prompts, []);
 });
 
-it('decides once it is tested, and reports it in its status once it has succeeded', () => {
+it("a run's serving decision appears in its status only after the run has succeeded", () => {
   const play = tested(atTest(), 7);
   assert.equal(servingOf(play.state), null);
   assert.equal(jobStatus(tested(play, 6).state, [], 0).serving, null);
@@ -56,7 +56,7 @@ it('decides once it is tested, and reports it in its status once it has succeede
   assertMatches(jobStatus(play.state, [], 0).serving, { isServed: false, reason, before: 'last-night' });
 });
 
-it('tests the served model in the last accepted stage, and logs its run', () => {
+it('the served model is tested in the last accepted stage, and logged with the name of its run', () => {
   const stages = [...plan.stages, aStage({ name: 'block', steps: 4, onWorse: 'rollback' })];
   const play = new JobDriver({ ...plan, stages }).gather(2);
   while (play.kind() !== 'evaluate' || !play.work('evaluate').isOfServed) play.reportAll([8, 5]);
@@ -67,7 +67,7 @@ it('tests the served model in the last accepted stage, and logs its run', () => 
   );
 });
 
-it('judges the served model by the thresholds that are served with it', () => {
+it('the served model is evaluated with its own decision thresholds', () => {
   const countsOf = (samples: number) => {
     const scores = new ScoreTally(1, 30);
     for (let sample = 0; sample < samples; sample++) scores.add(0, true, 0.625);

@@ -23,14 +23,14 @@ const kept = fresh.cachedStages();
 
 const stateOf = (epoch: number): string => `sha256:${epoch.toString(16).padStart(64, 'e')}`;
 
-describe('a job whose first stages were trained before', () => {
+describe('a job whose first stages are cached', () => {
   for (const { reused, epoch, restored } of [
     // The first stage's best state is not its last one; the second stage asks for the best.
     { reused: 1, epoch: 2, restored: stateOf(0) },
     // The third stage continues from the last state of the second one, which the new job's trainers do not hold.
     { reused: 2, epoch: 4, restored: stateOf(3) },
   ]) {
-    it(`begins after ${reused} of them, from the state that a fresh run would have`, () => {
+    it(`starts after ${reused} cached stages, from the state that a fresh run would have`, () => {
       const play = new JobDriver(plan, kept.slice(0, reused)).gather(2);
       assert.deepEqual(play.work('train').train, {
         stage: reused,
@@ -61,7 +61,7 @@ describe('a job whose first stages were trained before', () => {
     { weights: 'best', restored: stateOf(4) },
     { weights: 'last', restored: stateOf(5) },
   ] as const) {
-    it(`tests the ${weights} weights at once when all of them were`, () => {
+    it(`tests the ${weights} weights immediately if all stages are cached`, () => {
       const play = new JobDriver(aPlan({ stages, weights }), kept).gather(2);
       const work = play.work('evaluate');
       assert.deepEqual([work.split, work.stage, work.epoch, work.restoreDigest], ['test', 2, 5, restored]);
@@ -95,7 +95,7 @@ describe('a job whose first stages were trained before', () => {
     assert.equal(stage?.endedAt, fresh.state.stages[0]?.endedAt);
   });
 
-  it('is distinguished by every counter that a stage starts with', () => {
+  it("derives the next cache key from the previous stage's last state, best state, epoch and steps", () => {
     const [first, second] = kept as [StageResult, StageResult];
     const key = keyAfter(first);
     const { record, latestState } = first;
@@ -110,15 +110,15 @@ describe('a job whose first stages were trained before', () => {
   });
 });
 
-describe("a stage's key", () => {
+describe("a stage's cache key", () => {
   const before = keyOf(plan);
   const artifacts = plan.artifacts;
   const inside: readonly (readonly [string, JobPlan])[] = [
-    ['the facts of the job', { ...plan, facts: facts('d') }],
+    ['the job settings', { ...plan, facts: facts('d') }],
     ['the samples', { ...plan, dataDigest: facts('d') }],
     ['the graph', { ...plan, artifacts: { ...artifacts, graph: facts('d') } }],
-    ['the source weights', { ...plan, artifacts: { ...artifacts, weights: [facts('d')] } }],
-    ["the stage's facts", { ...plan, stages: [aStage({ facts: facts('d') })] }],
+    ['the pretrained weights', { ...plan, artifacts: { ...artifacts, weights: [facts('d')] } }],
+    ['the stage settings', { ...plan, stages: [aStage({ facts: facts('d') })] }],
   ];
   for (const [what, changed] of inside) {
     it(`changes with ${what}`, () => {
@@ -128,11 +128,11 @@ describe("a stage's key", () => {
   }
 
   const outside: readonly (readonly [string, JobPlan])[] = [
-    ['the name', { ...plan, name: 'other' }],
+    ['the job name', { ...plan, name: 'other' }],
     ['the number of trainers', { ...plan, replicas: 1 }],
-    ['the weights that are wanted in the end', { ...plan, weights: 'last' }],
+    ['the choice of best or last weights for export', { ...plan, weights: 'last' }],
     ["a stage's name", { ...plan, stages: stages.map((stage) => ({ ...stage, name: `${stage.name}-2` })) }],
-    ['where the samples lie', { ...plan, artifacts: { ...artifacts, dataRoot: '/elsewhere' } }],
+    ['the location of the dataset', { ...plan, artifacts: { ...artifacts, dataRoot: '/elsewhere' } }],
   ];
   for (const [what, changed] of outside) {
     it(`does not change with ${what}`, () => {
@@ -155,10 +155,10 @@ describe("a stage's key", () => {
   });
 });
 
-describe('training', () => {
+describe('a job that uses the stage cache', () => {
   const bad = (id: string) => ({ split: 'train', id, reason: 'truncated' });
 
-  it('waits for the search, and starts with what it found', () => {
+  it('waits for the cache lookup before training, and ignores a second lookup result', () => {
     const play = new JobDriver(plan, null).gather(2);
     assert.deepEqual([play.state.phase, play.kind()], ['Gathering', undefined]);
     assert.match(play.state.reason, /cached stages/);
@@ -169,7 +169,7 @@ describe('training', () => {
     assert.equal(play.state.badSamples.counts.train, 0);
   });
 
-  it('waits for the trainers, and keeps what it found when one of them is lost', () => {
+  it('keeps the cached stages while it waits for trainers, even if a trainer is lost', () => {
     const play = new JobDriver(plan, kept);
     play.dispatch({ kind: 'hello', hello: aHello(0) });
     play.dispatch({ kind: 'ready', from: incarnationOf(0), ready: aReady() });
@@ -180,14 +180,14 @@ describe('training', () => {
     assert.equal(play.join(2, 1).state.stages.length, 3);
   });
 
-  it('searches again under a coordinator that took over before the answer came', () => {
+  it('repeats the cache lookup after a coordinator restart only if the result is still pending', () => {
     const play = new JobDriver(plan, null).gather(2);
     assert.deepEqual(play.dispatch({ kind: 'started' }), [{ kind: 'findStages' }]);
     play.dispatch({ kind: 'stagesFound', results: [], badSamples: [] });
     assert.deepEqual(play.dispatch({ kind: 'started' }), []);
   });
 
-  it('takes nothing over once the job has ended', () => {
+  it('ignores the lookup result once it has ended', () => {
     const play = new JobDriver(plan, null).gather(2);
     play.dispatch({ kind: 'cancel', reason: 'enough' });
     assertIgnored(play, { kind: 'stagesFound', results: kept, badSamples: [] });
@@ -202,7 +202,7 @@ describe('training', () => {
     assert.equal(play.state.failure?.code, 'TooManyBadSamples');
   });
 
-  it('does not start when the reused stages had more bad samples than this job allows', () => {
+  it('fails if the reused stages had more bad samples than it allows', () => {
     const play = new JobDriver(aPlan({ stages, maxBadSamples: 0.02 }), null).gather(2);
     const samples = Array.from({ length: 300 }, (_, i) => bad(`${i}`));
     play.dispatch({ kind: 'stagesFound', results: kept.slice(0, 1), badSamples: samples });
@@ -247,7 +247,7 @@ it("a job's cursor is at the end of the last reused stage", () => {
   assert.deepEqual(cursor, { stage: 2, epochInStage: 1, epoch: 5, step: 24, stageFirstStep: 17, epochStartedAt: 0 });
 });
 
-it('a result that does not follow from the one before is not taken over', () => {
+it('a cached stage that does not follow from the preceding stage is rejected', () => {
   const results = kept.filter((_, stage) => stage !== 1);
   const play = new JobDriver(plan, null).gather(2);
   assert.throws(() => play.dispatch({ kind: 'stagesFound', results, badSamples: [] }), /stage 1 does not follow/);

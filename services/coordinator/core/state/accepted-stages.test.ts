@@ -20,7 +20,7 @@ function aRecord(stage: number, given: Partial<StageRecord> = {}): StageRecord {
 
 const undone = { best: { epoch: 20, value: 0, stored: null }, rolledBack: { toEpoch: 10 } } as Partial<StageRecord>;
 
-test('what comes next builds on the last stage that was not rolled back', () => {
+test('the next stage and the exported weights build on the last stage that was not rolled back', () => {
   const stages = [aRecord(0), aRecord(1), aRecord(2, undone)];
   const latestState = stored('held', 12);
   const state = { stages, latestState, plan: aPlan() } as unknown as JobState;
@@ -40,7 +40,7 @@ test('what comes next builds on the last stage that was not rolled back', () => 
   assert.equal(inputAfter([aRecord(0, undone)], latestState).best, 'sha256:held');
 });
 
-test('a cached stage needs its last state and its best one, once each', () => {
+test('a cached stage references its last and best states, without duplicates', () => {
   const result = (stage: number, latestState: string, given = {}) =>
     ({ record: aRecord(stage, given), latestState: stored(latestState, 1) }) as StageResult;
   assert.deepEqual(statesOf(result(1, 'held')), ['sha256:held', 'sha256:best1']);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { aPlan, JobDriver } from '../../testing/builders.ts';
 import { continueLog, eventLine, record } from './event-log.ts';
 
-test('events are numbered on, also after those that only the file has', () => {
+test('event sequence numbers are consecutive, and continue after the last event in the log file', () => {
   const { state } = new JobDriver(aPlan());
   const logged = record(record(state, 5, { kind: 'jobCancelled', reason: 'a' }), 6, {
     kind: 'jobCancelled',

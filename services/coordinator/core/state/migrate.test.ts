@@ -16,8 +16,8 @@ const sums = {
   totals: { loss: 50_331_653, penalty: 4_194_304, correct: 13 * fixedPointScale },
 };
 
-describe('what was stored when sums had a field for each metric', () => {
-  it('opens as a job state of version 8, and is stored in the form of today', () => {
+describe('migrating the old format with one sum field per metric', () => {
+  it('a version 8 job state is read, and re-encoded in the current format', () => {
     const state = decodeState(readFileSync(path.join(stored, 'job-state-8.json')));
     const { directive, plan, resumed, stages } = state;
     assert.ok(directive?.work.kind === 'train');
@@ -29,7 +29,7 @@ describe('what was stored when sums had a field for each metric', () => {
     assert.doesNotMatch(Buffer.from(encodeState(state)).toString(), /lossSum|"version":8/);
   });
 
-  it('opens as a checkpoint of version 1, and is stored in the form of today', () => {
+  it('a version 1 checkpoint is read, and re-encoded in the current format', () => {
     const { checkpoint, badSamples } = decodeCheckpoint(
       readFileSync(path.join(stored, 'snapshot-1.json'), 'utf8'),
       'it',
@@ -39,18 +39,18 @@ describe('what was stored when sums had a field for each metric', () => {
     assert.deepEqual(decodeCheckpoint(encodeCheckpoint(checkpoint, badSamples), 'it').checkpoint, checkpoint);
   });
 
-  it('is refused where it is newer than this Thaw', () => {
+  it('a job state with a newer version than supported is rejected', () => {
     const newer = readFileSync(path.join(stored, 'job-state-8.json'), 'utf8').replace('"version": 8', '"version": 12');
     assert.throws(() => decodeState(Buffer.from(newer)), /version 12;.* 8 to 11/);
   });
 });
 
-describe('what was stored with the field names of job state 10 and checkpoint 2', () => {
+describe('migrating the field names of job state version 10 and checkpoint version 2', () => {
   const decoded = (state: object) => decodeState(Buffer.from(JSON.stringify({ version: 10, ...state })));
   const [state, metrics] = [{ digest: 'sha256:a', bytes: 1, epoch: 0 }, { accuracy: 0.5 }];
   const transfer = { from: 'a', to: ['b'], done: [], bytes: 1 };
 
-  it('opens as a job state, whose unpublished events keep their names', () => {
+  it("a job state's fields are renamed, but its unpublished events are unchanged", () => {
     const train = { soFar: sums, snapshotMember: 1, handOver: transfer };
     const outbox = [{ entry: { kind: 'oldTaskMeasured', oldTask: metrics } }];
     const { pending: _, ...found } = decoded({
@@ -79,11 +79,11 @@ describe('what was stored with the field names of job state 10 and checkpoint 2'
     });
   });
 
-  it('opens as a job state that ranks blocks', () => {
+  it('a rank directive becomes a rankBlocks directive', () => {
     assert.deepEqual(decoded({ directive: { work: { kind: 'rank' } } }).directive, { work: { kind: 'rankBlocks' } });
   });
 
-  it('opens as a checkpoint', () => {
+  it("a checkpoint's schedule fields are renamed", () => {
     const snapshot = { sums, schedule: { held: state, oldTask: metrics } };
     const text = JSON.stringify({ kind: 'thaw-snapshot', version: 2, numericsVersion: 2, snapshot });
     const schedule = { latestState: state, previousTask: metrics };

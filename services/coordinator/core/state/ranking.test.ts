@@ -19,10 +19,10 @@ const stages = [
 const plan = aPlan({ stages });
 const stateOf = (epoch: number): string => `sha256:${epoch.toString(16).padStart(64, 'e')}`;
 
-describe('the order of the blocks', () => {
+describe('the block ranking', () => {
   for (const [what, norms, order] of [
     [
-      'the largest gradient against the weights first',
+      'the largest gradient-to-weight ratio first',
       [
         ['a', 1, 4],
         ['b', 1, 2],
@@ -31,7 +31,7 @@ describe('the order of the blocks', () => {
       'cba',
     ],
     [
-      'of equal ones that nearer to the output, which is said first',
+      'tied blocks in their reported order, nearest to the output first',
       [
         ['a', 1, 2],
         ['b', 3, 1],
@@ -40,7 +40,7 @@ describe('the order of the blocks', () => {
       'bac',
     ],
     [
-      'one without weights last',
+      'a block with a zero weight norm last',
       [
         ['a', 5, 0],
         ['b', 0.1, 9],
@@ -48,7 +48,7 @@ describe('the order of the blocks', () => {
       'ba',
     ],
     [
-      'one without a gradient after the others',
+      'a block with a zero gradient last',
       [
         ['a', 0, 1],
         ['b', 0.1, 9],
@@ -56,7 +56,7 @@ describe('the order of the blocks', () => {
       'ba',
     ],
   ] as const) {
-    it(`has ${what}`, () => {
+    it(`puts ${what}`, () => {
       const blocks = norms.map(([block, gradient, weights]) => ({ block, gradient, weights }));
       const ranked = rankBlocks({ count: 8, blocks });
       assert.equal(ranked.blocks.map(({ block }) => block).join(''), order);
@@ -64,7 +64,7 @@ describe('the order of the blocks', () => {
     });
   }
 
-  it('holds every block once, falling, and no factor on all gradients changes it', () => {
+  it('lists every block once by descending ratio, and is unchanged when all gradients are doubled', () => {
     const norm = fc.double({ min: 0, max: 1e3, noNaN: true });
     const norms = fc.array(fc.record({ gradient: norm, weights: norm }), { minLength: 1, maxLength: 20 });
     fc.assert(
@@ -87,7 +87,7 @@ const aBlock = (i: number) => ({
   weights: i + 1,
 });
 
-it('as many blocks as are ranked may be measured, with norms of zero and none that is infinite', () => {
+it('block norms may be zero for the maximum number of blocks, but may not be infinite', () => {
   const blocks = Array.from({ length: rankedBlocksMax }, (_, i) => ({ ...aBlock(i), gradient: 0 }));
   assert.equal(normsProblem({ count: 1, blocks }), null);
   const infinite = [{ block: 'a', gradient: Number.POSITIVE_INFINITY, weights: 1 }];
@@ -102,7 +102,7 @@ function measured(kept?: JobDriver['cachedStages']): JobDriver {
 }
 
 describe('a job that trains ranked blocks', () => {
-  it('measures them once, after the stage before, with its best weights', () => {
+  it('ranks the blocks once, with the best weights of the preceding stage', () => {
     const play = measured();
     assert.deepEqual(play.work('rankBlocks'), { kind: 'rankBlocks', restoreDigest: stateOf(0) });
     assert.deepEqual(directiveMessage(play.state)?.rankedBlocks, []);
@@ -121,7 +121,7 @@ describe('a job that trains ranked blocks', () => {
     });
   });
 
-  it('sends the order with every later directive', () => {
+  it('sends the ranking with every later directive', () => {
     const play = measured().reportAll();
     assert.equal(play.kind(), 'train');
     for (; play.kind() !== 'finish'; play.reportAll([6, 5])) {
@@ -133,7 +133,7 @@ describe('a job that trains ranked blocks', () => {
     ['restoreBest', 0],
     ['continue', 1],
   ] as const) {
-    it(`has members restore what the next stage starts with, onEnter ${onEnter}, since they hold what was measured`, () => {
+    it(`restores the next stage's starting state after ranking, with onEnter: ${onEnter}`, () => {
       const [head, one] = stages as [(typeof stages)[0], (typeof stages)[0]];
       for (const script of [
         [6, 5],
@@ -162,7 +162,7 @@ describe('a job that trains ranked blocks', () => {
     }
   });
 
-  it('stops where members measure different norms, and names one', () => {
+  it('fails if trainers measure different norms, and names them', () => {
     const play = measured();
     const [block, ...others] = someNorms().blocks;
     for (const [from, report] of play.reports()) {
@@ -184,7 +184,7 @@ describe('a job that trains ranked blocks', () => {
     [{ count: 1, blocks: [{ block: 'a', gradient: Number.NaN, weights: 1 }] }, / a: NaN and 1/],
     [{ count: 1, blocks: [{ block: 'a', gradient: 1, weights: -1 }] }, / a: 1 and -1/],
   ] as const) {
-    it(`stops where a member's answer ${String(said)}`, () => {
+    it(`fails on an invalid ranking report with ${String(said)}`, () => {
       const play = measured();
       for (const [from, report] of play.reports()) {
         play.dispatch({ kind: 'report', from, report: { ...report, ranked } as typeof report });
@@ -200,7 +200,7 @@ describe('a job whose blocks were ranked before', () => {
   const kept = fresh.cachedStages();
   const keysOf = ({ state }: JobDriver): string[] => state.stages.map(({ key }) => key);
 
-  it('reuses the first stage with its order, and the stages after it', () => {
+  it('reuses the first stage with its ranking, and the stages after it', () => {
     const again = new JobDriver(plan, kept).gather(2);
     assert.equal(again.work('evaluate').split, 'test');
     assert.equal(again.kinds().filter((kind) => kind === 'stageReused').length, 3);
@@ -208,14 +208,14 @@ describe('a job whose blocks were ranked before', () => {
     assert.deepEqual(again.state.stages[0]?.ranking, fresh.state.stages[0]?.ranking);
   });
 
-  it('continues after the first stage without measuring again', () => {
+  it('continues after the first stage without ranking again', () => {
     const again = new JobDriver(plan, kept.slice(0, 2)).gather(2);
     assert.equal(again.work('train').train.stage, 1);
     assert.deepEqual(directiveMessage(again.state)?.rankedBlocks, ['middle', 'first', 'last']);
     assert.deepEqual(keysOf(again.runToEnd([6, 5])), keysOf(fresh));
   });
 
-  it('measures again if the stage was cached without its order, and caches the order', () => {
+  it('ranks again if the stage was cached without its ranking, and caches the ranking', () => {
     const again = new JobDriver(plan, kept.slice(0, 1)).gather(2);
     assert.equal(again.work('rankBlocks').restoreDigest, stateOf(0));
     again.reportAll();

@@ -21,7 +21,7 @@ function restoredBy(work: Work): string {
 /** Right predictions of ten in each epoch, on the validation set and on the previous task. */
 const epochs = fc.array(fc.integer({ min: 0, max: 9 }), { minLength: 8, maxLength: 8 });
 
-it('no state is removed that is restored or exported later', () => {
+it('a state that is later restored or exported is never deleted', () => {
   const counts = { train: 100, validation: 20, test: 20, retention: 30 };
   const retention = { classes: 2, maxDrop: 0.3, onExceed: 'rollback' } as const;
   const parts = { validation: 3, test: 3, retention: 3 };
@@ -57,21 +57,21 @@ const undone = stage('undone', { rolledBack: {} });
 for (const [what, holder, digests] of [
   ['a restore point', { restorePoints: [{ digest: 'file', states: ['own', 'best'] }] }, 'file own best'],
   ['halted training', restoring('restored'), 'restored'],
-  ['training from the source', restoring(sourceState), ''],
+  ['training from the pretrained weights', restoring(sourceState), ''],
   ['the newest epoch', { latestState: stored('held') }, 'held'],
   [
-    'a stage after one that was undone',
+    'the stages around a rollback',
     { stages: [stage('old'), stage('before'), undone, stage('best', { entry: stored('entry') })] },
     'best before entry',
   ],
-  ['a snapshot that may come', { pending: { ...bare.pending, schedules: [{ schedule }] } }, 'held best'],
+  ['an expected checkpoint', { pending: { ...bare.pending, schedules: [{ schedule }] } }, 'held best'],
   [
-    'a snapshot that is being written',
+    'a checkpoint that is being written',
     { pending: { ...bare.pending, writing: [{ state: stored('own'), schedule }] } },
     'own held best',
   ],
 ] as const) {
-  it(`what ${what} refers to is removed with it`, () => {
+  it(`blobs referenced only by ${what} are deleted when that reference is dropped`, () => {
     const holding = { ...bare, ...holder } as unknown as JobState;
     const removed = discards(holding, bare).map((effect) => effect.kind === 'discard' && effect.digest);
     assert.deepEqual([removed.join(' '), discards(bare, holding)], [digests, []]);

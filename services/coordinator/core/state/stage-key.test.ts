@@ -31,6 +31,6 @@ test('a stage that a GPU trained with the float64 update is not reused', () => {
   assert.notEqual(stageKey(onGpu, 1, input), digestOfJson({ ...decisive, kind: 'thaw-stage', stage: 'of the stage' }));
 });
 
-test('epochs that depend on their number have no key', () => {
+test('a stage whose epochs depend on the total epoch count has no epochs cache key', () => {
   assert.equal(epochsKey(state, 0, null), null);
 });

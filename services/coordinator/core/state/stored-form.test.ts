@@ -4,7 +4,7 @@ import { training } from '../../testing/driver-actions.ts';
 import { jobStateVersion } from './state.ts';
 import { decodeState, encodeState, sameStored, stateBytesMax } from './stored-form.ts';
 
-test('a state of version 8 is read with the equivalent current engine class', () => {
+test('a version 8 job state is read with the equivalent current engine class', () => {
   const engineClass = {
     engine: 'tensorflow',
     version: 'tfjs-node 4.22.0, tensorflow 2.21.0, node 20.20.2, sharp 0.35.5, libvips 8.18.7',
@@ -25,12 +25,12 @@ test('a state of version 8 is read with the equivalent current engine class', ()
   });
 });
 
-test('a state that is older than version 8 is refused', () => {
+test('a job state older than version 8 is rejected', () => {
   const message = /version 7;.* 8 to/;
   assert.throws(() => decodeState(Buffer.from('{"version":7}')), { code: 'VersionUnknown', message });
 });
 
-test('a state is stored up to its limit, and not a byte beyond', () => {
+test('a job state of exactly 512 KiB is encoded, and a larger one is rejected', () => {
   const state = { ...training(1).state, reason: '' };
   const reason = 'x'.repeat(stateBytesMax - encodeState(state).length);
   assert.equal(encodeState({ ...state, reason }).length, 512 * 1024);
@@ -38,7 +38,7 @@ test('a state is stored up to its limit, and not a byte beyond', () => {
   assert.throws(() => encodeState({ ...state, reason: `${reason}x` }), { message });
 });
 
-test('a state is written again for every change but of reports and of events that were published', () => {
+test('a job state is rewritten for every change except to pending reports and the event outbox', () => {
   const { state } = training(1);
   const changes = [{ pending: { ...state.pending } }, { outbox: [] }, { reachedStep: 3 }];
   assert.deepEqual(
@@ -47,13 +47,13 @@ test('a state is written again for every change but of reports and of events tha
   );
 });
 
-test('a state that gains a field has to be stored', () => {
+test('a job state that gains a field counts as changed', () => {
   const { state } = training(1);
   const { phase: _, ...without } = state;
   assert.equal(sameStored(without as typeof state, state), false);
 });
 
-test('reports are not stored, and everything else is', () => {
+test('the stored job state includes everything except the pending reports', () => {
   const { state } = training(1);
   const { pending: _, ...stored } = state;
   assert.deepEqual(JSON.parse(Buffer.from(encodeState(state)).toString()), stored);

@@ -24,7 +24,7 @@ const textOf = (part: unknown): string =>
     .replace(/\s+/g, ' ')
     .trim();
 
-test('numbers are shown as ranges', () => {
+test('consecutive numbers are shown as ranges', () => {
   assert.deepEqual([[], [4], [0, 1, 2, 5, 7, 8]].map(rangesText), ['none', '4', '0–2, 5, 7–8']);
 });
 
@@ -34,7 +34,7 @@ function log(...events: readonly object[]) {
   return made;
 }
 
-test('the log has the newest events, without those that charts and the newest checkpoint show', () => {
+test('the event list keeps the newest 200 events, omits stateStored, and shows only the last checkpoint', () => {
   const scaled = Array.from({ length: 203 }, (_, i) => ({ kind: 'trainersScaled', from: i, to: i + 1 }));
   const snapshot = (step: number) => ({ kind: 'snapshotStored', step, bytes: 1 });
   const made = log(...scaled, { kind: 'stateStored' }, snapshot(3), snapshot(4));
@@ -48,7 +48,7 @@ test('the log has the newest events, without those that charts and the newest ch
   assert.doesNotMatch(over, /step 4/);
 });
 
-test('twelve events are shown at once, and earlier ones are mentioned only if there are some', () => {
+test('the event list shows twelve events, and an "earlier events" note only if there are more', () => {
   const endOf = (length: number): string => {
     const made = log(...Array.from({ length }, (_, i) => ({ kind: 'trainersScaled', from: i + 2, to: i + 3 })));
     return textOf(eventsSection({ log: made, state: {} } as unknown as LiveData).body).replace(
@@ -60,7 +60,7 @@ test('twelve events are shown at once, and earlier ones are mentioned only if th
   assert.deepEqual([endOf(12), endOf(13)], [first, `1 earlier event ${first}`]);
 });
 
-test('the log describes a stage from earlier events, and keeps epochs only for the charts', () => {
+test('the run log numbers a stage using jobStarted, and keeps epoch events only for the charts', () => {
   const validation = { loss: 0.5, count: 8 };
   const made = log(
     {
@@ -92,7 +92,7 @@ function data(given: object, ofStatus: object = {}): LiveData {
   return { state, status: { ...status, ...ofStatus }, ...shown, ...given } as unknown as LiveData;
 }
 
-test('a run that could be faster reports why', () => {
+test('the live page lists the causes of a slow run', () => {
   const parts = (reading: number) => ({ parts: { data: reading, features: 1, compute: 1, exchange: 1, apply: 1 } });
   assert.deepEqual(delays(data({ lastEpoch: parts(0.9) })), []);
   assert.deepEqual(
@@ -120,7 +120,7 @@ const progress = {
   ...{ stage: 0, stages: 2, stageName: 'head', epochInStage: 1, epochsInStage: 5, stepInEpoch: 9, stepsInEpoch: 8 },
 };
 
-test('the top of the page reports how far and how good the run is', () => {
+test("the page header shows the run's progress and metrics", () => {
   const shown = textOf(nowMarkup(data({}, { progress })));
   assert.match(shown, /^Stage 1 of 2 “head”, epoch 2 of at most 5, step 8 of 8: training 25\.6 %/);
   assert.match(shown, /time left 1 min 05 s .* training loss 0\.5000 accuracy 75\.0 %/);
@@ -134,7 +134,7 @@ test('the top of the page reports how far and how good the run is', () => {
   assert.deepEqual(titles, ['25 % digits', 'digits', 'digits: failed']);
 });
 
-test('the top of the page shows no metric that has not been measured', () => {
+test('the page header shows no metric that has not been measured', () => {
   for (const early of [{ progress, generation: 0 }, { progress: null }]) {
     assert.equal(textOf(nowMarkup(data({}, early))), 'Training trainers 2 of 2 ready');
   }
@@ -156,7 +156,7 @@ test('a finished run shows its output paths and next steps', () => {
   assert.match(textOf(endingMarkup(data({ isOutElsewhere: true }, bad))), /thaw results digits$/);
 });
 
-test('stages are done, reused, rolled back, in progress or to come', () => {
+test('stages are listed as done, reused, rolled back, running or pending', () => {
   const record = (stage: number, given: object) => {
     const usual = { reused: null, best: null, epochsDone: 2, ended: null, startedAt: 5000, endedAt: 66_000 };
     return { stage, ...usual, ...given };
@@ -196,14 +196,14 @@ test('trainers are listed with their shards and their work', () => {
   assert.match(textOf(trainersSection(data({ state, heartbeat: () => null })).body), /trainer-0 no heartbeat yet/);
 });
 
-test('trainers are listed by the numbers in their names', () => {
+test('trainers are sorted numerically by name', () => {
   const { state } = new JobDriver(aPlan()).gather(2);
   const members = state.members.map((member, i) => ({ ...member, name: i === 0 ? 'trainer-10' : 'trainer-9' }));
   const shown = textOf(trainersSection(data({ state: { ...state, members }, heartbeat: () => null })).body);
   assert.match(shown, /trainer-9 no heartbeat yet 4–7 trainer-10 no heartbeat yet 0–3$/);
 });
 
-test('each trainer reports what it does: its phase, or that it comes or goes', () => {
+test("a trainer's row shows its phase, or that it is joining or leaving", () => {
   const { state } = new JobDriver(aPlan({ replicas: 1 })).gather(1);
   const row = (beat: object, member: object = {}, more: object = {}): string => {
     const changed = { ...state, members: [{ ...state.members[0], ...member }], ...more };
@@ -222,7 +222,7 @@ test('each trainer reports what it does: its phase, or that it comes or goes', (
   assertMatches(textOf(trainersSection(data({ state, isOver: true })).body), /ended/);
 });
 
-test('the loss by step is drawn from two points on, also before the first epoch has ended', () => {
+test('the step loss chart appears once there are two points, even during the first epoch', () => {
   const losses = [
     { x: 3, y: 2.5 },
     { x: 9, y: 0.25 },
@@ -233,25 +233,25 @@ test('the loss by step is drawn from two points on, also before the first epoch 
   assert.match(shown(2), /per step.*From 2\.5 at step 3 to 0\.25 at step 9\./);
 });
 
-test('a model that was tested before training ends with both results', () => {
+test('the final summary shows both the baseline and the test result if the model has a baseline', () => {
   const { state } = new JobDriver(aPlan({ prompts: [] })).gather(2).reportAll([2]).runToEnd([9]);
   const shown = textOf(endingMarkup(data({ state }, { state: 'Succeeded' })));
   assert.match(shown, /before training .*0\.8000.* test .*0\.1000.*, 30 /);
 });
 
-test('any other model ends with the result of its test alone', () => {
+test('the final summary shows only the test result if the model has no baseline', () => {
   const { state } = new JobDriver(aPlan()).gather(2).runToEnd([9]);
   assert.match(textOf(endingMarkup(data({ state }, { state: 'Succeeded' }))), /^Succeeded test .*0\.1000/);
 });
 
-test('a waiting run shows that in its title and header, and guests count as trainers', () => {
+test('a suspended run shows its state in the page title and header, and guests count as trainers', () => {
   const waiting = data({}, { progress, state: 'Suspended', reason: 'for the night', trainersReady: 1, guests: 1 });
   assert.equal(pageTitle(waiting), 'digits: suspended');
   assert.match(textOf(nowMarkup(waiting)), /^Suspended: for the night .* trainers 1 of 3 ready$/);
   assert.doesNotMatch(nowMarkup(waiting).text, /class="delays"/);
 });
 
-test('the stage in progress and a bad end stand out, and a cancelled run has no code', () => {
+test('the current stage and a bad outcome are highlighted, and a cancelled run shows no error code', () => {
   const classesIn = (part: unknown) =>
     Array.from((part as Markup).text.matchAll(/class="(current|other|end \w+)"/g), ([, name]) => name);
   const { state } = new JobDriver(aPlan({ stages: [aStage(), aStage({ name: 'all' })] })).gather(2);

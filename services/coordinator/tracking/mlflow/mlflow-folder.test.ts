@@ -8,7 +8,7 @@ import { mlflowFolder } from './mlflow-folder.ts';
 
 const folder = await temporaryFolder({ after });
 
-test("writes the files of MLflow's own store", async () => {
+test("the MLflow folder store writes metrics, params and meta.yaml in MLflow's file format", async () => {
   const store = mlflowFolder(path.join(folder, 'mlruns'), () => 5);
   const experimentId = await store.experimentOf('pets');
   assert.equal(await store.experimentOf('pets'), experimentId);
@@ -25,7 +25,7 @@ test("writes the files of MLflow's own store", async () => {
     assert.ok(meta.split('\n').includes(line), `${line} is not in\n${meta}`);
 });
 
-test('has the experiment 0 as its default, numbers for how runs end, and no run that it did not start', async () => {
+test('the MLflow folder store uses experiment 0 as default, numeric statuses, and rejects unknown runs', async () => {
   const root = path.join(folder, 'default');
   const store = mlflowFolder(root, () => 5);
   assert.deepEqual([await store.experimentOf('Default'), await readdir(root)], ['0', ['0']]);
@@ -42,7 +42,7 @@ test('has the experiment 0 as its default, numbers for how runs end, and no run 
   await assert.rejects(store.logBatch('other', {}), { message: new RegExp(`^${root} .*no run other$`) });
 });
 
-test('an experiment and a run have all fields that MLflow asks for, and a run has its tags', async () => {
+test("the MLflow folder store writes all required experiment and run fields, and the run's tags", async () => {
   const root = path.join(folder, 'fields');
   const store = mlflowFolder(root, () => 5);
   const experimentId = await store.experimentOf('pets');

@@ -31,7 +31,7 @@ after(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-test('makes an experiment that is not there', async () => {
+test('the MLflow client creates a missing experiment', async () => {
   answers.push([404, { error_code: 'RESOURCE_DOES_NOT_EXIST' }], [200, { experiment_id: '5' }]);
   const store = await mlflowServer({ trackingUri: `http://${address}/base/`, credentialsFile: '' });
   assert.equal(await store.experimentOf('my pets'), '5');
@@ -44,7 +44,7 @@ test('makes an experiment that is not there', async () => {
   );
 });
 
-test("shows credentials in the order of MLflow's client: user and password, token, address", async () => {
+test('MLflow credentials take precedence in the official order: user and password, token, URL', async () => {
   const credentialsFile = path.join(folder, 'credentials');
   const basic = (pair: string): string => `Basic ${Buffer.from(pair).toString('base64')}`;
   const shown = async (env: object, uri = `http://${address}`): Promise<string | undefined> => {
@@ -66,7 +66,7 @@ test("shows credentials in the order of MLflow's client: user and password, toke
   assert.equal(await shown({ username: 'ann', password: 'word' }), basic('ann:word'));
 });
 
-test('distinguishes permanent from transient errors', async () => {
+test('the MLflow client distinguishes permanent from transient errors', async () => {
   const store = await mlflowServer({ trackingUri: `http://${address}`, credentialsFile: '' });
   answers.push([400, { message: 'Invalid value' }], [503, { message: 'busy' }]);
   await assert.rejects(store.logBatch('a', {}), (thrown: unknown) => {
@@ -75,7 +75,7 @@ test('distinguishes permanent from transient errors', async () => {
   await assert.rejects(store.logBatch('a', {}), (thrown: unknown) => !(thrown instanceof MlflowRefusal));
 });
 
-test('takes an empty answer, quotes 300 characters of another, and tries again where rights may be given', async () => {
+test('the MLflow client accepts an empty body, truncates error text, and treats 401 and 403 as transient', async () => {
   const store = await mlflowServer({ trackingUri: `http://${address}`, credentialsFile: '' });
   answers.push([200]);
   await store.logBatch('a', {});
@@ -94,7 +94,7 @@ test('takes an empty answer, quotes 300 characters of another, and tries again w
   }
 });
 
-test('finds an experiment, also one that another run has made a moment ago, unless the server is unreachable', async () => {
+test('the MLflow client finds an experiment, even one created concurrently, and fails on HTTP 503', async () => {
   const store = await mlflowServer({ trackingUri: `http://${address}`, credentialsFile: '' });
   const found = (id: string) => [200, { experiment: { experiment_id: id } }] as const;
   answers.push(found('3'), [404, {}], [400, { error_code: 'RESOURCE_ALREADY_EXISTS' }], found('4'), [503, { at: 1 }]);
@@ -102,7 +102,7 @@ test('finds an experiment, also one that another run has made a moment ago, unle
   await assert.rejects(store.experimentOf('pets'), { message: 'HTTP status 503: {"at":1}' });
 });
 
-test("starts, fills and ends a run with the fields of MLflow's API", async () => {
+test('the MLflow client creates, logs and ends a run with the fields of the REST API', async () => {
   const store = await mlflowServer({ trackingUri: `http://${address}`, credentialsFile: '' });
   answers.push([200, { run: { info: { run_id: 'r' } } }]);
   assert.equal(await store.createRun({ experimentId: '5', name: 'digits', user: 'ann', startTime: 10 }), 'r');

@@ -79,7 +79,7 @@ async function until(isTrue: () => boolean): Promise<void> {
   while (!isTrue()) await new Promise((resolve) => setTimeout(resolve, 2));
 }
 
-test('a server that is unreachable costs one warning, and gets all of it later', async () => {
+test('an unreachable MLflow server causes one warning, and receives all metrics once it is back', async () => {
   const server = new Server();
   server.reason = new Error('fetch failed', { cause: new Error('connect ECONNREFUSED') });
   const opening = show(server, 'away');
@@ -99,7 +99,7 @@ test('a server that is unreachable costs one warning, and gets all of it later',
   assert.match(opening.warnings[0] ?? '', /^MLflow at http:\/\/mlflow: fetch failed: connect ECONNREFUSED; .*retried$/);
 });
 
-test('a run that is resumed continues in the same one, and reports nothing twice', async () => {
+test('a resumed run continues in the same MLflow run, and logs nothing twice', async () => {
   const server = new Server();
   const first = await show(server, 'resumed');
   await first.add(epochs(0, 1));
@@ -116,7 +116,7 @@ test('a run that is resumed continues in the same one, and reports nothing twice
   assert.deepEqual(params, [{ key: 'seed', value: '7' }]);
 });
 
-test('what MLflow refuses is left out, and what follows is not', async () => {
+test('a batch that MLflow rejects is skipped, and later batches are still sent', async () => {
   const server = new Server();
   const opening = show(server, 'refused');
   const tracker = await opening;
@@ -152,7 +152,7 @@ test("the last request respects MLflow's size limit, and the status is set even 
   assert.equal(other.runs.get('run-0')?.status, 'FINISHED');
 });
 
-test('a run ends with a warning if the server stays unreachable', async () => {
+test('a run ends with a warning if the MLflow server stays unreachable', async () => {
   const server = new Server();
   server.reason = new Error('away');
   const opening = show(server, 'late');
@@ -162,7 +162,7 @@ test('a run ends with a warning if the server stays unreachable', async () => {
   assert.match(opening.warnings.at(-1) ?? '', /outcome/);
 });
 
-test('more metrics than one request takes all arrive, in their order', async () => {
+test('metrics that exceed one MLflow request are split, and all arrive in order', async () => {
   const server = new Server();
   const tracker = await show(server, 'many');
   const losses = Array.from({ length: 2400 }, (_, step) => ({ at: step, step, loss: 1 }));
@@ -193,7 +193,7 @@ test('another job or tracking URI starts a new run, in the experiment given by n
   ]);
 });
 
-test('a run that somebody has started gets the settings a hundred at a time, as MLflow takes names and values', async () => {
+test('an existing MLflow run gets the parameters in batches of 100, with valid names and truncated values', async () => {
   const server = new Server();
   const runId = await server.createRun({ experimentId: '0', name: 'mine', user: 'bob', startTime: 0 });
   const numbers = Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`n${i}`, i]));
@@ -217,7 +217,7 @@ test('a run that somebody has started gets the settings a hundred at a time, as 
   ]);
 });
 
-test('losses of steps do not make a run forget which epochs it has reported', async () => {
+test('logging step losses does not make a resumed run log its epochs again', async () => {
   const server = new Server();
   for (const step of [7, 8]) {
     const tracker = await show(server, 'stepped');
@@ -231,7 +231,7 @@ test('losses of steps do not make a run forget which epochs it has reported', as
   );
 });
 
-test('a part of the description that is refused is a warning, and all that follows it arrives', async () => {
+test('run tags that MLflow rejects cause a warning, and parameters and metrics are still sent', async () => {
   const server = new Server();
   const take = server.logBatch.bind(server);
   server.logBatch = (id, batch) =>

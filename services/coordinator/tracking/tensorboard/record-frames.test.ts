@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { framed, maskedCrc32c, recordsIn } from './record-frames.ts';
 
-test('has the checksum of RFC 3720, masked as TensorFlow does', () => {
+test('the TFRecord checksum is the CRC32C of RFC 3720, masked as in TensorFlow', () => {
   const crc = 0xe3069283; // of these nine digits
   const masked = (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0;
   assert.equal(maskedCrc32c(Buffer.from('123456789')), masked);
 });
 
-test('reads whole records, up to one that is damaged or cut off', () => {
+test('the TFRecord reader stops at the first corrupt or truncated record', () => {
   const file = Buffer.concat(['one', '', 'three'].map((text) => framed(Buffer.from(text))));
   const read = (bytes: Buffer): string[] => recordsIn(bytes).map(String);
   assert.deepEqual(read(file), ['one', '', 'three']);
@@ -18,7 +18,7 @@ test('reads whole records, up to one that is damaged or cut off', () => {
   assert.deepEqual(read(file), []);
 });
 
-test('frames a record with its length in eight bytes, and a checksum of each', () => {
+test('a TFRecord frame has an 8-byte length, the data, and a checksum of each', () => {
   const frame = framed(Buffer.from('one'));
   const length = Buffer.of(3, 0, 0, 0, 0, 0, 0, 0);
   assert.deepEqual(

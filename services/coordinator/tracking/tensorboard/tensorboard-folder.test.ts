@@ -32,7 +32,7 @@ const run = async (uid: string, news: RunUpdate): Promise<void> => {
   await board.close();
 };
 
-test('a process that continues with a run adds what is not there yet, in a later file', async () => {
+test('a resumed run writes only new points, to a later TensorBoard event file', async () => {
   await run('A', epochs(0, 1));
   await run('A', epochs(0, 1, 2));
   assert.deepEqual(await curvesIn(path.join(folder, 'train')), {
@@ -53,7 +53,7 @@ test('a process that continues with a run adds what is not there yet, in a later
   assert.deepEqual(above, ['events.out.tfevents.6.thaw.A'], 'the parameters are there once');
 });
 
-test('another job in the folder starts again', async () => {
+test('a different job replaces the TensorBoard event files in the folder', async () => {
   await run('A', epochs(0, 1));
   await run('B', epochs(0));
   assert.deepEqual(await readdir(path.join(folder, 'train')), ['events.out.tfevents.5.thaw.B']);
@@ -84,7 +84,7 @@ test('a file has one version record and one timestamped record per step; a split
   assert.deepEqual((await readdir(own)).sort(), ['events.out.tfevents.5.thaw.A', 'train']);
 });
 
-test('how a run has ended is reported as a status of its session', async (context) => {
+test("a run's outcome is written as the status of its TensorBoard hparams session", async (context) => {
   for (const [kind, status] of [
     ['jobSucceeded', 1],
     ['jobFailed', 2],
@@ -99,7 +99,7 @@ test('how a run has ended is reported as a status of its session', async (contex
   }
 });
 
-test('settings are there from the start, as a table for people and with their types for comparisons', async (context) => {
+test('job parameters are written to TensorBoard at the start, as a text table and as typed hparams', async (context) => {
   const own = await temporaryFolder(context);
   const parameters = { seed: 7, select: 'a|b', nesterov: true, useBias: false, l2: 0 };
   await (await openTensorboard({ folder: own, uid: 'A', now: 5000, parameters })).close();
@@ -130,7 +130,7 @@ test('settings are there from the start, as a table for people and with their ty
   assert.deepEqual(typed, Object.entries(parameters));
 });
 
-test('each split is a separate run, and files of other programs stay', async (context) => {
+test('each split is a separate TensorBoard run, and event files of other programs are kept', async (context) => {
   const own = await folderWith(context, { 'events.out.tfevents.1.laptop.v2': '' });
   const sets = ['validation', 'test', 'retention'] as const;
   const points = sets.map((set, i) => ({ set, epoch: 4, metrics: { loss: i + 1, accuracy: 0.5 } }));
@@ -142,7 +142,7 @@ test('each split is a separate run, and files of other programs stay', async (co
   assert.ok((await readdir(own)).includes('events.out.tfevents.1.laptop.v2'));
 });
 
-test('a failed and resumed run has its new end status, or none', async (context) => {
+test('a run that failed and was resumed has only its final TensorBoard end status, or none if cancelled', async (context) => {
   for (const [last, statuses] of [
     ['jobSucceeded', [1]],
     ['jobCancelled', []],
