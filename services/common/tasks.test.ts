@@ -4,7 +4,7 @@ import { taskNames } from './task-names.ts';
 import { inferenceCommand, isLowerBetter, metricRules, modelDescription, nounOf, tasks } from './tasks.ts';
 
 for (const kind of ['losses', 'metrics'] as const) {
-  it(`${kind} of one name are the same in all tasks`, () => {
+  it(`${kind} with the same name have the same definition in all tasks`, () => {
     const known = new Map<string, unknown>();
     for (const [name, meaning] of taskNames.flatMap((task) => Object.entries(tasks[task].objective[kind]))) {
       assert.deepEqual(known.get(name) ?? meaning, meaning, `"${name}" means two things`);
@@ -29,7 +29,7 @@ it('the example inference command matches the task', () => {
   assert.equal(modelDescription('objectDetection'), 'An object detector');
 });
 
-it('every task reads the samples and the labels that its name promises', () => {
+it('every task has the expected sample type and label type', () => {
   const read = taskNames.map((task) => [task, `${tasks[task].modality.noun}: ${tasks[task].objective.labels}`]);
   assert.deepEqual(Object.fromEntries(read), {
     imageClassification: 'image: classes',

@@ -6,7 +6,7 @@ import { authoritySeedBytes, makeAuthority, makeCertificate } from './make-certi
 const validity = { from: new Date('2026-01-05T12:00:00Z'), days: 3 };
 const authorityOf = (fill: number) => makeAuthority(validity, Buffer.alloc(authoritySeedBytes, fill));
 
-it('makes a certificate for both sides of a connection, valid from an hour ago for so many days', async () => {
+it('a certificate serves client and server auth, and is valid from an hour ago for the given days', async () => {
   const { cert, key } = await makeCertificate(await authorityOf(0), { role: 'trainer', job: '01A' }, validity);
   const made = new X509Certificate(cert);
   assert.deepEqual(
@@ -20,7 +20,7 @@ it('makes a certificate for both sides of a connection, valid from an hour ago f
   assert.ok(made.checkPrivateKey(createPrivateKey(key)));
 });
 
-it('has a certificate accepted by every authority of the same seed, and by no other', async () => {
+it('a certificate is accepted by any CA created from the same seed, and by no other CA', async () => {
   const { cert } = await makeCertificate(await authorityOf(255), { role: 'broker', job: null }, validity);
   const made = new X509Certificate(cert);
   for (const [fill, isAccepted] of [
@@ -32,7 +32,7 @@ it('has a certificate accepted by every authority of the same seed, and by no ot
   }
 });
 
-it('makes an authority that may sign, with a key of its own where it has no seed', async () => {
+it('a CA without a seed is self-signed and gets a random key', async () => {
   const [one, other] = [await makeAuthority(validity), await makeAuthority(validity)];
   const made = new X509Certificate(one.cert);
   assert.ok(made.ca && made.verify(made.publicKey) && made.checkPrivateKey(createPrivateKey(one.key)));

@@ -16,12 +16,12 @@ const cases: readonly { readonly names: string; readonly identity: Identity | nu
   { names: 'URI:"http://x/\\u002c URI:thaw:role:operator"', identity: null },
 ];
 for (const { names, identity } of cases) {
-  it(`reads ${names} as ${JSON.stringify(identity)}`, () => {
+  it(`the subject alternative names "${names}" parse to the identity ${JSON.stringify(identity)}`, () => {
     assert.deepEqual(identityOf({ subjectaltname: names }), identity);
   });
 }
 
-it('reads what it writes', () => {
+it('an identity round-trips through subject alternative names', () => {
   for (const job of [null, '01A']) {
     const identity = { role: 'broker', job } as const;
     const names = identityUris(identity).map((uri) => `URI:${uri}`);
@@ -29,7 +29,7 @@ it('reads what it writes', () => {
   }
 });
 
-it('accepts the role that is expected, and says which one was shown instead', () => {
+it('the peer check accepts the expected role, and names the presented role on a mismatch', () => {
   const refusal = (subjectaltname: string) => expectRole('coordinator')('there', { subjectaltname } as never)?.message;
   assert.equal(refusal('URI:thaw:role:coordinator'), undefined);
   assert.match(refusal('URI:thaw:role:trainer') ?? '', /^there .*trainer.*; expected .*coordinator.*thaw certs/);

@@ -19,7 +19,7 @@ function aJob(metadata: Partial<FineTuneJob['metadata']>, pvc?: string): FineTun
   } as FineTuneJob;
 }
 
-test('a condition is found by its type, also where it is false', () => {
+test('a condition is found by its type, even if its status is False', () => {
   const conditions = [
     { type: 'Running', status: 'False' },
     { type: 'Failed', status: 'True' },
@@ -30,14 +30,14 @@ test('a condition is found by its type, also where it is false', () => {
   assert.equal(conditionOf({}, 'Complete'), undefined);
 });
 
-test("a job waits in the queue, and with the priority, that Kueue's labels name", () => {
+test("a job's queue and priority class come from its Kueue labels", () => {
   const labels = { 'kueue.x-k8s.io/queue-name': 'night', 'kueue.x-k8s.io/priority-class': 'low' };
   assert.deepEqual([queueOf(aJob({ labels })), priorityClassOf(aJob({ labels }))], ['night', 'low']);
   const empty = { 'kueue.x-k8s.io/queue-name': '' };
   assert.deepEqual([queueOf(aJob({ labels: empty })), priorityClassOf(aJob({}))], [null, null]);
 });
 
-test('a trial pauses where its annotation says so in the form that the operator writes', () => {
+test("a trial's pause annotation is accepted only in the exact format that the operator writes", () => {
   const pause = '{"stage":1,"epochs":4,"comparedBy":"accuracy"}';
   assert.equal(pauseOf(aJob({ annotations: { 'thaw.dev/pause': pause } })), pause);
   for (const other of ['', '{"stage":1}', `${pause} `, '{"stage":-1,"epochs":4,"comparedBy":"accuracy"}']) {
@@ -48,7 +48,7 @@ test('a trial pauses where its annotation says so in the form that the operator 
   assert.equal(pauseOf(aJob({ annotations: { 'thaw.dev/pause': atItsEnd } })), atItsEnd);
 });
 
-test("a job's output is on its own claim, or on the one named thaw", () => {
+test('a job\'s output goes to its own PVC, which defaults to "thaw"', () => {
   assert.equal(claimOf(aJob({})), 'thaw');
   assert.equal(resultUri(aJob({}, 'disk')), 'pvc://disk/jobs/team/flowers');
 });

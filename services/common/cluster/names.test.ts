@@ -13,6 +13,6 @@ test('output folders are separated by namespace', () => {
   assert.equal(resultFolder('team', 'flowers'), 'jobs/team/flowers');
 });
 
-test('trainers are found by the uid of their job, and no other pod of it is', () => {
+test("the trainer label selector matches the job's UID and the trainer role", () => {
   assert.equal(trainerSelector('u1'), 'thaw.dev/job-uid=u1,thaw.dev/role=trainer');
 });

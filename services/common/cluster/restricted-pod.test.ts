@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { restrictedContainer, restrictedPod, workspaceAffinity, workspaceLabel } from './restricted-pod.ts';
 
-it('a pod prefers those that mount its claim, and far less coordinators, which may lack the label', () => {
+it('pod affinity strongly prefers pods that mount the same PVC, and weakly prefers coordinators', () => {
   const terms = workspaceAffinity('results').podAffinity.preferredDuringSchedulingIgnoredDuringExecution;
   assert.deepEqual(
     terms.map(({ weight, podAffinityTerm }) => [weight, podAffinityTerm.labelSelector.matchLabels]),
@@ -14,12 +14,12 @@ it('a pod prefers those that mount its claim, and far less coordinators, which m
   for (const { podAffinityTerm } of terms) assert.equal(podAffinityTerm.topologyKey, 'kubernetes.io/hostname');
 });
 
-it('the long name of a claim is cut to a value that a label may have', () => {
+it('a long PVC name is truncated to a valid label value', () => {
   assert.deepEqual(workspaceLabel('a'.repeat(253)), { 'thaw.dev/workspace': 'a'.repeat(63) });
   assert.deepEqual(workspaceLabel(`${'a'.repeat(61)}--b`), { 'thaw.dev/workspace': 'a'.repeat(61) });
 });
 
-it('a pod meets the restricted standard, as the user of the images unless the cluster chooses one', () => {
+it("a pod meets the restricted Pod Security Standard, as the image's user or one the cluster assigns", () => {
   const securityContext = {
     runAsNonRoot: true,
     fsGroupChangePolicy: 'OnRootMismatch',

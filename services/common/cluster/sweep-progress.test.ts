@@ -6,7 +6,7 @@ import { settingsText, settingText, shortNames } from '../sweep/settings-text.ts
 import { progressOf } from '../sweep/trial-progress.ts';
 import { sweepProgress } from './sweep-progress.ts';
 
-test('fields have the shortest names that tell them apart', () => {
+test('swept fields are shown with their shortest unique names', () => {
   const fields = ['train.optimizer.adam.learningRate', 'train.schedule.stages[0].epochs', 'data.epochs', 'epochs'];
   assert.deepEqual([...shortNames(fields).values()], ['learningRate', 'stages[0].epochs', 'data.epochs', 'epochs']);
   assert.equal(settingsText({ 'train.l2': 0.003, 'data.augment': [{ flip: {} }] }), 'l2 0.003, augment [{flip:{}}]');
@@ -30,7 +30,7 @@ test("a finished trial uses its last stage's best epoch, and a paused one its be
   assert.equal(progressOf({ ...soFar, metric: 'macroF1', isTrained: true }).standing, null);
 });
 
-test('a sweep says how many trials have an outcome, and which is the best of them', () => {
+test('sweep progress reports the number of trials with an outcome, and the best trial', () => {
   const plan = {
     parsed: { sweep: { metadata: { name: 'rates' } } },
     rules: { trials: 9, isLessBetter: false },
@@ -53,7 +53,7 @@ test('a sweep says how many trials have an outcome, and which is the best of the
   assert.deepEqual(sweepProgress(plan, { trials: [trial(1)], winner: undefined } as never), { tried: '0/9' });
 });
 
-test("a sweep's trials have folders by their numbers", () => {
+test("a sweep's trial folders are named by trial number", () => {
   const files = sweepFiles('out');
   assert.deepEqual(
     [files.trial(7), files.trialJob(12)],

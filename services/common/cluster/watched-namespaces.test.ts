@@ -5,10 +5,10 @@ import { watchedNamespacesOf } from './watched-namespaces.ts';
 const name = 'THAW_ONLY_NAMESPACE';
 
 for (const [what, env, reach] of [
-  ['all namespaces without its variable', [{ name: 'HOME', value: '/tmp' }], null],
-  ['all namespaces where the variable names none', [{ name, value: ' , ' }], null],
-  ['each namespace that is named, once', [{ name, value: 'b, a,,b' }], ['b', 'a']],
-  ['its own namespace where Kubernetes fills the value in', [{ name }], ['team']],
+  ['all namespaces if THAW_ONLY_NAMESPACE is unset', [{ name: 'HOME', value: '/tmp' }], null],
+  ['all namespaces if THAW_ONLY_NAMESPACE is blank', [{ name, value: ' , ' }], null],
+  ['each namespace in THAW_ONLY_NAMESPACE, without duplicates', [{ name, value: 'b, a,,b' }], ['b', 'a']],
+  ['its own namespace if Kubernetes supplies the value of THAW_ONLY_NAMESPACE', [{ name }], ['team']],
 ] as const) {
   test(`an operator serves ${what}`, () => {
     const spec = { template: { spec: { containers: [{}, { env }] } } };

@@ -4,7 +4,7 @@ import { allowedText, badSampleLimitOf, badSamplesAllowed } from './bad-sample-l
 
 const byDefault = badSampleLimitOf({});
 
-test('a limit of n % allows n of 100 samples, and no part of a sample', () => {
+test('a bad-sample limit of n % allows n of 100 samples, rounded down', () => {
   const allowed = (maxBadSamples: number, samples: number) => badSamplesAllowed({ maxBadSamples }, samples);
   for (let percent = 0; percent <= 100; percent++) {
     const text = allowedText({ maxBadSamples: percent / 100 }, 100);
@@ -13,7 +13,7 @@ test('a limit of n % allows n of 100 samples, and no part of a sample', () => {
   assert.deepEqual([allowed(0.01, 199), allowed(0.01, 99_999_999)], [1, 999_999]);
 });
 
-test('the default allows a handful in a small split, and 5 % in a large one', () => {
+test('the default bad-sample limit is up to five samples in a small split, and 5 % in a large split', () => {
   const sizes = [3, 4, 8, 20, 64, 119, 120, 240_000];
   assert.deepEqual(
     sizes.map((samples) => badSamplesAllowed(byDefault, samples)),
@@ -21,7 +21,7 @@ test('the default allows a handful in a small split, and 5 % in a large one', ()
   );
 });
 
-test('a message shows the part of the limit that applies', () => {
+test('the bad-sample limit is shown as a count or a percentage, whichever applies', () => {
   assert.deepEqual(
     [allowedText(byDefault, 8), allowedText(byDefault, 1000), allowedText({ maxBadSamples: 0.001 }, 8)],
     ['2', '5 %', '0.1 %'],

@@ -9,7 +9,7 @@ const textOf = (names: readonly string[], train: readonly number[]): string => {
   return classSizesText(classSizes(classCounts({ classes: names, sets })));
 };
 
-test('a few classes are all listed; of many, only the smallest', () => {
+test('the class summary lists all classes if there are few, and otherwise only the smallest', () => {
   assert.equal(textOf(['dog', 'cat'], [3, 9]), '2 classes (dog: 4, cat: 10)');
   const many = Array.from({ length: 20 }, (_, i) => `c${i}`);
   const counts = many.map((_, i) => 30 - i);
@@ -23,7 +23,7 @@ test('a few classes are all listed; of many, only the smallest', () => {
   assert.equal(textOf(many, counts), '20 classes of 12 to 31 samples (fewest are c19: 12, c18: 13, c17: 14)');
 });
 
-test('a sample with several classes counts for each, in its own split', () => {
+test('a sample with several classes is counted once per class, in its own split', () => {
   const shows = (...labels: readonly number[]): Uint8Array => {
     const boxes = labels.map((label) => ({ label, edges: [0, 0, 1, 1], isIgnored: false }) as const);
     return packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes });

@@ -5,7 +5,7 @@ import { CountList, DigestColumn, PieceList, TextList, textColumn } from './colu
 const texts = ['a/1.png', '', 'Ä/ж/猫.png', '🙂', 'a/1.png'];
 const column = textColumn(texts, (text) => text);
 
-test('packed texts are read as an array of them', () => {
+test('a packed string column supports length, iteration and at() like an array', () => {
   assert.equal(column.length, texts.length);
   assert.deepEqual([...column], texts);
   assert.deepEqual(
@@ -20,14 +20,14 @@ test('packed strings are compared string by string, not only by their bytes', ()
   assert.equal(equals(['b/1.png', ...texts.slice(1)]), false);
 });
 
-test('digest prefixes of selected rows form a column', () => {
+test('a digest column can select rows and truncate their digests to a prefix', () => {
   const digests = new DigestColumn(Buffer.from('00112233445566778899aabb', 'hex'), 8);
   assert.deepEqual([...digests], ['00112233', '44556677', '8899aabb']);
   assert.deepEqual([...digests.pick(Uint32Array.of(2, 0), 4)], ['8899', '0011']);
   assert.deepEqual([digests.at(3), digests.at(-1), digests.at(-4)], [undefined, '8899aabb', undefined]);
 });
 
-test('lists grow, and are read while they do', () => {
+test('growable count, string and byte lists can be read while they are being filled', () => {
   const [counts, names, pieces] = [new CountList(), new TextList(), new PieceList()];
   for (let i = 0; i < 1000; i++) {
     counts.push(i);
@@ -50,14 +50,14 @@ test('lists grow, and are read while they do', () => {
   );
 });
 
-test('texts are ordered by their bytes, and equal ones keep their order', () => {
+test('strings are sorted stably by their UTF-8 bytes', () => {
   const list = new TextList();
   // In UTF-16 the emoji would sort before the last character.
   for (const text of ['b', '🙂', 'a', '\uFF5E', 'b', '']) list.push(text);
   assert.deepEqual([...list.order()], [5, 2, 0, 4, 3, 1]);
 });
 
-test('an entry may be much longer than all earlier ones, and a row past the end is undefined', () => {
+test('a list entry may be much longer than all earlier entries, and an index past the end is undefined', () => {
   const [pieces, long] = [new PieceList(), '猫'.repeat(2000)];
   for (const text of ['a', long]) pieces.push(Buffer.from(text));
   const packed = pieces.packed();

@@ -8,7 +8,7 @@ test('a digest is the published SHA-256', () => {
   assert.equal(digestOf('abc'), digestOf(new TextEncoder().encode('abc')));
 });
 
-test('the order of keys never matters, everything else does', () => {
+test('a JSON digest ignores key order, but depends on array order and value types', () => {
   assert.equal(digestOfJson({ a: 1, b: [{ c: 2, d: 3 }] }), digestOfJson({ b: [{ d: 3, c: 2 }], a: 1 }));
   assert.notEqual(digestOfJson({ a: [1, 2] }), digestOfJson({ a: [2, 1] }));
   assert.notEqual(digestOfJson({ a: 1 }), digestOfJson({ a: '1' }));
@@ -22,8 +22,8 @@ test('canonical JSON parses to the same value', () => {
   );
 });
 
-test('the canonical text has its keys in rising order, which stored digests depend on', () => {
+test('canonical JSON sorts its keys in ascending order, which stored digests depend on', () => {
   assert.equal(canonicalJson({ b: [2, 1], a: { d: null, c: 1 }, B: 0 }), '{"B":0,"a":{"c":1,"d":null},"b":[2,1]}');
 });
 
-test('the name of a file has no colon', () => assert.equal(fileNameOf('sha256:ab'), 'sha256-ab'));
+test('a digest used as a file name has no colon', () => assert.equal(fileNameOf('sha256:ab'), 'sha256-ab'));

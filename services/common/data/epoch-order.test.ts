@@ -24,7 +24,7 @@ test('an epoch takes every sample of a shard once, in steps whose sizes differ b
   );
 });
 
-test('order depends on seed, epoch and shard', () => {
+test('the sample order depends on the seed, epoch and shard', () => {
   const rows = Uint32Array.from({ length: 50 }, (_, i) => i);
   const base = { seed: 1, epoch: 0, shard: 0, rows };
   const orders = [base, { ...base, seed: 2 }, { ...base, epoch: 1 }, { ...base, shard: 1 }].map((o) =>
@@ -34,7 +34,7 @@ test('order depends on seed, epoch and shard', () => {
   assert.equal(epochOrder(base).join(), orders[0]);
 });
 
-test('epochs take the views in turns, and a view varies by seed, number and sample', () => {
+test('epochs cycle through the augmented views, whose randomness depends on seed, view and sample', () => {
   assert.deepEqual(
     [0, 1, 2, 3, 4].map((epoch) => viewOf(epoch, 3)),
     [0, 1, 2, 0, 1],

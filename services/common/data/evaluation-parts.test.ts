@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assignParts, evaluationPartCount, evaluationParts, partsOwnedBy } from './evaluation-parts.ts';
 
-test('parts cover every row once and start at whole blocks', () => {
+test('evaluation parts cover every sample once and start at block boundaries', () => {
   for (const samples of [0, 1, 31, 32, 33, 300, 5000, 70_001]) {
     const parts = evaluationParts(samples, 32);
     assert.deepEqual(
@@ -14,7 +14,7 @@ test('parts cover every row once and start at whole blocks', () => {
   }
 });
 
-test('parts are spread over the members in runs, and each member knows its own rows', () => {
+test('evaluation parts are assigned to trainers in contiguous ranges', () => {
   assert.deepEqual(assignParts(5, 2), [0, 0, 0, 1, 1]);
   assert.deepEqual(assignParts(1, 3), [0]);
   const parts = [[0, 1], [2, 3], [4]];
@@ -28,13 +28,13 @@ test('parts are spread over the members in runs, and each member knows its own r
   ]);
 });
 
-test('a split has one part per block up to 64, after which later parts are longer', () => {
+test('a split has one evaluation part per block up to 64 parts, after which the last parts grow', () => {
   const sizes = (samples: number) => evaluationParts(samples, 2).map(({ length }) => length);
   assert.deepEqual(sizes(5), [2, 2, 1]);
   assert.deepEqual(sizes(130), [...Array(63).fill(2), 4]);
 });
 
-test('a GPU job has parts of up to 128 samples, as many for each shard', () => {
+test("a GPU job's evaluation parts target 128 samples, with the same number of parts per shard", () => {
   const count = (samples: number, shards: number, gpus = 1) =>
     evaluationPartCount(samples, 8, { trainers: { gpus }, data: { shards } });
   assert.deepEqual(

@@ -15,7 +15,7 @@ test('writers share a file in a new folder, and the latest value of a key wins',
   assert.deepEqual([reopened.get('a'), reopened.get('b'), reopened.get('c')], [2, ['Löwe 猫\n\u2028'], undefined]);
 });
 
-test('a truncated line is ignored, also after another one is appended to it', async (context) => {
+test('a truncated line is ignored, even after another entry is appended', async (context) => {
   const file = path.join(await temporaryFolder(context), 'entries');
   const line = 'b 12.5';
   for (let length = 1; length <= line.length; length++) {

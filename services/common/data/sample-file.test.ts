@@ -27,12 +27,12 @@ before(async () => {
 
 const content = createHash('sha256').update('one two three').digest('hex').slice(0, 32);
 
-test('a sample that is a piece of its file is read from its first byte, for its own length', async () => {
+test('a sample stored as a byte range of a file is read at its offset, with its own length', async () => {
   assert.equal(String(await readSampleFile({ file, bytes: 3, content: undefined, offset: 4 })), 'two');
   assert.equal(String(await readSampleFile({ file, bytes: 13, content: undefined })), 'one two three');
 });
 
-test('a file of another length than was listed has changed, also one that ends within a piece', async () => {
+test('a file is reported as changed if its size differs from the manifest or it ends within the byte range', async () => {
   const changed = { code: 'DataInvalid', message: /found 13 bytes; expected the 12 that it had/ };
   await assert.rejects(readSampleFile({ file, bytes: 12, content: undefined }), changed);
   await assert.rejects(sampleStamp({ file, bytes: 12, content: undefined }), changed);
@@ -41,14 +41,14 @@ test('a file of another length than was listed has changed, also one that ends w
   });
 });
 
-test('pieces begin at an offset, and the last is what is left', async () => {
+test('a chunked read starts at the given offset, and the last chunk holds the remainder', async () => {
   const pieces: string[] = [];
   const sample = { file, bytes: 13, content: undefined };
   for await (const piece of readSamplePieces(sample, { offset: 4, pieceBytes: 5 })) pieces.push(String(piece));
   assert.deepEqual(pieces, ['two t', 'hree']);
 });
 
-test('bytes are compared with the digest that was listed, where there is one', async () => {
+test("a sample's bytes are verified against the manifest's digest, if there is one", async () => {
   await requireFileContent({ file, bytes: 13, content });
   requireContent({ file, bytes: 13, content }, Buffer.from('one two three'));
   requireContent({ file, bytes: 13, content: undefined }, Buffer.from('other'));
@@ -57,12 +57,12 @@ test('bytes are compared with the digest that was listed, where there is one', a
   assert.throws(() => requireContent(other, Buffer.from('one two three')), { code: 'DataInvalid' });
 });
 
-test('a file of two gibibytes is too large to be read at once, one byte less is not', () => {
+test('a file of 2 GiB is too large to read into memory, and one byte less is accepted', () => {
   requireOpenable(2 ** 31 - 1);
   assert.throws(() => requireOpenable(2 ** 31), /2 GiB/);
 });
 
-test('more samples are read at once while all of them are small', () => {
+test('read concurrency is higher when all samples are small', () => {
   const limits = { atOnce: 2, smallAtOnce: 9 };
   const mebibyte = 2 ** 20;
   assert.equal(readConcurrency(limits, [8 * mebibyte, 1]), 9);
@@ -79,7 +79,7 @@ async function piecesOf(sample: SampleFile, between = async (): Promise<void> =>
   return pieces;
 }
 
-test('pieces end with their sample, and a file that is shorter or becomes so has changed', async () => {
+test("a chunked read stops at the sample's end, and fails if the file's size differs or shrinks", async () => {
   assert.deepEqual(await piecesOf({ file, bytes: 3, content: undefined, offset: 4 }), ['tw', 'o']);
   await assert.rejects(piecesOf({ file, bytes: 12, content: undefined }), /found 13 bytes; expected the 12/);
   const shrinking = { file: path.join(folder, 'b.txt'), bytes: 6, content: undefined };
@@ -90,14 +90,14 @@ test('pieces end with their sample, and a file that is shorter or becomes so has
   );
 });
 
-test('no file stays open', async () => {
+test('reading a sample leaves no file descriptor open', async () => {
   const sample = { file, bytes: 3, content: undefined, offset: 4 };
   await readSampleFile(sample);
   await piecesOf(sample);
   assert.deepEqual(await filesOpenIn(file), []);
 });
 
-test('a file that is too large is a bad sample, whether its length was listed or not', async () => {
+test('a file of 2 GiB is rejected, whether or not the manifest lists its size', async () => {
   const huge = path.join(folder, 'huge');
   await writeFile(huge, '');
   await truncate(huge, 2 ** 31);
@@ -111,7 +111,7 @@ test('a file that is too large is a bad sample, whether its length was listed or
   }
 });
 
-test('the file of a sample is that of its row, from the root of the data', () => {
+test("a sample's file path is resolved from its manifest row, relative to the dataset root", () => {
   const none = { ids: [], paths: [], labels: [], byteLengths: [] };
   const train = { ...none, paths: ['a.tar', 'b.tar'], byteLengths: [3, 5], contents: ['aa', 'bb'], offsets: [7, 9] };
   const sample = sampleFile({ sets: { train, validation: none, test: none } }, '/data', { set: 'train', index: 1 });

@@ -13,7 +13,7 @@ function aSet(labels: number[]): SampleColumns {
   return { ids, paths: ids, labels, byteLengths: labels.map(() => 1) };
 }
 
-test('every row is in exactly one shard, and sizes and class counts differ by at most one', () => {
+test('every sample is in exactly one shard, and shard sizes and class counts differ by at most one', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(3), { maxLength: 200 }), fc.integer({ min: 1, max: 16 }), (labels, count) => {
       const classes = ['a', 'b', 'c', 'd'];
@@ -46,7 +46,7 @@ test('samples without classes are assigned round robin, in order of their ID has
   }
 });
 
-test('parts of a long video stay together, and shards are filled one after the other', () => {
+test('clips of one long video stay adjacent, and shards are filled sequentially', () => {
   const ids = ['a1', 'b1', 'a2', 'c1', 'b2', 'a3', 'd1'];
   const paths = ids.map((id) => `${id[0]}.mp4`);
   const train = { ...none, ids, paths, regions: new PieceList().packed(), timeRanges: [] };

@@ -8,7 +8,7 @@ for (const [address, host] of [
   ['[::1]:4711', '::1'],
   [':4711', ''],
 ] as const) {
-  it(`${address} is of the host "${host}"`, () => {
+  it(`the host of ${address} is "${host}"`, () => {
     assert.equal(hostOf(address), host);
     assert.equal(addressOf(host, address.slice(address.lastIndexOf(':') + 1)), address);
   });

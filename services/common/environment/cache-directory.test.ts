@@ -19,13 +19,13 @@ const cases: [string, NodeJS.ProcessEnv, string][] = [
 ];
 
 for (const [what, env, expected] of cases) {
-  test(`the cache folder is ${what}, for Thaw and for its set-up`, () => {
+  test(`the cache folder is ${what}, both at run time and in setup`, () => {
     assert.equal(cacheDirectory(env), expected);
     assert.equal(setUpCacheDirectory(env), expected);
   });
 }
 
-test('the cache folder of a user whom the system does not know, as containers have them, is below /', {
+test('the cache folder is /.cache/thaw for a UID without a passwd entry, as in containers', {
   skip: process.getuid?.() === 0 ? false : 'needs root, to run as somebody else',
 }, async () => {
   const module = fileURLToPath(new URL('../../setup/cache-folder.mjs', import.meta.url));

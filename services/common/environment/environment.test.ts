@@ -8,7 +8,7 @@ import { listenWithRetries } from './listen-with-retries.ts';
 import { foreignHost } from './local-host.ts';
 import { mlflowEnvironment, withoutMlflow } from './mlflow-environment.ts';
 
-test('without an address a free port of the loopback interface is taken', () => {
+test('the listen address defaults to a free port on the loopback interface', () => {
   assert.equal(listenAddress('THAW_METRICS', undefined, ':9464'), '127.0.0.1:0');
   assert.equal(listenAddress('THAW_METRICS', '', ':9464'), '127.0.0.1:0');
 });
@@ -30,7 +30,7 @@ test('a server returns its assigned port', async (t) => {
   assert.equal((server.address() as { port: number }).port, port);
 });
 
-test('a port that is in use is tried for five seconds, and another failure only once', async (t) => {
+test('listening retries a busy port for five seconds, and does not retry other errors', async (t) => {
   const pauses = withoutPauses(t);
   const [first, second] = [createServer(), createServer()];
   t.after(() => first.close());

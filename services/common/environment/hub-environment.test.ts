@@ -13,25 +13,37 @@ const nothing = {
 };
 
 for (const [what, env, expected] of [
-  ['nothing', {}, {}],
+  ['no variables', {}, {}],
   ['empty variables', { HF_TOKEN: '', HF_ENDPOINT: ' ', HF_HOME: '', HF_HUB_OFFLINE: '0' }, {}],
   ['a token and a mirror', { HF_TOKEN: ' mine\n', HF_ENDPOINT: 'https://a' }, { token: 'mine', endpoint: 'https://a' }],
-  ['the older name of the token', { HUGGING_FACE_HUB_TOKEN: 'mine' }, { token: 'mine' }],
-  ['a home', { HF_HOME: '/h', XDG_CACHE_HOME: '/x' }, { tokenFile: '/h/token', clientCache: '/h/hub' }],
+  ['the legacy token variable', { HUGGING_FACE_HUB_TOKEN: 'mine' }, { token: 'mine' }],
   [
-    'a folder of caches',
+    'HF_HOME before XDG_CACHE_HOME',
+    { HF_HOME: '/h', XDG_CACHE_HOME: '/x' },
+    { tokenFile: '/h/token', clientCache: '/h/hub' },
+  ],
+  [
+    'XDG_CACHE_HOME',
     { XDG_CACHE_HOME: '/x' },
     { tokenFile: '/x/huggingface/token', clientCache: '/x/huggingface/hub' },
   ],
-  ['places', { HF_TOKEN_PATH: '/t', HF_HUB_CACHE: '~/c' }, { tokenFile: '/t', clientCache: `${os.homedir()}/c` }],
-  ['that nobody is asked', { HF_HUB_OFFLINE: 'True' }, { isOffline: true }],
-  ['older names', { TRANSFORMERS_OFFLINE: 'yes', HUGGINGFACE_HUB_CACHE: '/c' }, { isOffline: true, clientCache: '/c' }],
   [
-    'both names of the token',
+    'explicit token and cache paths',
+    { HF_TOKEN_PATH: '/t', HF_HUB_CACHE: '~/c' },
+    { tokenFile: '/t', clientCache: `${os.homedir()}/c` },
+  ],
+  ['offline mode', { HF_HUB_OFFLINE: 'True' }, { isOffline: true }],
+  [
+    'the legacy offline and cache variables',
+    { TRANSFORMERS_OFFLINE: 'yes', HUGGINGFACE_HUB_CACHE: '/c' },
+    { isOffline: true, clientCache: '/c' },
+  ],
+  [
+    'HF_TOKEN before the legacy token variable',
     { HUGGING_FACE_HUB_TOKEN: 'old', HF_TOKEN: 'new', HF_HUB_OFFLINE: 'ON' },
     { token: 'new', isOffline: true },
   ],
-  ['that the login is not used', { HF_HUB_DISABLE_IMPLICIT_TOKEN: '1' }, { tokenFile: undefined }],
+  ['a disabled implicit token', { HF_HUB_DISABLE_IMPLICIT_TOKEN: '1' }, { tokenFile: undefined }],
 ] as const) {
   test(`reads the Hub settings: ${what}`, () => {
     assert.deepEqual(hubEnvironment(env), { ...nothing, ...expected });

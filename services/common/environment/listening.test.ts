@@ -16,7 +16,7 @@ const cases: readonly { readonly listen: string; readonly isSafe: boolean }[] = 
   { listen: ':7000', isSafe: false },
 ];
 for (const { listen, isSafe } of cases) {
-  it(`${isSafe ? 'lets' : 'does not let'} a server listen on ${listen} in the clear`, () => {
+  it(`${isSafe ? 'lets' : 'does not let'} a server listen on ${listen} without TLS`, () => {
     const inTheClear = (): void => requireSafeListening({ listen, hasCertificates: false, isPlaintextAllowed: false });
     if (isSafe) inTheClear();
     else assert.throws(inTheClear, { code: 'AccessDenied', message: /--certs.*--insecure-plaintext$/ });
@@ -25,7 +25,7 @@ for (const { listen, isSafe } of cases) {
   });
 }
 
-it('names the address that it refuses', () => {
+it('the error for listening without TLS names the address', () => {
   const open = { listen: '0.0.0.0:7000', hasCertificates: false, isPlaintextAllowed: false };
   assert.throws(() => requireSafeListening(open), { message: / 0\.0\.0\.0:7000 / });
 });

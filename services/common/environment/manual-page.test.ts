@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { repositoryRoot } from '../../setup/locations.mjs';
 import { manualPage } from './manual-page.ts';
 
-test('the npm package brings the pages that messages name, and those that the README leads to', () => {
+test('the npm package includes the docs that messages and the README refer to', () => {
   const packing = ['pack', '--dry-run', '--json', '--ignore-scripts'];
   const [packed] = JSON.parse(execFileSync('npm', packing, { cwd: repositoryRoot, encoding: 'utf8' }));
   const files = new Set(packed.files.map(({ path }: { path: string }) => path));
@@ -20,5 +20,5 @@ test('the npm package brings the pages that messages name, and those that the RE
   );
 });
 
-test('a checkout refers to a page by its relative path', () =>
+test('in a Git checkout, a docs page is referred to by its relative path', () =>
   assert.equal(manualPage('recipes.md'), 'docs/recipes.md'));

@@ -11,18 +11,22 @@ const none = {
 };
 
 for (const [what, env, expected] of [
-  ['nothing', { AWS_PROFILE: 'work' }, {}],
+  ['no credentials, region or endpoint', { AWS_PROFILE: 'work' }, {}],
   [
     'credentials',
     { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'key', AWS_SESSION_TOKEN: 'token' },
     { accessKeyId: 'id', secretAccessKey: 'key', sessionToken: 'token' },
   ],
-  ['a key with the line break of its file', { AWS_ACCESS_KEY_ID: 'id\n' }, { accessKeyId: 'id' }],
+  ['a key with a trailing newline', { AWS_ACCESS_KEY_ID: 'id\n' }, { accessKeyId: 'id' }],
   ['empty variables', { AWS_ACCESS_KEY_ID: '', AWS_REGION: '', AWS_ENDPOINT_URL: '' }, {}],
   ['a region', { AWS_REGION: 'eu-west-1', AWS_DEFAULT_REGION: 'us-west-2' }, { region: 'eu-west-1' }],
   ['the default region', { AWS_DEFAULT_REGION: 'us-west-2' }, { region: 'us-west-2' }],
-  ['the endpoint of S3', { AWS_ENDPOINT_URL_S3: 'http://a', AWS_ENDPOINT_URL: 'http://b' }, { endpoint: 'http://a' }],
-  ['the endpoint of all', { AWS_ENDPOINT_URL: 'http://b' }, { endpoint: 'http://b' }],
+  [
+    'the S3-specific endpoint before the global endpoint',
+    { AWS_ENDPOINT_URL_S3: 'http://a', AWS_ENDPOINT_URL: 'http://b' },
+    { endpoint: 'http://a' },
+  ],
+  ['the global endpoint', { AWS_ENDPOINT_URL: 'http://b' }, { endpoint: 'http://b' }],
 ] as const) {
   test(`reads the S3 settings: ${what}`, () =>
     assert.deepEqual(s3Environment(env), { ...none, ...expected, variables: env }));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bytesVariable, requiredVariable } from './variables.ts';
 
-test('a required variable is taken as it is, and an empty one is missing', () => {
+test('a required environment variable is returned unchanged, and an empty value counts as missing', () => {
   assert.equal(requiredVariable({ A: ' a', B: 'b' }, 'A', 'a letter'), ' a');
   for (const env of [{ B: 'b' }, { A: '' }]) {
     assert.throws(() => requiredVariable(env, 'A', 'a letter'), {

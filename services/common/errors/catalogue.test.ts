@@ -20,7 +20,7 @@ it('only transient errors are retryable', () => {
   ]);
 });
 
-it('a trainer counts as disconnected if its coordinator is lost or replaced, or a blob is gone', () => {
+it('a lost or superseded coordinator and a missing blob count as a disconnected trainer', () => {
   assert.deepEqual(disconnectedCodes.toSorted(), ['BlobNotFound', 'CoordinatorLost', 'TermSuperseded']);
 });
 

@@ -5,13 +5,13 @@ import { assertNever, invariant, ThawError, toThawError } from './thaw-error.ts'
 
 const messageOf = (text: string): string => new ThawError('DataInvalid', text).message;
 
-it('keeps the start and end of a huge message', () => {
+it('a huge error message is truncated to its start and end', () => {
   const message = messageOf(`s.csv:3: found "${'x'.repeat(20e6)}"; expected a file`);
   assert.match(message, /^s\.csv:3: found "x+ … \(1999\d+ characters omitted\) … x+"; expected a file$/);
   assert.ok(message.length < 5000);
 });
 
-it('leaves a line of 4000 characters whole, and says how many a longer one has lost', () => {
+it('an error line of 4000 characters is unchanged, and a longer line reports the omitted count', () => {
   const [begin, end] = ['a'.repeat(2000), 'z'.repeat(2000)];
   assert.equal(
     messageOf(`${begin}${end}\n${begin}1234567${end}`),
@@ -19,7 +19,7 @@ it('leaves a line of 4000 characters whole, and says how many a longer one has l
   );
 });
 
-it('bounds many lines too, and leaves others as they are', () => {
+it('an error message with very many lines is truncated, and a short message is unchanged', () => {
   assert.ok(messageOf('a line\n'.repeat(100_000)).length < 65_000);
   const usual = 'job.yaml:3:1: found nothing\njob.yaml:4:1: found less';
   assert.equal(messageOf(usual), usual);
@@ -33,7 +33,7 @@ it('classifies an unwritable folder as StorageFailed, not Internal', async () =>
   assert.equal(toThawError(new TypeError('x is not a function')).code, 'Internal');
 });
 
-it('is retryable if the cause is transient', () => {
+it('an error is retryable if its code denotes a transient failure', () => {
   const codes = ['CoordinatorLost', 'JobInvalid'] as const;
   assert.deepEqual(
     codes.map((code) => new ThawError(code, '').retryable),
@@ -41,7 +41,7 @@ it('is retryable if the cause is transient', () => {
   );
 });
 
-it('wraps what was thrown with the code that is asked for, and keeps it as the cause', () => {
+it('toThawError wraps a thrown value with the requested code, and keeps the value as the cause', () => {
   for (const thrown of [new RangeError('too far'), 'too far']) {
     const { name, message, cause, data } = toThawError(thrown, 'ModelInvalid');
     assert.deepEqual([name, message, cause, data], ['ThawError(ModelInvalid)', 'too far', thrown, {}]);

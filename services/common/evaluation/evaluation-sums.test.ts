@@ -7,7 +7,7 @@ import { partsProblem, sumEvaluated, sumsOfAll } from './evaluation-sums.ts';
 
 const owners = fc.array(fc.nat(3), { minLength: 1, maxLength: 12 });
 
-it('sums do not depend on the assignment of parts or the order of reports', () => {
+it('evaluation sums do not depend on the assignment of parts to trainers or the order of reports', () => {
   fc.assert(
     fc.property(owners, fc.nat(10), fc.nat(), (partOwners, correct, cut) => {
       const members = [0, 1, 2, 3].map((member) => someEvaluated(partOwners, member, correct));
@@ -20,7 +20,7 @@ it('sums do not depend on the assignment of parts or the order of reports', () =
   );
 });
 
-it('adds sample counts over parts, and over splits without their retained samples', () => {
+it('sample counts are summed over parts and splits, and the sum over splits drops retained samples', () => {
   const kept = { worst: { samples: [{ sample: 0, rank: 1, about: {} }] } };
   const one = { count: 10, badSamples: 1, sums: { loss: 5 }, counts: { hits: { cells: [1], counts: [2] } }, kept };
   const other = {
@@ -36,22 +36,22 @@ it('adds sample counts over parts, and over splits without their retained sample
   assert.deepEqual(sumsOfAll([one, other]), { ...both, kept: {} });
 });
 
-describe('invalid member reports', () => {
+describe("validation of a trainer's evaluation report", () => {
   const good = someEvaluated([0, 1], 0, 7);
   const [part] = good.parts as [Evaluated__Output['parts'][number]];
   const cases: readonly (readonly [string, Evaluated__Output['parts'], RegExp])[] = [
-    ['nothing wrong', good.parts, /^null$/],
-    ['no part', [], / 0 parts \(0 .*expected 1$/],
-    ['a part too many', [part, { ...part, part: 1 }], / 2 parts \(2 .*expected 1$/],
-    ['a part twice', [part, part], / 2 parts \(1 .*expected 1$/],
-    ["another one's part", [{ ...part, part: 1 }], /part 1,.* member 1$/],
-    ['a nonexistent part', [{ ...part, part: 2 }], /part 2,.* member none$/],
+    ['accepts a report with exactly the assigned parts', good.parts, /^null$/],
+    ['rejects a report without parts', [], / 0 parts \(0 .*expected 1$/],
+    ['rejects an extra part', [part, { ...part, part: 1 }], / 2 parts \(2 .*expected 1$/],
+    ['rejects a duplicate part', [part, part], / 2 parts \(1 .*expected 1$/],
+    ['rejects a part assigned to another trainer', [{ ...part, part: 1 }], /part 1,.* member 1$/],
+    ['rejects a nonexistent part', [{ ...part, part: 2 }], /part 2,.* member none$/],
   ];
   for (const [name, parts, said] of cases) {
     it(name, () => assert.match(String(partsProblem({ ...good, parts }, { member: 0, partOwners: [0, 1] })), said));
   }
 
-  it('a duplicate part instead of another', () => {
+  it('rejects a duplicate part in place of a missing part', () => {
     const said = partsProblem({ ...good, parts: [part, part] }, { member: 0, partOwners: [0, 0] });
     assert.match(said ?? '', / 2 parts \(1 .*expected 2$/);
   });

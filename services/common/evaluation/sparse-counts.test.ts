@@ -6,7 +6,7 @@ import { addSparse, denseOf, matrixOf, type SparseCounts, sparseOf, sparseProble
 const size = 12;
 const dense = fc.array(fc.oneof(fc.constant(0), fc.nat(1000)), { minLength: size, maxLength: size });
 
-it('matches the dense form, and sums independently of order', () => {
+it('sparse counts match their dense form, and their sum does not depend on order', () => {
   fc.assert(
     fc.property(fc.array(dense, { maxLength: 6 }), (all) => {
       const sums = Array.from({ length: size }, (_, cell) => all.reduce((sum, one) => sum + (one[cell] as number), 0));
@@ -21,13 +21,13 @@ it('matches the dense form, and sums independently of order', () => {
   );
 });
 
-describe('invalid received counts', () => {
+describe('validation of received sparse counts', () => {
   const cases: readonly (readonly [string, SparseCounts, RegExp])[] = [
-    ['a count without a cell', { cells: [1], counts: [1, 2] }, /1 cells and 2 counts/],
-    ['a cell beyond the last', { cells: [1, 12], counts: [1, 1] }, /cell 12; expected cells below 12/],
-    ['a cell twice', { cells: [3, 3], counts: [1, 1] }, /cell 3 after cell 3/],
-    ['falling cells', { cells: [3, 2], counts: [1, 1] }, /cell 2 after cell 3/],
-    ['a count of nothing', { cells: [3], counts: [0] }, /zero count.* cell 3/],
+    ['rejects a count without a cell index', { cells: [1], counts: [1, 2] }, /1 cells and 2 counts/],
+    ['rejects a cell index out of range', { cells: [1, 12], counts: [1, 1] }, /cell 12; expected cells below 12/],
+    ['rejects a duplicate cell index', { cells: [3, 3], counts: [1, 1] }, /cell 3 after cell 3/],
+    ['rejects cell indices in descending order', { cells: [3, 2], counts: [1, 1] }, /cell 2 after cell 3/],
+    ['rejects a zero count', { cells: [3], counts: [0] }, /zero count.* cell 3/],
   ];
   for (const [name, counts, said] of cases) {
     it(name, () => assert.match(sparseProblem(counts, size) ?? 'nothing wrong', said));

@@ -23,7 +23,7 @@ function totalsOf(all: readonly Sample[]): Totals {
   return tally.totals();
 }
 
-it('totals do not depend on the order of samples or parts', () => {
+it('evaluation totals do not depend on the order of samples or parts', () => {
   fc.assert(
     fc.property(samples, fc.integer({ min: 1, max: 8 }), (all, size) => {
       const parts = Array.from({ length: Math.ceil(all.length / size) }, (_, i) => all.slice(i * size, (i + 1) * size));
@@ -40,7 +40,7 @@ it('totals do not depend on the order of samples or parts', () => {
   );
 });
 
-it('retains the eight top-ranked samples of a part', () => {
+it('a tally retains its eight top-ranked samples, and invalid retained samples are rejected', () => {
   const tally = newTally();
   for (let sample = 0; sample < 12; sample++) tally.keep('worst', { sample, rank: sample % 3, about: {} });
   const { samples: kept = [] } = tally.totals().kept.worst ?? {};
@@ -54,13 +54,13 @@ it('retains the eight top-ranked samples of a part', () => {
   assert.equal(retainedSamplesProblem([...kept, ...kept], 12), '16 samples; expected at most 8');
 });
 
-it('rejects sums beyond the safe integer range', () => {
+it('adding totals fails beyond the safe integer range', () => {
   const half = { sums: { loss: 2 ** 52 }, counts: {}, kept: {} };
   assert.equal(addTotals([half]).sums.loss, 2 ** 52);
   assert.throws(() => addTotals([half, half]), /9007199254740992 of loss .*integer/);
 });
 
-it('rounds each amount to the nearest unit, and omits zero counts', () => {
+it('a tally rounds each amount to fixed point, and omits zero counts', () => {
   const tally = newTally();
   for (const units of [0.75, 0.75, 2.25]) tally.add('loss', units * 2 ** -24);
   tally.count('hits', 10, 3);
@@ -73,7 +73,7 @@ it('rounds each amount to the nearest unit, and omits zero counts', () => {
   });
 });
 
-it('serializes identically, whichever part reports a name first', () => {
+it('totals serialize identically, whichever part reports a name first', () => {
   const parts = ['b', 'a'].map((name) => ({ sums: { [name]: 1 }, counts: {}, kept: {} }));
   assert.equal(JSON.stringify(addTotals(parts)), JSON.stringify(addTotals(parts.toReversed())));
 });

@@ -24,7 +24,7 @@ async function aFolder(context: TestContext, budgetBytes: number) {
 
 packStoreContract('a folder', async (context) => (await aFolder(context, 1e9)).folder);
 
-test('concurrent writers together stay within the budget', async (context) => {
+test('concurrent writers together stay within the feature cache budget', async (context) => {
   const { root, open } = await aFolder(context, 5000);
   const writers = [open(), open(), open()];
   const refusals = await Promise.all([1, 2, 3, 4, 5, 6].map((n) => writers[n % 3]?.write(a, aPack(a, n))));
@@ -32,7 +32,7 @@ test('concurrent writers together stay within the budget', async (context) => {
   assert.ok((storedLevels(root)[0]?.bytes as number) <= 5000);
 });
 
-test('a reservation evicts only as many packs as it needs, from the least recently used level', async (context) => {
+test('a reservation evicts only as many packs as it needs, from the least recently used cache level', async (context) => {
   const { folder } = await aFolder(context, 7000);
   for (const level of [a, b, c]) for (const n of [1, 2]) await folder.write(level, aPack(level, n));
   await folder.list(a);
@@ -42,7 +42,7 @@ test('a reservation evicts only as many packs as it needs, from the least recent
   assert.deepEqual(await packs(), [0, 0, 2]);
 });
 
-test('a budget of zero evicts nothing', async (context) => {
+test('a cache budget of zero evicts nothing', async (context) => {
   const { folder, open } = await aFolder(context, 1e6);
   await folder.write(a, aPack(a, 1));
   assert.deepEqual([await open(0).reserve([], 1), (await folder.list(a)).length], [0, 1]);
@@ -55,7 +55,7 @@ test('an incomplete upload leaves no file', async (context) => {
   assert.deepEqual(readdirSync(path.join(root, a.key)), ['level.json']);
 });
 
-test('a disk error refuses one write, and later writes succeed', async (context) => {
+test('a disk error fails only the current write, and later writes succeed', async (context) => {
   const { root, folder } = await aFolder(context, 1e6);
   writeFileSync(root, '');
   assert.match((await folder.write(a, aPack(a, 1))) ?? '', /ENOTDIR/);
@@ -77,15 +77,15 @@ test('a reservation removes old temporary files and packs of 0.3.0, but not a fi
 });
 
 for (const [what, budget, [used, free, needed], expected] of [
-  ['a machine keeps 10 GiB for small jobs', machineBudget(), [1, 500, 1], 10],
+  ['a local machine allows 10 GiB for small jobs', machineBudget(), [1, 500, 1], 10],
   ["a machine's budget grows for a large job", machineBudget(), [1, 500, 180], 180],
   ['a small job does not shrink the cache of a large one', machineBudget(), [180, 300, 1], 180],
-  ['half of a machine stays free', machineBudget(), [20, 80, 180], 50],
+  ["half of a machine's available disk space stays free", machineBudget(), [20, 80, 180], 50],
   ['a configured budget is fixed', machineBudget(2 ** 30), [20, 80, 180], 1],
-  ['small jobs fill a quarter of a workspace', workspaceBudget, [0, 100, 1], 25],
-  ['a quarter of a workspace stays free', workspaceBudget, [0, 100, 180], 75],
+  ['small jobs may fill a quarter of a workspace volume', workspaceBudget, [0, 100, 1], 25],
+  ['a quarter of a workspace volume stays free', workspaceBudget, [0, 100, 180], 75],
 ] as const) {
-  test(`budget: ${what}`, () => {
+  test(`feature cache budget: ${what}`, () => {
     const gibibyte = 2 ** 30;
     assert.equal(
       budget({ usedBytes: used * gibibyte, freeBytes: free * gibibyte, neededBytes: needed * gibibyte }),
@@ -94,7 +94,7 @@ for (const [what, budget, [used, free, needed], expected] of [
   });
 }
 
-test('a budget that can grow keeps the features of a running job, but not those of an old one', async (context) => {
+test('a budget that can grow keeps recently used features, and evicts stale features', async (context) => {
   const { root, folder } = await aFolder(context, 1e6);
   for (const level of [a, b]) await folder.write(level, aPack(level, 1));
   utimesSync(path.join(root, b.key, 'level.json'), 0, 0);

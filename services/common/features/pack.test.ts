@@ -24,19 +24,19 @@ function decode(file: Uint8Array, asLevel = level) {
   );
 }
 
-test('a pack round-trips, and its name has its size', () => {
+test('a feature pack round-trips, and its file name encodes its size', () => {
   assert.deepEqual(decode(bytes), { origin, rowSeconds: 0.5, samples: [...rows.keys()], rows: [...rows.values()] });
   assert.deepEqual([isPackName(name), bytesOfPack(name)], [true, bytes.length]);
 });
 
-test('a flipped bit is detected in every byte except those of the timing', () => {
+test('a flipped bit in a feature pack is detected everywhere except in the timing field', () => {
   const undetected = [...bytes.keys()].filter((at) =>
     decode(bytes.with(at, (bytes[at] as number) ^ 1))?.rows.every(Boolean),
   );
   assert.deepEqual(undetected, [64, 65, 66, 67]);
 });
 
-test('a pack of another level is rejected', () => {
+test('a feature pack of another cache level is rejected', () => {
   assert.equal(decode(bytes, { ...level, key: 'b'.repeat(64) }), null);
 });
 
@@ -44,7 +44,7 @@ test('trainers that store the same chunk write the same file, whatever their spe
   assert.equal(encodePack(level, { origin, rowSeconds: 9 }, rows).name, name);
 });
 
-test('files of 0.3.0, temporary files and paths are not packs', () => {
+test('file names of version 0.3.0, temporary files and paths are not valid pack names', () => {
   const names = ['123-0123456789abcdef.pack', `${'a'.repeat(64)}.pack`, `${name}.1f.part`, `../${name}`];
   assert.deepEqual(names.filter(isPackName), []);
 });

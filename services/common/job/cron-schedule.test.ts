@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { cronProblems, nextTime } from './cron-schedule.ts';
 
-test('the next time is after the given one, by the clocks of the time zone', () => {
+test("the next scheduled time is strictly after the given time, in the schedule's time zone", () => {
   const nightly = { schedule: '0 2 * * *', timeZone: 'Europe/Berlin' };
   const first = Date.UTC(2030, 0, 31, 1);
   assert.deepEqual([nextTime(nightly, first - 1000), nextTime(nightly, first)], [first, Date.UTC(2030, 1, 1, 1)]);
@@ -18,13 +18,13 @@ test('a schedule is a cron expression or macro, not a single date', () => {
   }
 });
 
-test('reads the steps and intervals that a CronJob reads', () => {
+test('a schedule supports the step and @every syntax of a Kubernetes CronJob', () => {
   const next = (schedule: string) => nextTime({ schedule, timeZone: 'UTC' }, 60_000);
   assert.deepEqual([next('0/15 * * * *'), next('@every 1h30m')], [15 * 60_000, 91 * 60_000]);
   assert.equal(cronProblems({ schedule: '@every 0s', timeZone: 'UTC' }).length, 1);
 });
 
-test('the next time is in the future during the hour that repeats in autumn', () => {
+test('the next scheduled time is in the future during the repeated hour at the end of daylight saving', () => {
   for (const minutes of [0, 20, 44, 59]) {
     const after = Date.UTC(2026, 9, 25, 1, minutes);
     const next = nextTime({ schedule: '*/15 * * * *', timeZone: 'Europe/Berlin' }, after) ?? 0;

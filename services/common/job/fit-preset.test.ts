@@ -25,7 +25,7 @@ function resolved({ model, train, defaults, samples = 80, facts, overrides = {} 
 }
 const preset = (name: string): Fields => ({ schedule: { preset: name, stages: undefined } });
 
-test('the probe is fitted to the size of the dataset', () => {
+test("the linear probe's micro-batch, learning rate and early stopping scale with the dataset size", () => {
   const found = [80, 800, 128_000].map((samples) => {
     const [stage] = resolved({ samples }).stages;
     return [stage?.microBatch, stage?.learningRate, stage?.advanceOn?.minEpochs, stage?.advanceOn?.patience];
@@ -52,9 +52,9 @@ for (const [what, changes, expected] of [
   ['adapters', { model: { adapters: {} } }, plain],
   ['a pretrained head', { facts: { hasPretrainedHead: true } }, plain],
   ['too many features', { facts: { features: [25_088] } }, 'dense'],
-  ['the first defaults', { defaults: 1 }, plain],
+  ['defaults: 1', { defaults: 1 }, plain],
 ] as const) {
-  test(`the head of a job with ${what}`, () => {
+  test(`the default head has the expected layers for a job with ${what}`, () => {
     assert.equal(
       resolved(changes)
         .model.head.map(({ kind }) => kind)
@@ -97,13 +97,13 @@ test('last-blocks trains the last third of a classifier in one short stage, give
     assert.equal(summary(unchanged), '3,last(2),20,16,0.0001,loss,3');
 });
 
-test('a resumed last-blocks job resolves as it started', () => {
+test('a resumed last-blocks job resolves to the same settings as the original run', () => {
   const changes = { samples: 3000, train: preset('last-blocks') };
   const job = resolved(changes);
   assert.deepEqual(resolved({ ...changes, overrides: { microBatch: job.train.microBatch } }), job);
 });
 
-test("a resumed job keeps the last digit of its preset's layer decay, but no other value", () => {
+test("a resumed job keeps its recorded layer decay only if it differs from the preset's by rounding", () => {
   const decayWith = (...layerDecays: number[]) =>
     resolved({ train: preset('fastai'), overrides: { layerDecays } }).stages[1]?.layerDecay as number;
   const decay = decayWith();

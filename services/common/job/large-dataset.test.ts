@@ -44,7 +44,7 @@ for (const [samples, shards, head, block] of [
   });
 }
 
-test('the defaults depend neither on the trainers nor on a resume', () => {
+test('large-dataset defaults do not depend on the trainer settings or on resuming', () => {
   const job = resolved(200_000, [lastBlocks]);
   const other = resolved(200_000, [lastBlocks, 'trainers.gpus=1'], { trainers: 64, microBatch: job.train.microBatch });
   assert.deepEqual(decisiveFields(other), decisiveFields(job));
@@ -75,12 +75,12 @@ test('adapters keep their learning rate, and those of a language model take no l
   }
 });
 
-test('a high learning rate falls with the square root of the shards that take local steps', () => {
+test('a high learning rate is scaled down by the square root of the shard count when local steps are used', () => {
   const rateOf = (samples: number) => resolved(samples, [adapters], {}, 1e-3).stages[0]?.learningRate;
   assert.deepEqual([19_999, 20_000, 320_000].map(rateOf), [1e-3, 6e-4, 3e-4]);
 });
 
-test('train.localSteps replaces only the default local steps, and earlier defaults do not normalize rounds', () => {
+test('train.localSteps overrides only the default local steps, and defaults: 3 does not normalize rounds', () => {
   const roundsOf = (...set: string[]) => {
     const { data, stages } = resolved(200_000, [lastBlocks, ...set]);
     return [data.shards, stages[1]?.localSteps, stages[1]?.normalizesRounds];

@@ -45,7 +45,7 @@ const cases: readonly (readonly [changes: Fields, message: string])[] = [
 ];
 
 for (const [changes, message] of cases) {
-  test(`refused by name: ${message}`, () => {
+  test(`an unsupported value is rejected with "${message}"`, () => {
     assert.throws(
       () => parseJobFile(aTinyJob(changes), 'job.yaml'),
       (thrown) => {

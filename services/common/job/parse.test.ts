@@ -39,7 +39,7 @@ function refusal(text: string): ThawError {
   throw new Error('the file was accepted');
 }
 
-test('the base job of the cases below is valid', () => {
+test('the base job files used by the parser tests are valid', () => {
   assert.equal(parseJobFile(job, 'job.yaml').job.metadata.name, 'digits');
   assert.equal(parseJobFile(aTinyJob(), 'job.yaml').job.spec.data.shards, 8);
 });
@@ -53,15 +53,15 @@ const cases: readonly (readonly [what: string, from: string, to: string, start: 
     'epochs: 2\n          curv: linear',
     'job.yaml:20:11: spec.train.schedule.stages[0].curv: ',
   ],
-  ['a misspelled key that has to be there, once', 'optimizer:', 'optimiser:', 'job.yaml:14:5: spec.train.optimiser: '],
+  ['a misspelled optimizer key, reported once', 'optimizer:', 'optimiser:', 'job.yaml:14:5: spec.train.optimiser: '],
   [
-    'a misspelled key without a default, once',
+    'a misspelled required key, reported once',
     'source: file:images',
     'sorce: file:images',
     'job.yaml:12:5: spec.data.sorce: ',
   ],
   [
-    'a misspelled key beside the right one with a wrong value',
+    'a misspelled key next to the correct key with an invalid value',
     '  data:\n',
     '  data:\n    shards: 0\n    shrads: 4\n',
     'job.yaml:12:13: spec.data.shards: found 0',
@@ -79,7 +79,7 @@ const cases: readonly (readonly [what: string, from: string, to: string, start: 
     'job.yaml:20:20: spec.train.schedule.stages[0].onWorse: ',
   ],
   [
-    'a word for true or false',
+    '"no" as a boolean',
     'units: 8',
     'units: 8, useBias: no',
     'job.yaml:10:36: spec.model.head[1].dense.useBias: found "no"',
@@ -91,15 +91,15 @@ const cases: readonly (readonly [what: string, from: string, to: string, start: 
     'job.yaml:18:23: spec.train.schedule.stages[0].trainable[0]: found 1025',
   ],
   [
-    'the longest text that is shown whole',
+    'the longest value that is quoted in full',
     'units: 8',
     `units: ${'x'.repeat(200)}`,
     `job.yaml:10:24: spec.model.head[1].dense.units: found "${'x'.repeat(200)}"`,
   ],
-  ['a misspelled choice', 'adam:', 'adma:', 'job.yaml:14:17: spec.train.optimizer.adma: '],
-  ['a misspelled choice in a list item', '- dense:', '- dence:', 'job.yaml:10:9: spec.model.head[1].dence: '],
+  ['a misspelled optimizer name', 'adam:', 'adma:', 'job.yaml:14:17: spec.train.optimizer.adma: '],
+  ['a misspelled layer type in a list item', '- dense:', '- dence:', 'job.yaml:10:9: spec.model.head[1].dence: '],
   [
-    'a misspelled key inside a choice',
+    "a misspelled key in a layer's settings",
     'units: 8',
     'units: 8, actvation: relu',
     'job.yaml:10:27: spec.model.head[1].dense.actvation: ',
@@ -116,12 +116,12 @@ const cases: readonly (readonly [what: string, from: string, to: string, start: 
     '    batchSize: 3\n    optimizer:',
     'job.yaml:14:5: spec.train.batchSize: ',
   ],
-  ['a key that every object has in JavaScript', 'kind:', 'constructor: 1\nkind:', 'job.yaml:2:1: constructor: '],
-  ['a key that is near nothing', 'kind:', 'zzzzzz: 1\nkind:', 'job.yaml:2:1: zzzzzz: '],
-  ['no choice', '{adam: {learningRate: 1e-3}}', '{}', 'job.yaml:14:16: spec.train.optimizer: '],
-  ['two choices', '{adam: {', '{sgd: {learningRate: 1}, adam: {', 'job.yaml:14:16: spec.train.optimizer: '],
+  ['the key "constructor"', 'kind:', 'constructor: 1\nkind:', 'job.yaml:2:1: constructor: '],
+  ['an unknown key without a close match', 'kind:', 'zzzzzz: 1\nkind:', 'job.yaml:2:1: zzzzzz: '],
+  ['an empty optimizer object', '{adam: {learningRate: 1e-3}}', '{}', 'job.yaml:14:16: spec.train.optimizer: '],
+  ['two optimizers', '{adam: {', '{sgd: {learningRate: 1}, adam: {', 'job.yaml:14:16: spec.train.optimizer: '],
   [
-    'a choice without a value',
+    'a layer type without a value',
     'globalAveragePooling: {}',
     'globalAveragePooling:',
     'job.yaml:9:30: spec.model.head[0].globalAveragePooling: ',
@@ -146,7 +146,7 @@ const cases: readonly (readonly [what: string, from: string, to: string, start: 
   ],
   ['an unknown version', 'v1alpha1', 'v1', 'job.yaml:1:13: apiVersion: found "thaw.dev/v1"'],
   [
-    'a value that is near a known one',
+    'a misspelled enum value',
     'task: imageClassification',
     'task: imageClasification',
     'job.yaml:5:9: spec.task: found "imageClasification"',
@@ -163,20 +163,30 @@ const cases: readonly (readonly [what: string, from: string, to: string, start: 
     'name: head.1',
     'job.yaml:17:17: spec.train.schedule.stages[0].name: found "head.1"',
   ],
-  ['a key twice', '  task:', '  task: regression\n  task:', 'job.yaml:6:3: '],
-  ['a line further in', '  task:', '   task:', 'job.yaml:6:1: '],
-  ['a line under a value', '  task: imageClassification', '  task: imageClassification\n    more: 1', 'job.yaml:5:9: '],
-  ['a colon left out', '  task:', '  task', 'job.yaml:5:3: '],
+  ['a duplicate key', '  task:', '  task: regression\n  task:', 'job.yaml:6:3: '],
+  ['an over-indented line', '  task:', '   task:', 'job.yaml:6:1: '],
+  [
+    'a key nested under a scalar',
+    '  task: imageClassification',
+    '  task: imageClassification\n    more: 1',
+    'job.yaml:5:9: ',
+  ],
+  ['a missing colon', '  task:', '  task', 'job.yaml:5:3: '],
   ['a tab', '  task:', '\ttask:', 'job.yaml:5:1: '],
-  ['a list without its end', '[head/**]', '[head/**', 'job.yaml:19:11: '],
-  ['a string that starts as YAML does', 'task: imageClassification', 'task: @imageClassification', 'job.yaml:5:9: '],
-  ['a tag', 'units: 8', 'units: !big 8', 'job.yaml:10:24: '],
+  ['an unclosed list', '[head/**]', '[head/**', 'job.yaml:19:11: '],
+  [
+    'a string that starts with a reserved YAML character',
+    'task: imageClassification',
+    'task: @imageClassification',
+    'job.yaml:5:9: ',
+  ],
+  ['a YAML tag', 'units: 8', 'units: !big 8', 'job.yaml:10:24: '],
   ['a merge key', '{units: 8}', '{units: 8, <<: {useBias: false}}', 'job.yaml:10:27: spec.model.head[1].dense.<<: '],
   ['an alias without an anchor', 'file:images', '*images', 'job.yaml:12:13: '],
 ];
 
 for (const [what, from, to, start] of cases) {
-  test(`rejected with its location: ${what}`, () => {
+  test(`a job file error reports the line and column for ${what}`, () => {
     assert.ok(job.includes(from), 'the case changes the job');
     const { code, message } = refusal(job.replace(from, to));
     assert.ok(message.startsWith(start), message);
@@ -185,7 +195,7 @@ for (const [what, from, to, start] of cases) {
   });
 }
 
-test('an alias resolves to its anchor', () => {
+test('a YAML alias resolves to its anchor', () => {
   const text = job.replace('file:model', '&place file:model').replace('file:images', '*place');
   assert.equal(parseJobFile(text, 'job.yaml').job.spec.data.source, 'file:model');
 });
@@ -201,7 +211,7 @@ test('a file that is not a job is rejected at its first line', () => {
   }
 });
 
-test('aliases that multiply are refused before they take memory', () => {
+test('exponentially expanding YAML aliases are rejected before they exhaust memory', () => {
   const levels = Array.from({ length: 9 }, (_, i) => `a${i + 1}: &a${i + 1} [${Array(10).fill(`*a${i}`).join(',')}]`);
   collectGarbage();
   const before = process.memoryUsage().rss;
@@ -231,7 +241,7 @@ const huge: readonly (readonly [what: string, text: string, message: RegExp])[] 
   ['a huge value', `apiVersion: ${'x'.repeat(900_000)}`, /found "x{200}…"; expected/],
 ];
 for (const [what, text, expected] of huge) {
-  test(`refuses ${what} soon, in a short message`, () => {
+  test(`a job file with ${what} is rejected quickly, with a short message`, () => {
     const started = process.cpuUsage();
     const { message } = refusal(text);
     assert.match(message, expected);

@@ -23,7 +23,7 @@ test('presets expand to the recorded stages', async () => {
   assert.equal(text, await readFile(golden, 'utf8'));
 });
 
-test('last-blocks begins with the very stage of a job without a schedule', () => {
+test('the first stage of last-blocks equals the stage of a job without a schedule', () => {
   const [usual] = resolvedTinyJob({ spec: { train: { schedule: undefined } } }).stages;
   const [first, ...others] = stagesOf('last-blocks');
   assert.deepEqual(first, usual);
@@ -33,7 +33,7 @@ test('last-blocks begins with the very stage of a job without a schedule', () =>
   );
 });
 
-test('lp-ft trains the head first, then everything at a tenth from the best', () => {
+test('lp-ft trains the head, then all layers from the best checkpoint at a tenth of the learning rate', () => {
   const [first, second] = stagesOf('lp-ft');
   assert.deepEqual(first?.select, ['head/**']);
   assert.deepEqual(second?.select, ['head/**', 'backbone/**']);
@@ -50,7 +50,7 @@ test('ulmfit unfreezes one more block per stage until every block trains', () =>
   for (const { curve, layerDecay } of stages) assert.deepEqual([curve, layerDecay], ['slantedTriangular', 1 / 2.6]);
 });
 
-test('fastai trains the head for an epoch, then everything at half the rate, at the input at a hundredth of that', () => {
+test('fastai trains the head for an epoch, then all layers at half the learning rate, decayed 100x by depth', () => {
   for (const blocks of [1, 3, 17]) {
     const [frozen, all] = resolvedTinyJob(fastai, { facts: { blocks } }).stages;
     assert.deepEqual(frozen?.length, { kind: 'epochs', epochs: 1 });
@@ -59,7 +59,7 @@ test('fastai trains the head for an epoch, then everything at half the rate, at 
   }
 });
 
-test('auto trains the head, then one ranked block more a stage, each from the best before, at a tenth', () => {
+test('auto trains the head, then adds a ranked block per stage, from the best checkpoint at a tenth of the rate', () => {
   const [head, ...ranked] = stagesOf('auto');
   assert.deepEqual(
     ranked.map(({ select }) => select),
@@ -71,7 +71,7 @@ test('auto trains the head, then one ranked block more a stage, each from the be
   }
 });
 
-test("a preset's epochs are those of the job", () => {
+test("schedule.epochs sets the length of a preset's stages", () => {
   for (const preset of presets) {
     // The first stage of fastai always has one epoch.
     const stages = stagesOf(preset, 7).slice(preset === 'fastai' ? 1 : 0);
@@ -99,7 +99,7 @@ test('with adapters, a preset trains them instead of blocks, at the full learnin
   }
 });
 
-test('a language model begins with its last blocks, and no stage of it trains a head', () => {
+test('presets for a language model train no head, and linear-probe trains its last two blocks', () => {
   const options = { epochs: undefined, learningRate: 1e-3, blocks: 6, hasHead: false };
   for (const preset of presets) {
     const stages = presetStages(preset, options);
@@ -139,13 +139,13 @@ test('a model with few blocks gets no stages for blocks that it lacks', () => {
   }
 });
 
-test('the stage that trains adapters is named after them', () => {
+test('a preset\'s adapter stage is named "adapters"', () => {
   const options = { epochs: undefined, learningRate: 1, blocks: 6, hasHead: true, hasAdapters: true };
   const namesOf = (preset: Preset) => presetStages(preset, options).map(({ name }) => name);
   assert.deepEqual([namesOf('linear-probe'), namesOf('lp-ft')], [['adapters'], ['head', 'adapters']]);
 });
 
-test("a language model learns at 0.3 of a stage's rate, and ends sooner only where the stage may end early", () => {
+test("a language model trains at 0.3 of a stage's learning rate, and stops early only if the preset does", () => {
   const lastOf = (preset: Preset) => {
     const stage = presetStages(preset, { epochs: undefined, learningRate: 10, blocks: 2, hasHead: false }).at(-1);
     return [stage?.learningRate, stage?.epochs, stage?.advanceOn];
@@ -154,7 +154,7 @@ test("a language model learns at 0.3 of a stage's rate, and ends sooner only whe
   assert.deepEqual(lastOf('ulmfit'), [3, 1, undefined]);
 });
 
-test('every stage that may end early does so by the rule of its task, where that has one', () => {
+test("every preset stage with early stopping uses the task's own plateau rule, if it has one", () => {
   const plateau = { metric: 'accuracy', patience: 9 } as const;
   for (const preset of ['linear-probe', 'last-blocks', 'lp-ft', 'full', 'auto'] as const) {
     const stages = presetStages(preset, { epochs: undefined, learningRate: 1, blocks: 3, hasHead: true, plateau });

@@ -10,7 +10,7 @@ import { jobSettingsDigest } from './settings-digests.ts';
 
 const digests = { model: digestOf('model'), data: digestOf('data') };
 
-test('the output layer follows from the classes', () => {
+test('the output layer has one softmax unit per class', () => {
   const labels = someLabels([1, 1, 1, 1], ['a', 'b', 'c', 'd']);
   const { head } = resolvedTinyJob({}, { facts: { labels } }).model;
   assert.deepEqual(head.at(-1), { kind: 'dense', units: 4, activation: 'softmax', useBias: true });
@@ -50,7 +50,7 @@ test('unset fields get their defaults', () => {
   });
 });
 
-test('a job without a schedule trains its new head until that no longer helps, and a language model for three epochs', () => {
+test('by default a job trains its head for up to 100 epochs, and a language model its last blocks for 3', () => {
   for (const [task, stage] of [
     ['imageClassification', { select: ['head/**'], length: { kind: 'epochs', epochs: 100 } }],
     ['languageModeling', { select: ['last(2)'], length: { kind: 'epochs', epochs: 3 } }],
@@ -61,7 +61,7 @@ test('a job without a schedule trains its new head until that no longer helps, a
   }
 });
 
-test('a stage has its own rate and micro-batch, else the job’s', () => {
+test("a stage's learning rate and micro-batch default to the job's", () => {
   const [first, second] = resolvedTinyJob({ spec: { train: { microBatch: 6 } } }).stages;
   assert.deepEqual([first?.learningRate, first?.microBatch], [0.02, 6]);
   assert.equal(second?.learningRate, 0.002);
@@ -83,7 +83,7 @@ test("a stage's EMA decay overrides the job's, and 0 disables it", () => {
   }
 });
 
-test('the watched metric decides the mode, and what best means', () => {
+test('the monitored metric sets the min/max mode and the default metric for selecting the best epoch', () => {
   const stage = { name: 'head', trainable: ['head/**'], epochs: 3 };
   const watching = (advanceOn: object, output: object = {}) =>
     resolvedTinyJob({
@@ -100,7 +100,7 @@ test('the watched metric decides the mode, and what best means', () => {
   assert.equal(watching({ metric: 'accuracy' }, { metric: 'loss' }).output.metric, 'loss');
 });
 
-test('--trainers replaces replicas and widens min and max, and never the digest', () => {
+test('--trainers overrides replicas and widens min and max, without changing the job digest', () => {
   const changes = { spec: { trainers: { replicas: 3, min: 2, max: 4 } } };
   const trainersWith = (trainers: number) => resolvedTinyJob(changes, { overrides: { trainers } }).trainers;
   for (const [wanted, replicas, min, max] of [
@@ -136,7 +136,7 @@ for (const [hasTensorflow, trainers, expected] of [
   [true, { threads: 2 }, 'tensorflow'],
 ] as const) {
   const where = `${hasTensorflow ? 'with' : 'without'} TensorFlow and ${JSON.stringify(trainers)}`;
-  test(`an engine that is left open ${where} is ${expected}`, () => {
+  test(`the default engine ${where} is ${expected}`, () => {
     const changes = { spec: { trainers: { ...trainers, engine: undefined } } };
     assert.equal(resolvedTinyJob(changes, { facts: { hasTensorflow } }).trainers.engine, expected);
   });
@@ -151,7 +151,7 @@ for (const engine of ['tensorflow', 'wasm', 'cpu'] as const) {
   });
 }
 
-test('engine auto with threads that wasm does not have is refused where it would be wasm', () => {
+test('engine auto with several threads is rejected if it resolves to wasm', () => {
   const changes = { spec: { trainers: { engine: 'auto', threads: 2 } } };
   assert.throws(() => resolvedTinyJob(changes, { facts: { hasTensorflow: false } }), {
     code: 'JobInvalid',
@@ -181,7 +181,7 @@ test("backbone dropout uses the source's rates or one rate, and a rate of 0 is o
   });
 });
 
-test('test crops need a cropped input, and a single view is omitted', () => {
+test('multi-crop testing requires resize: crop, and a single test view is omitted', () => {
   const viewsOf = (crops: number, resize: string) =>
     resolvedTinyJob({ spec: { data: { testViews: { crops } }, model: { input: { resize } } } }).data.testViews;
   assert.deepEqual([viewsOf(3, 'crop'), viewsOf(1, 'squash')], [{ clips: 1, crops: 3 }, undefined]);
@@ -191,7 +191,7 @@ test('test crops need a cropped input, and a single view is omitted', () => {
   });
 });
 
-test("a step has the task's usual number of samples, and a stage that names nothing trains adapters and head", () => {
+test('the default micro-batch depends on the task, and a stage without trainable trains adapters and head', () => {
   for (const [task, microBatch, select] of [
     ['textClassification', 16, ['adapters', 'head/**']],
     ['tokenClassification', 4, ['adapters', 'head/**']],
@@ -206,7 +206,7 @@ test("a step has the task's usual number of samples, and a stage that names noth
   }
 });
 
-test('the default micro-batch is at most one block', () => {
+test("the default micro-batch is capped at the model's maximum, and an explicit value is not", () => {
   for (const [task, train, microBatchMax, microBatch] of [
     ['imageClassification', '{}', undefined, 16],
     ['videoClassification', '{}', 2, 2],
@@ -218,7 +218,7 @@ test('the default micro-batch is at most one block', () => {
   }
 });
 
-test('a stage has each of its settings under the right name', () => {
+test('every stage setting is mapped to its resolved field', () => {
   const same = { name: 'a', curve: 'cosine', layerDecay: 0.8, batchNorm: 'adapt', optimizerState: 'reset' };
   const more = { learningRate: 0.5, onWorse: 'rollback', l2sp: 0.25, microBatch: 6 };
   const stages = [{ ...same, ...more, trainable: ['head/**'], steps: 9, warmup: 2, ema: 0.9 }];
@@ -288,7 +288,7 @@ test('a recurring job has stable splits', () => {
   assert.deepEqual(job.repeat, { serve: 'ifBetter', keep: 7 });
 });
 
-test('training has each of its settings under the right name', () => {
+test('every train setting is mapped to its resolved field', () => {
   const same = {
     ...{ seed: 3, microBatch: 6, gradientClip: { norm: 2 }, gradientPrecision: 'int16', l2: 0.25 },
     ...{ onNonFinite: 'skipStep', mixup: { alpha: 0.3, at: 'boundary' }, cutmix: { alpha: 0.7, at: 'pixels' } },

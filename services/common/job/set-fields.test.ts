@@ -18,14 +18,14 @@ test('an override replaces non-object parents, and its name is trimmed', () => {
   }
 });
 
-test('values are YAML, and may have an equals sign', () => {
+test('override values are parsed as YAML, and may contain an equals sign', () => {
   const { spec } = set({}, 'a=[1, b]', 'b=true', 'c=x=y', 'd=') as { spec: object };
   assert.deepEqual(spec, { a: [1, 'b'], b: true, c: 'x=y', d: null });
   for (const text of ['seed', '=3', 'train..seed=1']) assert.throws(() => setField(text), /expected FIELD=VALUE/);
   assert.throws(() => setField('a=[1'), /a=\[1: .*YAML/);
 });
 
-test('items of lists can be set where they are, and none can be added', () => {
+test('an override can set an existing list item, but cannot add an item', () => {
   const job = { spec: { a: [{ b: 1 }, { b: 2 }] } };
   assert.deepEqual(set(job, 'a[1].b=5'), { spec: { a: [{ b: 1 }, { b: 5 }] } });
   assert.throws(() => set(job, 'a[2].b=5'), /found a list of 2; expected one with an item \[2\]/);
@@ -39,7 +39,7 @@ test('a string for model or data sets its source', () => {
   });
 });
 
-test('epochs are those of the only stage, or of the preset, which is the usual one where the job names none', () => {
+test('--epochs sets the epochs of the only stage or of the preset, which defaults to linear-probe', () => {
   const withSchedule = (schedule: object | undefined) => ({ spec: { train: { schedule } } });
   assert.deepEqual(set(withSchedule(undefined), 'epochs=5'), withSchedule({ preset: 'linear-probe', epochs: 5 }));
   assert.deepEqual(set(withSchedule({ preset: 'full' }), 'epochs=5'), withSchedule({ preset: 'full', epochs: 5 }));
@@ -47,7 +47,7 @@ test('epochs are those of the only stage, or of the preset, which is the usual o
   assert.deepEqual(set(withSchedule({ stages }), 'epochs=5'), withSchedule({ stages: [{ name: 'a', epochs: 5 }] }));
 });
 
-test('epochs cap each of several stages, and are refused for a stage with steps', () => {
+test('--epochs caps each of several stages, and is rejected for a stage measured in steps', () => {
   const withStages = (...stages: object[]) => ({ spec: { train: { schedule: { stages } } } });
   const capped = set(withStages({ epochs: 8 }, { epochs: 2 }, { epochs: 6 }), 'epochs=5');
   assert.deepEqual(capped, withStages({ epochs: 5 }, { epochs: 2 }, { epochs: 5 }));

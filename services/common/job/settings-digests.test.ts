@@ -131,7 +131,7 @@ for (const { what, value, factsOf, left } of cases) {
     const fields = leavesOf(value);
     for (const path of fields) {
       const isOutside = left.some((field) => path === field || path.startsWith(`${field}.`));
-      it(`${isOutside ? 'leave out' : 'hold'} ${path}`, () => {
+      it(`${isOutside ? 'exclude' : 'include'} ${path}`, () => {
         const after = factsOf(flipped(value, path.split('.')));
         assert.equal(after === before, isOutside);
       });
@@ -157,20 +157,20 @@ it("a stage's settings digest covers the metric that selects its best epoch", ()
   assert.notEqual(stageSettingsDigest(stage, 'accuracy'), stageSettingsDigest(stage, 'loss'));
 });
 
-describe('the epochs of a stage', () => {
+describe("the cache keys of a stage's epochs", () => {
   /** Nothing in this stage depends on how many epochs it has. */
   const steady: ResolvedStage = { ...stage, curve: 'constant', emaDecay: null };
   const before = epochSettingsDigest(steady, 'accuracy');
 
   for (const [what, change, expected] of [
     ['are the same in a longer stage', { length: { kind: 'epochs', epochs: 9 } }, 'same'],
-    ['are the same with another end', { advanceOn: null }, 'same'],
-    ['are the same where the stage may be undone', { onWorse: 'rollback' }, 'same'],
-    ['are the same under another name', { name: 'top' }, 'same'],
-    ['are others with another learning rate', { learningRate: 0.2 }, 'others'],
-    ['depend on their number where the learning rate falls until the end', { curve: 'cosine' }, 'none'],
-    ['depend on their number where weights are averaged until the end', { emaDecay: 0.9 }, 'none'],
-    ['are not told where the stage is measured in steps', { length: { kind: 'steps', steps: 9 } }, 'none'],
+    ['do not depend on early stopping', { advanceOn: null }, 'same'],
+    ['do not depend on onWorse: rollback', { onWorse: 'rollback' }, 'same'],
+    ['do not depend on the stage name', { name: 'top' }, 'same'],
+    ['differ with another learning rate', { learningRate: 0.2 }, 'others'],
+    ['do not exist with a cosine schedule, which depends on the stage length', { curve: 'cosine' }, 'none'],
+    ['do not exist with EMA, which depends on the stage length', { emaDecay: 0.9 }, 'none'],
+    ['do not exist if the stage is measured in steps', { length: { kind: 'steps', steps: 9 } }, 'none'],
   ] as const satisfies readonly [string, Partial<ResolvedStage>, string][]) {
     it(what, () => {
       const after = epochSettingsDigest({ ...steady, ...change }, 'accuracy');
@@ -178,7 +178,7 @@ describe('the epochs of a stage', () => {
     });
   }
 
-  it('differ if another metric selects the best one', () => {
+  it('differ if another metric selects the best epoch', () => {
     assert.notEqual(epochSettingsDigest(steady, 'loss'), before);
   });
 });

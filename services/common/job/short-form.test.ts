@@ -31,7 +31,7 @@ function refusal(text: string, set: readonly string[] = []): string {
   throw new Error('the file was accepted');
 }
 
-test('a short job is the long one, with the name of its file', () => {
+test('a short-form job expands to the long form, and is named after its file', () => {
   assert.deepEqual(parseJobFile(short, 'jobs/pets.yaml').given, whole);
   assert.deepEqual(parseJobFile(`metadata: {name: pets}\n${short}`, 'other.yml').given, whole);
 });
@@ -105,7 +105,7 @@ test("--set expands sources like a job file, and keeps the model's other fields"
   assert.equal(spec.data.source, 'file:other');
 });
 
-test('a wrong --set is named as it was typed', () => {
+test('the error for an invalid --set quotes the option as typed', () => {
   assert.match(refusal(short, ['train.seed=1', 'train.seed=-1']), /^--set train\.seed=-1: spec\.train\.seed: found -1/);
   assert.match(refusal(short, ['train={seed: -1}']), /^--set train=\{seed: -1\}: spec\.train\.seed: found -1/);
   assert.match(refusal(short, ['trian.seed=2', 'train.l2=0']), /^--set trian\.seed=2: spec\.trian: /);

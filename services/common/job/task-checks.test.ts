@@ -52,7 +52,7 @@ test('mixing and class weights are rejected for tasks without class labels', () 
   );
 });
 
-test('a loss and a metric are those of the task, and every task has a loss to watch', () => {
+test('the loss and metrics must belong to the task, and loss is always a valid metric', () => {
   const metric = (name: string) => problemsOf('regression', { ...plain, output: { metric: name } });
   assert.deepEqual(metric('loss'), []);
   assert.match(metric('accuracy')[0] ?? '', /^output\.metric: found accuracy; expected loss, .*because the task is/);
@@ -89,7 +89,7 @@ test('a dense prediction head must keep its grid, and only multi-label tasks hav
   assert.deepEqual(found('regression', { data: separated }), ['data.columns.separator: found separator']);
 });
 
-test('texts are mixed at the boundary alone', () => {
+test('text classification allows mixing only at the cache boundary, and token classification not at all', () => {
   const ofMixing = (task: string, train: Fields) => problemsOf(task, { train }).filter((one) => /mix/.test(one));
   for (const kind of ['mixup', 'cutmix']) {
     assert.match(

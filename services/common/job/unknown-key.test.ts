@@ -9,20 +9,20 @@ test("a misspelled key, another tool's key and a key at the wrong level get hint
   assert.equal(hintFor('seed', ['spec']), 'expected it in train');
 });
 
-test('where nothing is near, the known keys are listed', () => {
+test('an unknown key without a close match gets a list of the valid keys', () => {
   assert.equal(hintFor('zzzzzzzz', ['spec', 'train', 'gradientClip']), 'expected norm');
   assert.equal(hintFor('zzzzzzzz', ['spec', 'train', 'seed']), 'expected no key here');
   assert.equal(intendedKey('lr', ['spec', 'train', 'optimizer', 'adam']), 'learningRate');
   assert.equal(intendedKey('lr', ['spec', 'train']), undefined);
 });
 
-test('a key is looked for level by level, and all objects of the first level that has it are named', () => {
+test('a misplaced key is searched breadth-first, and the hint lists all matches at the shallowest level', () => {
   const optimizers = ['sgd', 'momentum', 'adam', 'adamw', 'rmsprop'].map((name) => `optimizer.${name}`).join(', ');
   assert.equal(hintFor('lr', ['spec', 'train']), `expected "learningRate" in ${optimizers}`);
   assert.equal(hintFor('batch', []), 'expected "microBatch" in spec.train');
 });
 
-test('keys are known in the items of a list, and none below what is no object', () => {
+test('key hints work inside list items, and no key is suggested below a scalar field', () => {
   assert.equal(intendedKey('lr', ['spec', 'train', 'schedule', 'stages', 1]), 'learningRate');
   assert.equal(hintFor('lr', ['spec', 'train', 'seed', 'deep', 'deeper']), 'expected no key here');
 });

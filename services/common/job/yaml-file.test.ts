@@ -4,11 +4,11 @@ import { normalizeWhitespace, readYamlFile } from './yaml-file.ts';
 
 const read = (text: string) => readYamlFile(text, 'job.yaml', 'a job');
 
-test('keys are strings as written', () => {
+test('YAML keys are read as strings, exactly as written', () => {
   assert.deepEqual(read('01: a\n1: b\nnull: c\ntrue: d\n').value, { '01': 'a', '1': 'b', null: 'c', true: 'd' });
 });
 
-test('a location is that of the value, the key, or the deepest existing parent', () => {
+test('a field path is located at its value, its key, or its deepest existing parent', () => {
   const { locate: place } = read('spec:\n  list:\n    - a: 1\n    - a: 2\n');
   assert.equal(place(['spec', 'list', 1, 'a'], false), 'job.yaml:4:10');
   assert.equal(place(['spec', 'list', 1, 'a'], true), 'job.yaml:4:7');
@@ -51,17 +51,21 @@ test('aliases resolve to their anchor, up to a limit of 1000', () => {
 });
 
 const cases: readonly (readonly [what: string, typed: string, plain: string])[] = [
-  ['indentation and the space of a value', '\u00A0 a:\u00A0b\n', '  a: b\n'],
-  ['between the braces of one line', '{a:\u00A01,\u3000b:\u00A0[2]}', '{a: 1, b: [2]}'],
-  ['at the end of a line', 'a: b\u00A0\nc: d', 'a: b \nc: d'],
-  ['within a name', 'a: file:my\u00A0pictures', 'a: file:my\u00A0pictures'],
-  ['within quotes', "a: ' \u00A0'\u00A0# b", "a: ' \u00A0'\u00A0# b"],
-  ['behind quotes', "['a',\u00A0'b']", "['a', 'b']"],
-  ['within quotes around other quotes', 'a: "it\'s \u00A0b"', 'a: "it\'s \u00A0b"'],
-  ['behind an apostrophe', "[it's,\u00A0b]", "[it's, b]"],
-  ['thin and wide spaces of an office program', '-\u2000\u200A\u202F\u205Fa', '-    a'],
-  ['beside lines that have none', 'a: b\t\r\nc:\u00A0d', 'a: b\t\r\nc: d'],
-  ['line ends of an old Mac', 'a: b\rc: d\r\ne: f\n', 'a: b\nc: d\r\ne: f\n'],
+  ['non-breaking spaces in indentation and before a value are normalized', '\u00A0 a:\u00A0b\n', '  a: b\n'],
+  ['Unicode spaces in a flow mapping are normalized', '{a:\u00A01,\u3000b:\u00A0[2]}', '{a: 1, b: [2]}'],
+  ['a non-breaking space at the end of a line is normalized', 'a: b\u00A0\nc: d', 'a: b \nc: d'],
+  ['a non-breaking space inside a file name is preserved', 'a: file:my\u00A0pictures', 'a: file:my\u00A0pictures'],
+  ['a non-breaking space inside quotes is preserved', "a: ' \u00A0'\u00A0# b", "a: ' \u00A0'\u00A0# b"],
+  ['a non-breaking space after a quoted list item is normalized', "['a',\u00A0'b']", "['a', 'b']"],
+  [
+    'a non-breaking space is preserved in a quoted string with an apostrophe',
+    'a: "it\'s \u00A0b"',
+    'a: "it\'s \u00A0b"',
+  ],
+  ['a non-breaking space after an unquoted apostrophe is normalized', "[it's,\u00A0b]", "[it's, b]"],
+  ['thin and wide Unicode spaces are normalized', '-\u2000\u200A\u202F\u205Fa', '-    a'],
+  ['whitespace normalization leaves lines without Unicode spaces unchanged', 'a: b\t\r\nc:\u00A0d', 'a: b\t\r\nc: d'],
+  ['lone carriage returns are converted to line feeds', 'a: b\rc: d\r\ne: f\n', 'a: b\nc: d\r\ne: f\n'],
 ];
 
 for (const [what, typed, plain] of cases) {

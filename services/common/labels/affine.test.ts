@@ -10,7 +10,7 @@ test('a transform multiplies a point by its matrix and adds the offset', () => {
   assert.deepEqual(transformPoint(one, 100, 10), [241, 583]);
 });
 
-test('transforms compose in order, and the inverse undoes one', () => {
+test('affine transforms compose in order, and the inverse undoes a transform', () => {
   assert.deepEqual(transformPoint(composeAffine(one, next), 100, 10), transformPoint(next, 241, 583));
   assertNear(transformPoint(inverse(next), ...transformPoint(next, 100, 10)), [100, 10]);
 });

@@ -33,7 +33,7 @@ test('annotations round-trip', () => {
     assert.deepEqual(unpackAnnotations(packAnnotations(regions)), regions);
 });
 
-test('a run of one class takes few bytes, however long it is', () => {
+test('a one-megapixel mask of a single class is run-length encoded in under 20 bytes', () => {
   const classes = new Uint8Array(1024 * 1024).fill(7);
   const mask = { kind: 'mask', width: 1024, height: 1024, classes } as const;
   assert.ok(packAnnotations({ kind: 'mask', width: 9, height: 9, mask }).length < 20);
@@ -61,7 +61,7 @@ test('remapped boxes keep their coordinates', () => {
   );
 });
 
-test('a mask that has lost a run is not filled up', () => {
+test('unpacking a truncated run-length mask fails instead of filling the missing pixels', () => {
   const mask = { kind: 'mask', width: 3, height: 1, classes: Uint8Array.of(1, 1, 2) } as const;
   const torn = packAnnotations({ kind: 'mask', width: 3, height: 1, mask }).subarray(0, -2);
   assert.throws(() => unpackAnnotations(torn), /cover 2 .* 3 pixels/);

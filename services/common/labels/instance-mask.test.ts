@@ -47,7 +47,7 @@ test('the intersection counts the pixels that both masks cover', () => {
   fc.assert(fc.property(pixels, pixels, holds), seeded);
 });
 
-test('runs that overlap or touch become one, and empty ones none', () => {
+test('overlapping or adjacent mask runs are merged, and empty runs are dropped', () => {
   assert.deepEqual(
     maskFromRuns(
       [
@@ -117,7 +117,7 @@ test('run lengths are written as pycocotools writes them', () => {
   assert.deepEqual([encodeCocoRle(counts), decodeCocoRle(text)], [text, counts]);
 });
 
-test('run lengths begin outside of the object, and end with its last run where that is the last pixel', () => {
+test('RLE counts start with a background run, and have no trailing zero if the mask covers the last pixel', () => {
   assert.deepEqual(rleCountsOf({ height, borders: [0, 3, 30, 35] }, width), [0, 3, 27, 5]);
   assert.ok(isInMask({ height, borders: [0, 3] }, 0, 0));
 });

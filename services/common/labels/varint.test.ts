@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { packAnswer, unpackAnswer } from './packed-answer.ts';
 import { PackedReader, pushVarint } from './varint.ts';
 
-test('a number takes seven bits a byte, the lowest first', () => {
+test('a varint stores seven bits per byte, least significant first', () => {
   const packed = (value: number): number[] => {
     const bytes: number[] = [];
     pushVarint(bytes, value);
@@ -16,7 +16,7 @@ test('a number takes seven bits a byte, the lowest first', () => {
   assert.deepEqual([reader.number(), reader.isAtEnd], [large[2], true]);
 });
 
-test('an answer comes back as it was packed, with the window of its text and without', () => {
+test('a QA answer round-trips through packing, with and without its context window', () => {
   const window = {
     question: 'Wer?',
     text: 'Größe und Gewicht',

@@ -21,7 +21,7 @@ test('chunked attention equals unchunked attention', async () => {
   assert.ok(most < 1e-6, `${most} apart`);
 });
 
-test('a chunk has as many queries as the limit allows, and at least one', async () => {
+test('an attention chunk has as many queries as the score limit allows, and at least one', async () => {
   await tf.setBackend('cpu');
   const x = tf.zeros([1, heads, places, 4]);
   const placesAtOnce = (most: number): number[] => {

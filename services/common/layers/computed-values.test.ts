@@ -33,10 +33,22 @@ function computed(kind: string, config: Settings, inputs: readonly tf.Tensor[], 
 const counted = (...shape: number[]): tf.Tensor => tf.reshape(tf.range(1, tf.util.sizeFromShape(shape) + 1), shape);
 
 const moved: readonly (readonly [what: string, kind: string, Settings, shape: number[], expected: number[]])[] = [
-  ['a roll leaves an axis without a shift', 'Roll', { shift: [0, 1] }, [1, 2, 3], [3, 1, 2, 6, 4, 5]],
-  ['a roll by more than an axis goes round', 'Roll', { shift: [-3, 3] }, [1, 2, 3], [4, 5, 6, 1, 2, 3]],
-  ['a clip is padded in time alone', 'ZeroPadding3D', { padding: [[1, 2], 0, 0] }, [1, 2, 1, 1, 1], [0, 1, 2, 0, 0]],
-  ['pooling skips frames', 'MaxPooling3D', { pool_size: 1, strides: [2, 1, 1] }, [1, 3, 1, 2, 1], [1, 2, 5, 6]],
+  ['Roll leaves an axis with shift 0 unchanged', 'Roll', { shift: [0, 1] }, [1, 2, 3], [3, 1, 2, 6, 4, 5]],
+  ['Roll wraps around if the shift exceeds the axis length', 'Roll', { shift: [-3, 3] }, [1, 2, 3], [4, 5, 6, 1, 2, 3]],
+  [
+    'ZeroPadding3D can pad only the time axis',
+    'ZeroPadding3D',
+    { padding: [[1, 2], 0, 0] },
+    [1, 2, 1, 1, 1],
+    [0, 1, 2, 0, 0],
+  ],
+  [
+    'MaxPooling3D with a temporal stride skips frames',
+    'MaxPooling3D',
+    { pool_size: 1, strides: [2, 1, 1] },
+    [1, 3, 1, 2, 1],
+    [1, 2, 5, 6],
+  ],
 ];
 
 for (const [what, kind, config, shape, expected] of moved) {
@@ -61,7 +73,7 @@ test('batch normalization uses batch statistics if given, else moving statistics
   );
 });
 
-test('a convolution gives the same with and without gradients', () => {
+test('a convolution has the same output with and without gradient recording', () => {
   const [one, wide, high] = [[1, 1], [1, 2], [2, 1]] as const; // biome-ignore format: height and width
   const cases = [[one, one], [wide, one], [high, one], [one, wide], [one, high]] as const; // biome-ignore format: a table
   for (const [size, strides] of cases) {
@@ -139,7 +151,7 @@ test('packed sequences do not attend to each other', () => {
   assertNear(seen(false).dataSync(), Array(6).fill((1 + 2 + 4 + 5 + 6) / 5));
 });
 
-test('a convolution of clips repeats their first and last frame, or pads them with zeros', () => {
+test('a 3D convolution pads the time axis by repeating the edge frames, or with zeros', () => {
   // Each digit of an output is one of the three frames in its window.
   const [x, kernel] = [counted(1, 5, 1, 1, 1), tf.tensor([100, 10, 1], [3, 1, 1, 1, 1])];
   for (const [config, expected] of [
@@ -172,8 +184,8 @@ for (const [what, kind, config, places, isTaped, convolutions] of [
   ['a batch-invariant dense layer is a matmul in training', 'Dense', { alike: true }, [], true, 0],
   ['a trained 1x1 convolution is a matmul for a row of pixels', 'Conv2D', {}, [1, 2], true, 0],
   ['a trained 1x1 convolution is a matmul for a column of pixels', 'Conv2D', {}, [2, 1], true, 0],
-  ['a 1x1 convolution stays one for a single pixel', 'Conv2D', {}, [1, 1], true, 1],
-  ['a 1x1 convolution stays one where it does not train', 'Conv2D', {}, [1, 2], false, 1],
+  ['a trained 1x1 convolution is not lowered to a matmul for a single pixel', 'Conv2D', {}, [1, 1], true, 1],
+  ['a frozen 1x1 convolution is not lowered to a matmul', 'Conv2D', {}, [1, 2], false, 1],
 ] as const) {
   test(what, () => {
     const [x, kernel] = [tf.ones([1, ...places, 2]), counted(...places.map(() => 1), 2, 3)];
@@ -183,7 +195,7 @@ for (const [what, kind, config, places, isTaped, convolutions] of [
   });
 }
 
-test('narrow groups of channels are convolved in equal bundles of up to 64 channels, each by its own filter', () => {
+test('a grouped convolution with narrow groups runs in equal bundles of up to 64 channels', () => {
   for (const [groups, inputs, bundles] of [
     [8, 16, [64, 64]],
     [6, 16, [48, 48]],

@@ -77,7 +77,7 @@ test('layers have the shapes that TensorFlow gives them', () => {
   }
 });
 
-test('weights follow from the channels of the input', () => {
+test("a layer's weight shapes are derived from its input channels", () => {
   const weightsOf = (kind: string, config: Config, input: readonly number[]) => {
     const layer = layerOf(kind, config);
     return kindOf(layer)
@@ -105,7 +105,7 @@ test('weights follow from the channels of the input', () => {
   ]);
 });
 
-test('defaults are written out for Keras, whose versions differ in them', () => {
+test('exported Keras configs spell out defaults, which differ between Keras versions', () => {
   const keras = (kind: string, config: Config = {}) => {
     const layer = layerOf(kind, config);
     return kindOf(layer).keras(layer);
@@ -241,7 +241,7 @@ test('layer kinds declare whether they are custom, axis-dependent, random or joi
   }
 });
 
-test('each weight has the role by which it is trained, decayed or left alone', () => {
+test('each layer weight has the expected role: kernel, bias, gamma, beta or moving statistic', () => {
   for (const [kind, config, roles] of [
     ['Dense', { units: 2 }, 'kernel bias'],
     ['SeparableConv2D', { filters: 2, kernel_size: 1 }, 'kernel kernel bias'],

@@ -17,13 +17,17 @@ const llama3 = (turns: number): RopeConfig => ({
 });
 
 for (const [what, facts, expected] of [
-  ['by powers of the base', { base: 10_000 }, [1, 0.01]],
-  ['less by a factor', { base: 10_000, scaling: { kind: 'linear', factor: 4 } }, [1 / 4, 0.01 / 4]],
-  ['unchanged at high frequencies', llama3(500), [1, 0.01]],
-  ['more slowly at low frequencies', llama3(5), [1, 0.01 / 8]],
-  ['by the mean of both halfway between', llama3(2.5), [(1 + 1 / 8) / 2, 0.01 / 8]],
+  ['are powers of the base', { base: 10_000 }, [1, 0.01]],
+  [
+    'are divided by the factor with linear scaling',
+    { base: 10_000, scaling: { kind: 'linear', factor: 4 } },
+    [1 / 4, 0.01 / 4],
+  ],
+  ['in the high band are unchanged by Llama 3 scaling', llama3(500), [1, 0.01]],
+  ['in the low band are divided by the factor with Llama 3 scaling', llama3(5), [1, 0.01 / 8]],
+  ['in the middle band are interpolated by Llama 3 scaling', llama3(2.5), [(1 + 1 / 8) / 2, 0.01 / 8]],
 ] as const satisfies readonly [string, RopeConfig, readonly number[]][]) {
-  test(`pairs of a head rotate ${what}`, async () => {
+  test(`RoPE frequencies ${what}`, async () => {
     await tf.setBackend('cpu');
     const layer = { path: 'rotary', kind: 'Rotary', config: { ...facts, heads: 2 } };
     // Two heads of two pairs each, at the third position.

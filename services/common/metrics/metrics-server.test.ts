@@ -78,7 +78,7 @@ it('readiness defaults to health', async () => {
   }
 });
 
-it('says which address cannot be listened on', async () => {
+it('a metrics server that cannot bind reports the address', async () => {
   const options = { registry: createRegistry(), listen: '192.0.2.1:9400' };
   await assert.rejects(startMetricsServer(options), {
     code: 'SettingInvalid',

@@ -7,7 +7,7 @@ const layer = (kind: string, outputShape: readonly number[]): Layer => {
   return { path: kind, kind, config: {}, inputs: [], weights: [], outputShape };
 };
 
-test('blocks of long texts are smaller, and a multiple of the SIMD width', () => {
+test('the compute block size is smaller for long sequences, and a multiple of the SIMD width', () => {
   const sizes = [16, 32, 64, 100, 128, 197, 512].map((tokens) =>
     blockSizeOf({ layers: [layer('InputLayer', [tokens]), layer('Embedding', [tokens, 768])] }),
   );
@@ -18,7 +18,7 @@ test('image models have a fixed block size, including vision transformers', () =
   assert.equal(blockSizeOf({ layers: [layer('Conv2D', [16, 16, 384]), layer('Reshape', [256, 384])] }), 32);
 });
 
-test('blocks of clips have about a thousand patches, and two clips at least', () => {
+test('a compute block of video clips has about a thousand patches, and at least two clips', () => {
   const sizeFor = (path: string, patches: number): number => {
     const input = { ...layer('InputLayer', [8, 112, 112, 3]), path };
     return blockSizeOf({ layers: [input, layer('Attention', [patches, 1024])] });
@@ -30,7 +30,7 @@ test('blocks of clips have about a thousand patches, and two clips at least', ()
   assert.equal(sizeFor('backbone/picture', 196), 32, 'a network for pictures keeps its blocks where it sees clips');
 });
 
-test('a step has no more clips than a block, and as many texts as its task wants', () => {
+test('the micro-batch is capped at one compute block for video models, and uncapped for text models', () => {
   const clip = { ...layer('InputLayer', [8, 112, 112, 3]), path: 'backbone/clip' };
   assert.equal(microBatchMaxOf({ layers: [clip, layer('Attention', [196, 1024])] }), 8);
   assert.equal(

@@ -18,7 +18,7 @@ const matrices = fc
     fc.array(fc.array(fc.integer({ min: -99, max: 99 }), { minLength: width, maxLength: width }), { minLength: 1 }),
   );
 
-it('pools positions per dimension', () => {
+it('mean, max, first and last pooling reduce the positions separately for each dimension', () => {
   const property = fc.property(matrices, (rows) => {
     const columns = (rows[0] ?? []).map((_, i) => rows.map((row) => row[i] as number));
     const expected = {
@@ -40,7 +40,7 @@ it('L2-normalizes a vector, and leaves a zero vector unchanged', () => {
   assert.deepEqual(l2Normalize(new Float32Array(2)), new Float32Array(2));
 });
 
-it("uses the classifier's input before dropout, and prunes later layers", () => {
+it("the embedding is the classifier's input before dropout, and later layers are pruned", () => {
   const graph = layerChain(
     [5, 3],
     ['hidden', 'Dense', { units: 4 }],
@@ -55,7 +55,7 @@ it("uses the classifier's input before dropout, and prunes later layers", () => 
   assert.deepEqual(upToEmbedding(graph, layer), layerChain([5, 3], ['hidden', 'Dense', { units: 4 }]));
 });
 
-it('uses the hidden states before the LM head or token selection', () => {
+it('token embeddings are the hidden states before the LM head or token selection', () => {
   for (const [name, kind] of [
     ['predictions', 'Dense'],
     ['vocabulary', 'Dense'],

@@ -25,7 +25,7 @@ test('a convolutional model is cut at its last feature map within the stride', (
   }
 });
 
-test('layers after the cut of an earlier head are ignored', () => {
+test('the feature map search ignores layers after the given cut', () => {
   const graph = architectureOf('resnet50')?.build({ height: 224, width: 224 }) as Graph;
   const end = findFeatureMap(graph, { stride: 16, until: 'conv3_block4_out' });
   assert.equal(end?.cut, 'conv3_block4_out');
@@ -54,7 +54,7 @@ test('a text model has no spatial feature map', () => {
   );
 });
 
-test('a feature map qualifies if both sides have a cell per whole stride', () => {
+test('a feature map qualifies only if its height and width both match the requested stride', () => {
   for (const [kind, config, cut] of [
     ['LayerNormalization', {}, 'last'],
     ['MaxPooling2D', { pool_size: [2, 1] }, 'fine'],
@@ -67,7 +67,7 @@ test('a feature map qualifies if both sides have a cell per whole stride', () =>
   }
 });
 
-test('patches are taken from the last normalization that still has all of them', () => {
+test('patch tokens are taken from the last normalization layer that still has all patches', () => {
   const graph = layerChain(
     [4, 6, 3],
     ['patches', 'Conv2D', { filters: 5, kernel_size: 2, strides: 2 }],

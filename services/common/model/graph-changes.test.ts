@@ -46,7 +46,7 @@ test('dropout applies after the position embeddings, in attention, and after bot
   assert.deepEqual(dropped({ attention: 0 }), []);
 });
 
-test('the last axis gives the outputs, and the earlier axes give the grid', () => {
+test('the last output axis gives the number of outputs, and the earlier axes give the grid', () => {
   const outputOf = (outputShape: number[], given: Partial<Layer> = {}) =>
     modelOutput(aGraph(aLayer('a'), aLayer('b', { outputShape, ...given })));
   assert.deepEqual(outputOf([7]), { outputs: 7, scale: { scale: 1, offset: 0 } });
@@ -84,7 +84,7 @@ test('packed attention gets the token IDs as a fourth input, which export remove
   assert.deepEqual(withoutPackedAttention(masked), masked);
 });
 
-test("the previous task's loss is that of the activation in which its classifier ends", () => {
+test("the previous task's loss is inferred from its classifier's final activation", () => {
   const ending = (given: Partial<Layer>) => previousTaskLoss(aGraph(aLayer('end', given))).kind;
   assert.equal(ending({ config: { activation: 'softmax' } }), 'crossEntropy');
   assert.equal(ending({ kind: 'Softmax' }), 'crossEntropy');
@@ -100,7 +100,7 @@ test("the previous task's loss is that of the activation in which its classifier
   );
 });
 
-test("the previous task's suffix is the changing weights plus its classifier", () => {
+test("the previous task's suffix consists of the trained weights plus its classifier", () => {
   const shared = [
     aLayer('a', { weights: weightsOf('a/kernel') }),
     aLayer('b', { weights: weightsOf('b/kernel', 'b/bias') }),
@@ -115,7 +115,7 @@ test('Keras layer names contain no slashes', () => {
   assert.deepEqual(['backbone/block/conv', 'head/output'].map(kerasName), ['block_conv', 'head_output']);
 });
 
-test('the previous task needs a classifier of two classes or more that fits the size of the job', () => {
+test("the previous task needs a classifier with at least two classes that accepts the job's input size", () => {
   const source = (middle: string, units: number) =>
     layerChain([4, 4, 3], ['middle', middle], ['end', 'Dense', { units, activation: 'sigmoid' }]);
   assert.deepEqual(previousTaskGraph(source('GlobalMaxPooling2D', 2), [8, 8, 3]).layers[0]?.outputShape, [8, 8, 3]);
@@ -145,7 +145,7 @@ test('the sequence length can change only within the context length and with the
   );
 });
 
-test('a model stores the keypoints of its head', () => {
+test("a model's output description includes the keypoint skeleton of its head", () => {
   const skeleton = { names: ['nose'], mirrored: [0], sigmas: [0.1], links: [] };
   const head = [{ kind: 'convolution', filters: 10, size: 1, activation: 'linear', skeleton }] as const;
   const graph = replaceHead(layerChain([2, 2, 3]), { cut: 'input', head, inputShape: [2, 2, 3] });

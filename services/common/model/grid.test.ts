@@ -9,11 +9,11 @@ import { inflate } from './inflate.ts';
 const layers = [kerasInput([6, 5, 3]), convolution('conv', ['input'], 2)];
 const images = readLayersModel(functional(layers), { prefix: 'backbone' }).graph;
 
-test('an image has one grid', () => {
+test('an image input has one spatial grid', () => {
   assert.deepEqual(inputGrids(images), [{ offset: 0, height: 6, width: 5, channels: 3 }]);
 });
 
-test('a clip has one grid per frame, in sequence', () => {
+test('a clip input has one spatial grid per frame, at consecutive offsets', () => {
   const { graph } = inflate(images, new Map(), 2);
   const image = { height: 6, width: 5 };
   assert.deepEqual(inputGrids(graph), [
@@ -29,7 +29,7 @@ test('a clip has one grid per frame, in sequence', () => {
   ]);
 });
 
-test('a boundary has no grids where a tensor has another height or width, or none', () => {
+test('a cache boundary has no spatial grids if a tensor is flat or differs in height or width', () => {
   for (const [kind, config] of [
     ['MaxPooling2D', { pool_size: [2, 1] }],
     ['MaxPooling2D', { pool_size: [1, 2] }],
@@ -40,6 +40,6 @@ test('a boundary has no grids where a tensor has another height or width, or non
   }
 });
 
-test('a vector and a sequence have no height and width', () => {
+test('vector and sequence inputs have no spatial grid', () => {
   for (const shape of [[6], [6, 5]]) assert.deepEqual(inputGrids(layerChain(shape)), []);
 });

@@ -17,7 +17,7 @@ const headOf = (...head: HeadLayer[]): (readonly [string, readonly number[]])[] 
     .layers.filter(({ path }) => path.startsWith('head/'))
     .map(({ path, outputShape }) => [path.slice(5), outputShape]);
 
-test('every kind of head layer', () => {
+test('each kind of head layer gets the expected name and output shape', () => {
   for (const [head, expected] of [
     [[pooling], [['global_average_pooling', [16]]]],
     [[{ kind: 'globalMaxPooling' }], [['global_max_pooling', [16]]]],
@@ -56,7 +56,7 @@ test('every kind of head layer', () => {
   }
 });
 
-test('names count up within their kind', () => {
+test('head layers of the same kind get numbered names', () => {
   assert.deepEqual(headNames(['dense', 'dropout', 'dense', 'dense']), ['dense', 'dropout', 'dense_1', 'dense_2']);
 });
 
@@ -73,7 +73,7 @@ test('the old classifier and all branches outside the cut are removed, preservin
   );
 });
 
-test('another input size gives other shapes and the same weights', () => {
+test('changing the input size changes the output shapes but not the weight shapes', () => {
   const [small, large] = [tinyGraph(), tinyGraph({ size: 48 })];
   assert.deepEqual(large.layers.find(({ path }) => path === 'backbone/block3_conv')?.outputShape, [12, 12, 16]);
   assert.deepEqual(
@@ -102,7 +102,7 @@ const refused: readonly (readonly [what: string, run: () => unknown, code: Error
     /^head\/global_average_pooling_1 \(GlobalAveragePooling2D\): found an input of shape \[16\]; expected \[height, width, channels\]/,
   ],
   [
-    'more units than a file can hold',
+    'a layer with too many parameters',
     () => headOf(pooling, { ...dense, units: 1_000_000_000 }),
     'HeadMismatch',
     /^head\/dense \(Dense\): found 17000000000 parameters .*at most 500000000:/,
@@ -121,7 +121,7 @@ const refused: readonly (readonly [what: string, run: () => unknown, code: Error
   ],
   ['an LM head on an image model', () => headOf({ kind: 'vocabulary' }), 'ModelInvalid', /without token embeddings/],
   [
-    'a cut that is near nothing',
+    'an unknown cut without a close match',
     () => tinyGraph({ cut: 'zzzzzzzzzzzz' }),
     'JobInvalid',
     /include block3_conv, avg_pool, predictions$/,
@@ -129,12 +129,12 @@ const refused: readonly (readonly [what: string, run: () => unknown, code: Error
 ];
 
 for (const [what, run, code, message] of refused) {
-  test(`rejected: ${what}`, () => {
+  test(`replacing the head fails for ${what}`, () => {
     assert.throws(run, { code, message });
   });
 }
 
-test('a size that would change weights is rejected', () => {
+test('an input size that would change weight shapes is rejected', () => {
   const graph = readLayersModel(
     functional([
       kerasInput(),

@@ -31,7 +31,7 @@ const outputs: readonly (readonly [name: string, build: Architecture['build'], o
   ['EfficientNetB0', architectures.efficientnetB0.build, [2, 4, 4, 1280]],
 ];
 for (const [name, build, output] of outputs) {
-  test(`${name} reduces 16 frames to 2 and keeps its blocks`, () => {
+  test(`${name} inflated to 3D reduces 16 frames to 2 and keeps its blocks`, () => {
     const graph = build({ height: 112, width: 112 });
     const { graph: clips } = inflated(graph, 16);
     assert.deepEqual(shapeOf(clips, clips.output), output);
@@ -40,7 +40,7 @@ for (const [name, build, output] of outputs) {
   });
 }
 
-test('a kernel is repeated along time and divided by its length there', () => {
+test('an inflated kernel is repeated along the time axis and divided by its temporal size', () => {
   const graph = layerChain(
     [8, 8, 3],
     ['a', 'Conv2D', { filters: 2, kernel_size: 7 }],
@@ -53,7 +53,7 @@ test('a kernel is repeated along time and divided by its length there', () => {
   assert.deepEqual(weights.get('backbone/b/kernel')?.shape, [1, 1, 1, 2, 2]);
 });
 
-test('a separable convolution becomes two', () => {
+test('inflation splits a separable convolution into a depthwise and a pointwise convolution', () => {
   const settings = { filters: 5, kernel_size: [3, 3], depth_multiplier: 2, activation: 'relu' };
   const apart = kerasLayer('SeparableConv2D', 'apart', ['input'], settings);
   const graph = readLayersModel(functional([kerasInput([8, 8, 3]), apart]), { prefix: 'backbone' }).graph;
@@ -63,7 +63,7 @@ test('a separable convolution becomes two', () => {
   assert.deepEqual([...weights.keys()], ['backbone/apart_depthwise/kernel', 'backbone/apart/kernel', 'backbone/apart/bias']); // biome-ignore format: one list
 });
 
-test('rejects a layer that depends on the 2D shape, by name', () => {
+test('inflation rejects a layer that depends on the 2D shape, and names the layer', () => {
   const classifier = [convolution('conv', ['input']), kerasLayer('Flatten', 'flat', ['conv'])];
   const graph = readLayersModel(functional([kerasInput(), ...classifier]), { prefix: 'backbone' }).graph;
   assert.throws(() => inflated(graph, 4), {
@@ -73,7 +73,7 @@ test('rejects a layer that depends on the 2D shape, by name', () => {
   });
 });
 
-test('rejects an image transformer and suggests a video model', () => {
+test('inflation rejects an image transformer and asks for a convolutional model', () => {
   const graph = timmGraph('swin_tiny_patch4_window7_224')({ height: 64, width: 64 });
   assert.throws(() => inflate(graph, new Map(), 16), /transformer; .*convolutional/);
 });
@@ -87,7 +87,7 @@ test('a reshape to one pixel, as in squeeze-and-excitation, gains a time axis of
   assert.deepEqual(shapeOf(inflated(graph, 4).graph, 'backbone/pixel'), [1, 1, 1, 3]);
 });
 
-test('time is halved at the first halving of an image and from the fourth on, by whichever side and layer', () => {
+test('inflation halves the time axis at the first spatial halving and from the fourth on', () => {
   const halving = ['MaxPooling2D', { pool_size: 2 }] as const;
   for (const [kind, config, frames] of [
     ['Conv2D', { filters: 1, kernel_size: 1 }, [16, 8, 8]],
@@ -105,7 +105,7 @@ test('time is halved at the first halving of an image and from the fourth on, by
   }
 });
 
-test('square windows become cubes, others stay in their frame, and no frame is added or lost', () => {
+test('inflation makes square kernels cubic, keeps other kernels per frame, and preserves the frame count', () => {
   for (const [kind, config, shape, kernel] of [
     ['Conv2D', { filters: 2, kernel_size: 3 }, [4, 4, 6, 2], [3, 3, 3, 3, 2]],
     ['Conv2D', { filters: 2, kernel_size: [1, 3], dilation_rate: [1, 2] }, [4, 6, 4, 2], [1, 1, 3, 3, 2]],
@@ -117,7 +117,7 @@ test('square windows become cubes, others stay in their frame, and no frame is a
   }
 });
 
-test('a dropout of whole channels drops them in all frames, and layers of vectors stay as they are', () => {
+test('inflated channel dropout shares its mask across frames, and layers on vectors are unchanged', () => {
   const graph = layerChain(
     [4, 4, 3],
     ['channels', 'Dropout', { rate: 0.5, noise_shape: [null, 1, 1, 3] }],

@@ -20,7 +20,7 @@ function encoder(...steps: Step[]): Graph {
   return { version: graphVersion, layers: [...layers.values()], input: '0', output: `${all.length - 1}` } as Graph;
 }
 
-test('a bucket fits its text with less than 4 tokens or a quarter of padding, and is its own bucket', () => {
+test('a length bucket pads by less than 4 tokens or 25 %, and bucketing is idempotent', () => {
   const lengths = new Set<number>();
   for (let tokens = 1; tokens <= 512; tokens++) {
     const length = bucketLength(tokens, 512);
@@ -32,7 +32,7 @@ test('a bucket fits its text with less than 4 tokens or a quarter of padding, an
   assert.deepEqual([bucketLength(0, 20), bucketLength(17, 20)], [8, 20]);
 });
 
-test('the tokens of a block fill whole SIMD registers, and a bucket has one graph', () => {
+test("a length bucket's block fills whole SIMD registers, and its graph is cached", () => {
   const graph = encoder();
   for (let tokens = 1; tokens <= 512; tokens += 7) {
     const { length, blockSize, graph: short } = bucketOf(graph, bucketLength(tokens, 512));

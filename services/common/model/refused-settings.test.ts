@@ -58,7 +58,7 @@ const cases: readonly { readonly kind: string; readonly config: Record<string, u
   ];
 
 for (const { kind, config, message } of cases) {
-  test(`${kind} ${JSON.stringify(config)}`, () => {
+  test(`an unsupported layer config is rejected: ${kind} ${JSON.stringify(config)}`, () => {
     const layers = new Map();
     const input = { batch_input_shape: [null, 9, 9, 3] };
     addLayer(layers, { path: 'backbone/input', kind: 'InputLayer', config: input, inputs: [] });

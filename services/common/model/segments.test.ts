@@ -30,7 +30,7 @@ for (const name of clipModelNames) {
       }));
     });
 
-    it('gives each segment the features that it has alone', () => {
+    it('gives each video segment the same features as when it runs alone', () => {
       const segmented = { name, kinds: [], graph: withSegments(graph, { from: 1, to: 2 }) };
       assert.deepEqual(inputShapeOf(segmented.graph), [8, 8, 16, 3]);
       const { input, weights } = caseValues(segmented);

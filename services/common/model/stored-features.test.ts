@@ -51,14 +51,14 @@ test('boundaries inside the backbone stay float32', () => {
   assert.deepEqual([finer?.boundary, finer && sampleBytesAt(graph, finer)], [['backbone/patches'], 4 * 49 * 10 * 4]);
 });
 
-test('features of images are rejected', () => {
+test('model.features is rejected for image models', () => {
   assert.throws(() => networkOf({ grid: 2, precision: 'float16' }, [7, 7, 3]), {
     code: 'JobInvalid',
     message: /^spec\.model\.features: .*\[7,7,10\]; .*clip/,
   });
 });
 
-test('height and width are each divided into the grid', () => {
+test('the stored feature grid pools height and width independently', () => {
   const { layers } = networkOf({ grid: 3, precision: 'float32' }, [2, 6, 11, 3]);
   const { config, outputShape } = layers.find(({ path }) => path === 'head/features') ?? {};
   assert.deepEqual(
@@ -70,6 +70,6 @@ test('height and width are each divided into the grid', () => {
   );
 });
 
-test('a model that stores no features has no boundary before them', () => {
+test('a model without a stored-features layer has no cache boundary before such a layer', () => {
   assert.equal(beforeStoredFeatures(layerChain([4, 7, 7, 3])), null);
 });

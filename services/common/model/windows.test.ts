@@ -5,14 +5,14 @@ import { inputShapeOf, outputShapeOf } from './grid.ts';
 import { replaceHead } from './head.ts';
 import { timeLine, windowsOfSample, withTimeLine } from './windows.ts';
 
-test('the frames of all windows follow each other, each averaged over height and width', () => {
+test('the timeline concatenates the frames of all windows, each averaged over height and width', () => {
   const trunk = layerChain([2, 4, 6, 3]);
   const graph = withTimeLine(trunk, 5);
   assert.deepEqual(graph.layers.map(({ outputShape }) => outputShape), [[2, 4, 6, 3], [2, 1, 1, 3], [1, 10, 3]]); // biome-ignore format: a table
   assert.deepEqual([graph.output, windowsOfSample(graph), windowsOfSample(trunk)], ['backbone/time_line', 5, 1]);
 });
 
-test('a vector for each window is one frame', () => {
+test('a backbone that outputs one vector per window gives one timeline step per window', () => {
   assert.deepEqual(outputShapeOf(withTimeLine(layerChain([7]), 5)), [1, 5, 7]);
 });
 

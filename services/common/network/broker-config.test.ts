@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { brokerConfig } from './broker-config.ts';
 
-it('writes control characters of a folder as nats-server reads them', () => {
+it("the broker config escapes control characters in paths in nats-server's syntax", () => {
   const directory = '/o\x07\b\n\\u0007"ut';
   const text = brokerConfig({ host: '::1', directory, logFile: null, jobs: [], certificates: null });
   assert.ok(text.includes(String.raw`/o\x07\x08\n\\u0007\"ut/jetstream`), text);
 });
 
-it('gives each job an account, whose trainers may exchange gradients and nothing else', () => {
+it('the broker config gives each job an account whose trainers may only exchange gradients', () => {
   const jobs = [{ uid: 'u1', passwords: { coordinator: 'one', trainer: 'two' } }];
   const given = { host: '127.0.0.1', directory: '/d', logFile: '/log', jobs, certificates: null, monitoringPort: 8222 };
   const config = JSON.parse(brokerConfig(given));
@@ -27,7 +27,7 @@ it('gives each job an account, whose trainers may exchange gradients and nothing
   assert.deepEqual([cert_file, key_file, ca_file], ['/certs/broker.pem', '/certs/broker-key.pem', '/certs/ca.pem']);
 });
 
-it('omits logging, monitoring and TLS if they are not configured', () => {
+it('the broker config omits logging, monitoring and TLS if they are not configured', () => {
   const text = brokerConfig({ host: '::1', directory: '/d', logFile: null, jobs: [], certificates: null });
   assert.deepEqual(Object.keys(JSON.parse(text)), ['host', 'port', 'jetstream', 'accounts']);
 });

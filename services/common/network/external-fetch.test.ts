@@ -28,7 +28,7 @@ async function companyServer(context: TestContext) {
   return { file, port: await listeningPort(context, createSecureServer({ ...pair }, answer)) };
 }
 
-test("a company's certificate is trusted where a variable of other tools names it, directly and behind a proxy", async (context) => {
+test('a corporate CA from SSL_CERT_FILE or similar variables is trusted, directly and through a proxy', async (context) => {
   const { file, port } = await companyServer(context);
   const { url, asked } = await loopbackProxy(context, { answer, port });
   for (const variable of ['SSL_CERT_FILE', 'REQUESTS_CA_BUNDLE', 'CURL_CA_BUNDLE']) {
@@ -48,7 +48,7 @@ test('an untrusted certificate error names the variable to set and the missing f
   assert.match(String(await reason()), /self-signed.* \(SSL_CERT_FILE .*\/nowhere\/company\.pem.*ENOENT/);
 });
 
-test('servers of a network that NO_PROXY names are asked directly', async (context) => {
+test('hosts in a NO_PROXY CIDR range bypass the proxy', async (context) => {
   const near = `http://127.0.0.1:${await listeningPort(context, createServer(answer))}/`;
   const { url, asked } = await loopbackProxy(context, { answer });
   configureNetwork(networkEnvironment({ HTTP_PROXY: url, NO_PROXY: '127.0.0.0/8' }));
@@ -56,7 +56,7 @@ test('servers of a network that NO_PROXY names are asked directly', async (conte
   assert.deepEqual(asked, ['GET http://models.invalid/']);
 });
 
-test('a proxy that cannot be used is refused by its variable, and its password is not shown', async () => {
+test('an invalid proxy URL is rejected with its variable name, without revealing the password', async () => {
   for (const [value, found] of [
     ['socks5://me:hunter2@127.0.0.1:1080', 'socks5:'],
     ['http://me:hunter2@', 'an invalid URL'],
@@ -70,7 +70,7 @@ test('a proxy that cannot be used is refused by its variable, and its password i
   }
 });
 
-test('a header that cannot be sent is refused by its name, and not shown', async () => {
+test('an invalid header value is rejected with the header name, without revealing the value', async () => {
   await assert.rejects(textAt('http://127.0.0.1:1/', { authorization: 'Bearer first\nsecond' }), {
     code: 'SettingInvalid',
     message: /^(?!.*(first|second)).*authorization: .*line break/s,

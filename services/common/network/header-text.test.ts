@@ -8,7 +8,7 @@ for (const [what, value, fault] of [
   ['a typographic dash', 'hf–first', 'a character'],
   ['a control character', 'hf\0first', 'a character'],
 ] as const) {
-  test(`a secret with ${what} is refused by the name of its variable, and not shown`, () => {
+  test(`a secret with ${what} is rejected with its variable name, without revealing the value`, () => {
     assert.throws(() => requireSecret('HF_TOKEN', value), {
       code: 'SettingInvalid',
       message: new RegExp(`^(?!.*first)HF_TOKEN: found ${fault}`, 's'),

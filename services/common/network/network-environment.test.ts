@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { networkEnvironment } from './network-environment.ts';
 
-test('variables in lower case come first, and a blank proxy is none', () => {
+test('lowercase proxy variables take precedence, and a blank proxy counts as unset', () => {
   const upper = { HTTP_PROXY: 'A', HTTPS_PROXY: ' B\n', NO_PROXY: 'C' };
   for (const [env, expected] of [
     [{}, ['', '', '']],
@@ -15,7 +15,7 @@ test('variables in lower case come first, and a blank proxy is none', () => {
   }
 });
 
-test('files of certificates are known with their variables, of which empty ones name none', () => {
+test('CA bundle files are listed with their environment variables, and empty variables are skipped', () => {
   const { certificateFiles } = networkEnvironment({ NODE_EXTRA_CA_CERTS: 'a', CURL_CA_BUNDLE: '', SSL_CERT_FILE: 'b' });
   assert.deepEqual(certificateFiles, [
     ['SSL_CERT_FILE', 'b'],

@@ -27,7 +27,7 @@ async function meeting(errors: readonly Error[], triesMax = 3) {
   return { outcome, pauses, said };
 }
 
-test("waits for the server's delay, and reports the wait", async () => {
+test("a retry waits for the server's Retry-After or RateLimit delay, and reports the wait", async () => {
   for (const headers of [{ 'retry-after': '55' }, { ratelimit: '"api";r=0;t=55' }]) {
     const { outcome, pauses, said } = await meeting([busy(headers)], 1);
     assert.deepEqual([outcome, pauses], ['done', [55_000]]);
@@ -37,7 +37,7 @@ test("waits for the server's delay, and reports the wait", async () => {
   assert.ok((pauses[0] ?? 0) >= 58_000 && (pauses[0] ?? 0) <= 60_000, String(pauses));
 });
 
-test('never waits longer than five minutes', async () => {
+test("retrying stops if the server's delays add up to more than five minutes", async () => {
   const { outcome, pauses } = await meeting([busy({ 'retry-after': '200' }), busy({ 'retry-after': '101' })]);
   assert.ok(outcome instanceof RetriesExhausted);
   assert.match(outcome.message, /429; .* 101 s$/);
@@ -55,7 +55,7 @@ test('does not retry a permanent error', async () => {
   assert.deepEqual(await meeting([answer]), { outcome: answer, pauses: [], said: [] });
 });
 
-test('a disk that fails is not tried again, but a connection is', async () => {
+test('disk errors are not retried, but connection errors are', async () => {
   const failing = (code: string): Error => Object.assign(new Error(code), { code });
   for (const error of ['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'EIO'].map(failing)) {
     assert.equal((await meeting([error])).outcome, error);
@@ -63,7 +63,7 @@ test('a disk that fails is not tried again, but a connection is', async () => {
   assert.equal((await meeting([failing('ECONNRESET')])).outcome, 'done');
 });
 
-test('just five minutes are waited for, and a wait of no time counts as a try', async () => {
+test('a Retry-After of exactly five minutes is honored, and a delay of 0 falls back to backoff', async () => {
   const { outcome, pauses } = await meeting([busy({ 'retry-after': '300' }), busy({ 'retry-after': '0' })]);
   assert.deepEqual([outcome, pauses], ['done', [300_000, 100]]);
 });
@@ -77,7 +77,7 @@ async function withPatience(attempt: (progressed: () => void) => Promise<unknown
   return { ...retries, outcome };
 }
 
-test('with patience, pauses are jittered and capped, and the last try is at the time limit', async () => {
+test('with a retry time limit, backoff is jittered and capped, and the last attempt is at the limit', async () => {
   const { outcome, pauses, changes, patience } = await withPatience(() => Promise.reject(new Error('cut')));
   assert.deepEqual(pauses, [125, 250, 500, 1000, 2000, 4000, 5000, 5000, 5000, 5000, 2125]);
   assert.deepEqual([(outcome as ThawError).code, changes], ['BucketUnavailable', ['a: cut', null]]);
@@ -85,7 +85,7 @@ test('with patience, pauses are jittered and capped, and the last try is at the 
   assert.deepEqual((await withPatience(() => Promise.reject(busy({ 'retry-after': '20' })))).pauses, [20_000, 10_000]);
 });
 
-test('progress resets the time limit, and short delays are not reported', async () => {
+test('progress resets the retry time limit, and short delays are not reported', async () => {
   let breaks = 1000;
   const { outcome, changes } = await withPatience(async (progressed) => {
     progressed();
@@ -94,13 +94,13 @@ test('progress resets the time limit, and short delays are not reported', async 
   assert.deepEqual([outcome, changes], ['done', []]);
 });
 
-test('an untrusted certificate is not waited for', async () => {
+test('an untrusted certificate error is not retried until the time limit', async () => {
   const cause = Object.assign(new Error('self-signed'), { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
   const { outcome } = await withPatience(() => Promise.reject(withRemedy(new Error('fetch failed', { cause }), [])));
   assert.ok(outcome instanceof RetriesExhausted);
 });
 
-test('a wait has the latest error of a request that is still failing', () => {
+test('the reported retry problem is the latest error of a request that is still failing', () => {
   const { patience, changes } = instantRetries();
   const [a, b] = [{ shown: 'a' }, { shown: 'b' }];
   for (const [request, reason] of [

@@ -27,7 +27,7 @@ test('a response that starts late or ends before the file does is an error', asy
   assert.equal(await read(async () => partial('23', '2-3/4')), '23');
 });
 
-test('only silence of the server is a stall, not a long transfer or a slow consumer', async (context) => {
+test('a download stalls only if the server is silent, not on a long transfer or a slow consumer', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const server = writable.getWriter();

@@ -9,7 +9,7 @@ import { trustedCertificates } from './trusted-certificates.ts';
 const files = { plain: '-----BEGIN CERTIFICATE-----', trusted: '-----BEGIN TRUSTED CERTIFICATE-----', other: 'a note' };
 const trustedBy = (env: NodeJS.ProcessEnv) => trustedCertificates(networkEnvironment(env));
 
-test("certificates of the named files are trusted beside Node's own, each once", async (context) => {
+test("certificates from CA bundle variables are added to Node's root certificates, without duplicates", async (context) => {
   const folder = await folderWith(context, files);
   const [plain, trusted] = [path.join(folder, 'plain'), path.join(folder, 'trusted')];
   assert.deepEqual(await trustedBy({ SSL_CERT_FILE: plain, CURL_CA_BUNDLE: plain, NODE_EXTRA_CA_CERTS: trusted }), {
@@ -20,7 +20,7 @@ test("certificates of the named files are trusted beside Node's own, each once",
   assert.deepEqual(left, { authorities: null, unread: [] }, 'Node reads its own variable by itself');
 });
 
-test('a file without a certificate is passed over, with its variable and the reason', async (context) => {
+test('a missing CA bundle or one without a certificate is skipped, and reported with its variable', async (context) => {
   const folder = await folderWith(context, files);
   const [other, missing] = [path.join(folder, 'other'), path.join(folder, 'missing')];
   assert.deepEqual(await trustedBy({ SSL_CERT_FILE: other, CURL_CA_BUNDLE: missing }), {

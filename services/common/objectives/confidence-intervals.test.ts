@@ -40,7 +40,7 @@ function tagged(seed: number, length: number, errorRate = 0.2): Sample[] {
   });
 }
 
-test('about 95 % of the intervals from 20 samples contain the true value', (context) => {
+test('about 95 % of confidence intervals from 20 samples contain the true value', (context) => {
   for (const [objective, draw, metric, truth] of [
     [regression, errors, 'mae', 1],
     [multiLabel, tagged, 'microF1', 0.8],
@@ -54,7 +54,7 @@ test('about 95 % of the intervals from 20 samples contain the true value', (cont
   }
 });
 
-test('the intervals are identical for any number of trainers', () => {
+test('confidence intervals are identical for any number of trainers', () => {
   assert.deepEqual(estimate(multiLabel, tagged(1, 100), 3), estimate(multiLabel, tagged(1, 100)));
 });
 
@@ -63,14 +63,14 @@ test('the variance of a subset is scaled to the whole split', () => {
   assert.ok(Math.abs(high - low - 0.04) < 0.012, `${low} to ${high}`);
 });
 
-test('a perfect score on few samples is uncertain', () => {
+test('a perfect score on few samples still has a wide confidence interval', () => {
   assert.deepEqual(
     estimate(multiLabel, tagged(1, 20, 0)).intervals.microF1?.map((end) => end.toFixed(3)),
     ['0.839', '1.000'],
   );
 });
 
-test('the chunks of one video give no interval', () => {
+test('the chunks of a single video give no confidence interval', () => {
   const { units, intervals } = estimate(multiLabel, tagged(1, 4), 2, [{ rows: [0, 1, 2, 3] }]);
   assert.deepEqual([units, intervals], [1, {}]);
 });

@@ -11,7 +11,7 @@ for (const [task, figures] of [
   ['tokenClassification', { entityF1: 0, tokenAccuracy: 0 }],
   ['videoTagging', { averagePrecision: 0, microF1: 0, macroF1: 0 }],
 ] as const) {
-  test(`an evaluation of ${task} in which no sample could be read has metrics of 0, and no problem`, () => {
+  test(`an evaluation of ${task} without readable samples is valid and has metrics of 0`, () => {
     const objective = objectiveOf(task);
     const { metrics, problem } = evaluated(objective, { outputs: 5, grid: { height: 1, width: 1 }, scale }, []);
     assert.deepEqual([metrics, problem], [{ loss: 0, ...figures, count: 0 }, null]);

@@ -27,7 +27,7 @@ const cases: readonly (readonly [task: Task, outputs: number, cells: Readonly<Re
 ];
 
 for (const [task, outputs, cells] of cases) {
-  test(`a part of ${task} needs a loss, valid sample indices and valid cells`, () => {
+  test(`reported ${task} totals need a loss, valid sample indices and valid count indices`, () => {
     const problem = (changes: object) => problemOf(task, outputs, changes);
     assert.equal(problem(keeping(2)), null);
     assert.equal(problem({ sums: {} }), 'reported part 1, which has no sum of loss');
@@ -39,7 +39,7 @@ for (const [task, outputs, cells] of cases) {
   });
 }
 
-test('a detector reports at most a hundred boxes of each class in an image', () => {
+test('reported detection totals may have at most 100 boxes per class and image', () => {
   const problem = (found: number) => {
     const { counts } = counted('boxes 1 0 0', one, found);
     return problemOf('objectDetection', 7, { counts: { ...counts, ...counted('objects', 0, 9).counts } });
@@ -48,7 +48,7 @@ test('a detector reports at most a hundred boxes of each class in an image', () 
   assert.match(problem(601) ?? '', /part 1, .* 601 boxes .* 2 samples.* 600$/);
 });
 
-test('each sample has one score for each label', () => {
+test('reported multi-label totals must have one score per sample and label', () => {
   const problem = (counts: object, changes: object = {}) => {
     const part = { part: 4, count: 2, badSamples: 0, sums: { loss: 1 }, counts: {}, kept: {}, ...changes };
     const reported = { parts: [part], counts: { ...counted('with 0', 5, 2).counts, ...counts } };

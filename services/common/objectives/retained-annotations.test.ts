@@ -34,7 +34,7 @@ test('objects with oversized masks keep their boxes', () => {
   );
 });
 
-test('a 3000-byte mask takes 500 numbers plus its length, and a longer one is dropped', () => {
+test('a retained mask of 3000 bytes is encoded as 500 numbers plus its length, and a larger mask is dropped', () => {
   // The header takes nine bytes, a one-pixel run two, and the long run three.
   const striped = (runs: number): Annotations => {
     const classes = Uint8Array.from({ length: runs + 200 }, (_, place) => (place < runs ? place % 2 : 2));

@@ -28,12 +28,12 @@ function inOrder(
   return Object.keys(all).toSorted((a, b) => doubtOf(all[b] as number[]) - doubtOf(all[a] as number[]));
 }
 
-test('classes: a small margin between the first two counts, however probable they are', () => {
+test('classification uncertainty depends on the top-two margin, not on the top probability', () => {
   const all = { sure: [0.9, 0.05, 0.05], even: [0.5, 0.49, 0.01], spread: [0.4, 0.3, 0.3] };
   assert.deepEqual(inOrder(classification, ['a', 'b', 'c'], all), ['even', 'spread', 'sure']);
 });
 
-test('objects: a box near the threshold outweighs several confident ones', () => {
+test('detection uncertainty is higher for one box near the threshold than for several confident boxes', () => {
   // The score of a logit is shifted. The boxes are small, so that none covers another.
   const placed = (...logits: number[]): number[] => logits.flatMap((logit) => [logit, -3, -3, -3, -3]);
   const label = objectDetection.predictions.suggest?.(Float32Array.from(placed(4, -20)), ['a'], {
@@ -45,18 +45,18 @@ test('objects: a box near the threshold outweighs several confident ones', () =>
   assert.deepEqual(inOrder(objectDetection, ['a'], all, { ...seen, scoreMin }), ['near', 'sure', 'nothing']);
 });
 
-test('entities: the least certain word decides', () => {
+test('NER uncertainty is that of the least certain word', () => {
   const words = [0, 1].map((token) => ({ text: 'x', start: 2 * token, end: 2 * token + 1, token }));
   const about = { ...seen, words };
   const all = { sure: [0.9, 0.05, 0.05, 0.9, 0.05, 0.05], one: [1, 0, 0, 0.4, 0.5, 0.1] };
   assert.deepEqual(inOrder(tokenClassification, ['O', 'B-X', 'I-X'], all, about), ['one', 'sure']);
 });
 
-test('masks: the mean over all cells decides', () => {
+test('segmentation uncertainty is the mean over all cells', () => {
   const all = { sure: [0.9, 0.1, 0.9, 0.1], one: [0.5, 0.5, 1, 0], both: [0.6, 0.4, 0.4, 0.6] };
   assert.deepEqual(inOrder(semanticSegmentation, ['a', 'b'], all, { ...seen, outputs: 2 }), ['both', 'one', 'sure']);
 });
 
-test('regression: there is no uncertainty estimate', () => {
+test('regression has no uncertainty estimate', () => {
   assert.equal(regression.predictions.suggest, undefined);
 });

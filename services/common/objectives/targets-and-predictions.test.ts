@@ -38,7 +38,7 @@ test('a regression target is standardized, and predictions are in the original u
   assert.throws(() => answer('a', Float32Array.of(Number.NaN), [], undefined), { code: 'NonFinite' });
 });
 
-test("a target has the label's weight at its class, or at each of its positions", () => {
+test("classification, QA and token targets put the label's weight at the labeled class or positions", () => {
   assert.deepEqual(targetOf(classification, 3, 2), [0, 0, 0.5]);
   assert.deepEqual(
     [

@@ -67,7 +67,7 @@ test("a label's metrics use its threshold, and correct samples are not listed as
   ]);
 });
 
-test('a detector that finds nothing has missed every object, and its image is kept', () => {
+test('an image without detections counts every object as missed, and is listed as a mistake', () => {
   const lossPositions = { outputs: 6, grid: { height: 1, width: 1 }, isTest: true } as EvaluationRequest;
   const label = {
     kind: 'boxes',
@@ -134,7 +134,7 @@ test('predicted entities are spans of the text, with the mean confidence of thei
   ]);
 });
 
-test('the report of a classifier has the samples of each class, and the worst mistakes by name', () => {
+test("a classifier's report has per-class sample counts, and the worst mistakes with class names", () => {
   const confusion = { cells: [0, 2], counts: [3, 1] };
   const kept = {
     mistakes: { samples: [{ sample: 1, rank: 0.9, about: { truth: 1, prediction: 0, probability: 0.9 } }] },
@@ -152,7 +152,7 @@ test('the report of a classifier has the samples of each class, and the worst mi
   assert.deepEqual(details.worstMistakes, [{ id: 'b.png', truth: 'dog', prediction: 'cat', probability: 0.9 }]);
 });
 
-test('predictions are grouped by tenths of their probability, and a certain one is in the last', () => {
+test('confidence bins are 0.1 wide, and a probability of 1 falls into the last bin', () => {
   assert.deepEqual([0, 0.0999, 0.1, 0.95, 1].map(confidenceBin), [0, 0, 1, 9, 9]);
   const losses = ['crossEntropy', 'binaryCrossEntropy', 'mse'] as const;
   assert.deepEqual(
@@ -182,7 +182,7 @@ test('chat logits are computed only for reply tokens, each at the preceding posi
 const aRow = (...classes: number[]) =>
   ({ kind: 'mask', width: classes.length, height: 1, classes: Uint8Array.from(classes) }) as const;
 
-test('an entity that is found too often lowers precision and not recall, and a text without mistakes is not kept', () => {
+test('a spurious entity lowers precision but not recall, and only texts with mistakes are listed', () => {
   const [outside, begin] = [[1, 0, 0], [0, 1, 0]]; // biome-ignore format: a table
   const answers = [
     { label: aRow(1, 0), outputs: [...begin, ...outside], loss: 1 },

@@ -13,7 +13,7 @@ const known: Readonly<Record<number, (x: number) => number>> = {
 };
 
 for (const alpha of [0.01, 0.1, 0.2, 0.5, 1, 1.5, 2, 20]) {
-  test(`Beta(${alpha}, ${alpha}) has its mean, its variance and its distribution`, () => {
+  test(`samples of Beta(${alpha}, ${alpha}) have the expected mean, variance and distribution`, () => {
     const stream = keyedStream(3, 'mixup', 'beta', alpha);
     const found = Float64Array.from({ length: draws }, () => symmetricBeta(stream, alpha)).sort();
     assert.ok(found.every((x) => x >= 0 && x <= 1));

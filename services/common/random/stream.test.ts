@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyedStream, permutation, philox } from './stream.ts';
 
-test('philox4x32-10 gives the known answers of the Random123 distribution', () => {
+test('philox4x32-10 matches the Random123 known-answer test vector', () => {
   const zero = philox(0, 0);
   assert.deepEqual(
     [zero.uint32(), zero.uint32(), zero.uint32(), zero.uint32()],
@@ -10,7 +10,7 @@ test('philox4x32-10 gives the known answers of the Random123 distribution', () =
   );
 });
 
-test('a stream depends on every part of its key', () => {
+test('a random stream depends on every part of its key', () => {
   const first = (...parts: (string | number)[]) => keyedStream(7, 'order', ...parts).uint32();
   const values = [first(0, 'a'), first(1, 'a'), first(0, 'b'), first('0a'), keyedStream(8, 'order', 0, 'a').uint32()];
   values.push(keyedStream(7, 'split', 0, 'a').uint32());
@@ -18,7 +18,7 @@ test('a stream depends on every part of its key', () => {
   assert.equal(first(0, 'a'), first(0, 'a'));
 });
 
-test('a permutation holds every index once', () => {
+test('a permutation contains every index once', () => {
   for (const count of [0, 1, 2, 100]) {
     const order = permutation(keyedStream(1, 'order', count), count);
     assert.deepEqual(
@@ -28,7 +28,7 @@ test('a permutation holds every index once', () => {
   }
 });
 
-test('numbers are spread evenly over their range, and never reach its end', () => {
+test('random numbers are uniform over their range, and exclude the upper bound', () => {
   const stream = keyedStream(1, 'order', 'spread');
   const shares = Array.from({ length: 3000 }, () => stream.uniform());
   assert.ok(shares.every((share) => share >= 0 && share < 1));
@@ -40,13 +40,13 @@ test('numbers are spread evenly over their range, and never reach its end', () =
   assert.deepEqual([Math.max(...drawn), stream.below(1)], [2, 0]);
 });
 
-test('a bound that does not divide 2^32 favours no number', () => {
+test('random integers have no modulo bias for a bound that does not divide 2^32', () => {
   const stream = keyedStream(1, 'order', 'large');
   const low = Array.from({ length: 900 }, () => stream.below(3 * 2 ** 30)).filter((one) => one < 2 ** 30);
   assert.ok(Math.abs(low.length - 300) < 50, `${low.length} of 900 lie in the first third`);
 });
 
-test('every permutation of three can be sampled', () => {
+test('every permutation of three elements can be sampled', () => {
   const stream = keyedStream(1, 'order', 'three');
   assert.equal(new Set(Array.from({ length: 100 }, () => permutation(stream, 3).join())).size, 6);
 });

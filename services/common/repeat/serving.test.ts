@@ -10,26 +10,26 @@ const plan = { serve: 'ifBetter', metric: 'loss', served: { run: 'a-1' } } as co
 const figures = (accuracy: number, loss: number, more = {}) => ({ accuracy, ...more, loss, count: 100 });
 
 for (const [what, own, served, isServed, words] of [
-  ['is right more often', figures(0.9, 0.5), figures(0.8, 0.4), true, 'accuracy 90.0 % vs. 80.0 %'],
-  ['is right less often', figures(0.7, 0.3), figures(0.8, 0.4), false, 'accuracy 70.0 % vs. 80.0 %'],
-  ['is as often right, and surer', figures(1, 0.1), figures(1, 0.2), true, '%, loss 0.1000 vs. 0.2000'],
-  ['is the same', figures(0.8, 0.4), figures(0.8, 0.4), false, 'no better than a-1'],
+  ['has a higher accuracy', figures(0.9, 0.5), figures(0.8, 0.4), true, 'accuracy 90.0 % vs. 80.0 %'],
+  ['has a lower accuracy', figures(0.7, 0.3), figures(0.8, 0.4), false, 'accuracy 70.0 % vs. 80.0 %'],
+  ['has the same accuracy and a lower loss', figures(1, 0.1), figures(1, 0.2), true, '%, loss 0.1000 vs. 0.2000'],
+  ['ties with the served model', figures(0.8, 0.4), figures(0.8, 0.4), false, 'no better than a-1'],
   ['has a lower error', { mae: 1, loss: 2, count: 9 }, { mae: 2, loss: 1, count: 9 }, true, 'MAE'],
-  ['has no metric', figures(Number.NaN, Number.NaN), figures(0.1, 9), false, 'no better'],
+  ['has NaN metrics', figures(Number.NaN, Number.NaN), figures(0.1, 9), false, 'no better'],
 ] as const) {
-  it(`${isServed ? 'serves' : 'does not serve'} a model that ${what}`, () => {
+  it(`${isServed ? 'serves' : 'does not serve'} a new model that ${what}`, () => {
     const judged = decideServing(plan, own, served);
     assert.equal(judged.isServed, isServed);
     assert.ok(judged.reason.includes(words), judged.reason);
   });
 }
 
-it('goes by the metric of the job', () => {
+it("the serving decision uses the job's metric", () => {
   const [own, served] = [figures(0.9, 1, { macroF1: 0.5 }), figures(0.8, 1, { macroF1: 0.7 })];
   assert.equal(decideServing({ ...plan, metric: 'macroF1' }, own, served).isServed, false);
 });
 
-it('serves a worse model, and one that was not compared, only where the job says always', () => {
+it('a worse or uncompared model is served only with serve: always', () => {
   for (const served of [figures(1, 0), undefined]) {
     const judged = (serve: 'ifBetter' | 'always') =>
       decideServing({ ...plan, serve }, figures(0.5, 1), served).isServed;
@@ -37,7 +37,7 @@ it('serves a worse model, and one that was not compared, only where the job says
   }
 });
 
-it('serves the first model of a job, however poor it is', () => {
+it("a job's first model is served regardless of its metrics", () => {
   const judged = decideServing({ serve: 'ifBetter', metric: 'loss' }, figures(0, 9));
   assert.deepEqual([judged.isServed, judged.before], [true, undefined]);
   assert.match(judged.reason, /first/);
@@ -53,7 +53,7 @@ it('reports the comparison, and whether serve: always forced the decision', () =
   golden('ifBetter, untested', said('ifBetter'));
 });
 
-it('compares by loss if there is no other metric, and records the baseline', () => {
+it('the serving decision compares by loss if there is no other metric, and records the baseline', () => {
   const test = { loss: 2, count: 9 };
   const { reason, ...decision } = decideServing(plan, test, test);
   assert.deepEqual(decision, { isServed: false, before: { run: 'a-1', test } });

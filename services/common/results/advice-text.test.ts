@@ -12,13 +12,13 @@ it('reports the time that more trainers would save, and the bottleneck', () => {
   assert.equal(said(1, 0), '1 trainer would be as fast; bottleneck: decoding');
 });
 
-it('gives no advice if the gain is small, already requested or unknown', () => {
+it('gives no scaling advice if the gain is small or unknown, or the trainers are already requested', () => {
   assert.equal(said(10, 5), null);
   assert.equal(said(10, 1140, 10), null);
   assert.equal(adviceText({ trainersAsked: 2, advice: null }), null);
 });
 
-it('rounds what is saved to seconds, from a minute on to minutes', () => {
+it('the time saved by scaling is rounded to seconds, or to minutes from one minute up', () => {
   const saved = [10, 41.6, 60, 100, 3600].map((seconds) => /save (.*);/.exec(said(3, seconds) ?? '')?.[1]);
   assert.deepEqual(saved, ['10 s', '42 s', '1 min', '2 min', '1 h 0 min']);
 });

@@ -48,7 +48,7 @@ test('a constant model scores exactly the trivial baseline, and is flagged', () 
   }
 });
 
-test('a gain is within the noise if its interval includes the baseline', () => {
+test('a gain is flagged as noise if its confidence interval includes the baseline', () => {
   const from = (low: number) =>
     kindsOf({
       accuracy: 0.75,
@@ -66,7 +66,7 @@ test('a loss above that of uniform probabilities is flagged', () => {
   );
 });
 
-test('a language model must beat the pretrained one', () => {
+test("a language model is flagged unless its perplexity beats the pretrained model's", () => {
   assert.deepEqual(
     [5, 4].map((perplexity) => kindsOf({ perplexity }, { baseline: { perplexity: 4.5 } })),
     [['noBetterThanBaseline'], []],

@@ -44,11 +44,11 @@ const cases: readonly (readonly [PhaseStatus, string])[] = [
 ];
 
 for (const [status, words] of cases) {
-  it(`says "${words}" while ${status.state} (${status.progress?.phase ?? 'no progress'})`, () => {
+  it(`the status line is "${words}" in state ${status.state} (${status.progress?.phase ?? 'no progress'})`, () => {
     assert.equal(describePhase(status), words);
   });
 }
 
-it('takes a job as waiting while it gathers trainers or is suspended', () => {
+it('a job counts as waiting while it gathers trainers or is suspended', () => {
   assert.deepEqual(['Gathering', 'Suspended', 'Training'].map(isWaiting), [true, true, false]);
 });

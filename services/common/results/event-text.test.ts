@@ -36,7 +36,7 @@ const twoStages = [
   { kind: 'epochEvaluated', stage: 1, epoch: 2, validation, best: false },
 ];
 
-test('epochs are counted anew in each stage, whose best one is kept', () => {
+test('epoch numbers restart in each stage, and each stage records its best epoch', () => {
   const run = seen(...twoStages);
   assert.deepEqual([run.stagesTotal, run.lastEpoch], [2, 2]);
   assert.deepEqual(
@@ -68,7 +68,7 @@ test('reused and continued stages count their earlier epochs', () => {
   assert.equal(seen({ ...reused, validation: null }).stages[0]?.best, null);
 });
 
-test('unreadable samples add up, also those that are not named', () => {
+test('the bad-sample count sums all events, including samples that are not listed by name', () => {
   const bad = { kind: 'badSamples', samples: [{}, {}] };
   assert.equal(seen(bad, { ...bad, more: 5 }).badSamples, 9);
 });
@@ -110,7 +110,7 @@ test('events are formatted as sentences', () => {
   );
 });
 
-test('of many samples and blocks the first are named, and the others counted', () => {
+test('event texts name the first few bad samples or ranked blocks, and count the rest', () => {
   const samples = ['a', 'b', 'c', 'd'].map((id) => ({ split: 'train', id, reason: 'torn' }));
   const text = (event: object) => eventText(anEvent(event), { ...emptyObservedRun, badSamples: 11 }).text;
   golden('bad samples', text({ kind: 'badSamples', samples, more: 2 }));
@@ -154,7 +154,7 @@ test('a reopened watch yields only new events', () => {
   assert.throws(() => newEvents(['x'.repeat(999)], 0), { message: /^found the job event x{200}; expected/ });
 });
 
-test('validation events yield their epoch, and reused stages their best one', () => {
+test('the validated epoch is read from an event, and is the best epoch for reused stages', () => {
   assert.equal(validatedEpoch(anEvent({ kind: 'epochTrained', epoch: 1 })), null);
   const reused = { kind: 'stageReused', stage: 1, bestEpoch: 4, lastEpoch: 9, validation };
   assert.deepEqual(validatedEpoch(anEvent(reused)), { epoch: 4, stage: 1, validation });
@@ -166,7 +166,7 @@ test('a job is over when it succeeded, failed or was cancelled, not while it is 
   assert.deepEqual(phases.map(isTerminalPhase), [true, true, true, false, false]);
 });
 
-test('the main metric is the selection metric, or the first one', () => {
+test('the main metric is the selection metric, or else the first metric other than loss', () => {
   const figures = { loss: 1, count: 3, accuracy: 0.5, macroF1: 0.25 };
   assert.deepEqual([mainMetric(figures)?.name, mainMetric(figures, 'macroF1')?.name], ['accuracy', 'macroF1']);
   assert.deepEqual([mainMetric(figures, 'loss')?.name, mainMetric({ loss: 1 })], ['accuracy', null]);
@@ -234,7 +234,7 @@ test('a resumed run restores its stages and epochs, and warns about a corrupt ch
   assert.match(eventText(anEvent(resumed), emptyObservedRun).text, /^resumed in stage 2 of 2 "all", epoch 4,/);
 });
 
-test('a slow exchange is a warning with the remedies that help', () => {
+test('a slow gradient exchange event suggests only the remedies that apply', () => {
   const text = (localSteps: number, trainers: number): string =>
     eventText(anEvent({ kind: 'slowExchange', stage: 1, name: 'all', share: 0.724, localSteps, trainers }), seen())
       .text;

@@ -25,7 +25,7 @@ test('an output file is read, or reported as missing, truncated, of another vers
   }
 });
 
-test('at most three invalid fields are named, and none if the root is invalid', async (context) => {
+test('a JSON schema error names at most three invalid fields, and no field if the root is invalid', async (context) => {
   const folder = await folderWith(context, { list: '[1, 2, 3, 4]' });
   const file = path.join(folder, 'list');
   await assert.rejects(readJsonFile(file, z.array(z.string())), { message: /found 1; .*found 3; expected a string$/ });

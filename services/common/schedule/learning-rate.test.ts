@@ -34,16 +34,16 @@ function factors(curve: LearningRateSchedule, total: number): number[] {
 }
 
 for (const { curve, first, rise, end, slope } of laws) {
-  describe(`the schedule ${curve}`, () => {
+  describe(`the learning-rate schedule ${curve}`, () => {
     const holds = (check: (values: readonly number[], total: number) => void): void => {
       fc.assert(fc.property(lengths, (total) => check(factors(curve, total), total)));
     };
 
-    it('stays above 0 and never passes the rate', () => {
+    it('stays above 0 and never exceeds the peak learning rate', () => {
       holds((values) => assert.ok(values.every((value) => value > 0 && value <= 1)));
     });
 
-    it(`begins at ${first} of the rate and comes within a step of ${end}`, () => {
+    it(`starts at ${first} times the peak learning rate and ends within one step of ${end}`, () => {
       holds((values, total) => {
         // A single step is begin and end at once.
         assert.ok(Math.abs((values[0] as number) - first) < rounding, `${values[0]}`);
@@ -51,7 +51,7 @@ for (const { curve, first, rise, end, slope } of laws) {
       });
     });
 
-    it(`rises for ${100 * rise} % of its steps, comes within a step of the whole rate, and never rises again`, () => {
+    it(`rises for ${100 * rise} % of its steps to about the peak learning rate, and never rises again`, () => {
       holds((values, total) => {
         const peak = values.indexOf(Math.max(...values));
         for (let t = 1; t < total; t++) {
@@ -85,12 +85,12 @@ function rates(stage: Parameters<typeof learningRateAt>[0]['stage'], stageSteps:
   return Array.from({ length: stageSteps }, (_, stepInStage) => learningRateAt({ stage, stepInStage, stageSteps }));
 }
 
-describe('warm-up', () => {
+describe('learning-rate warmup', () => {
   const warmed = fc
     .tuple(stages, lengths)
     .filter(([{ warmupSteps, curve }]) => warmupSteps > 0 && !includesWarmup(curve));
 
-  it('rises by the same amount in every step, and the last one has the whole rate', () => {
+  it('rises linearly and reaches the full learning rate at its last step', () => {
     fc.assert(
       fc.property(warmed, ([stage, steps]) => {
         const { learningRate, warmupSteps } = stage;
@@ -124,7 +124,7 @@ describe('warm-up', () => {
   });
 });
 
-describe('the rates of a stage', () => {
+describe('the learning rates of a stage', () => {
   it('are the same whether its length is given in epochs or in steps', () => {
     const epochsOf = fc.record({ epochs: fc.integer({ min: 1, max: 20 }), perEpoch: fc.integer({ min: 1, max: 20 }) });
     fc.assert(
@@ -136,7 +136,7 @@ describe('the rates of a stage', () => {
     );
   });
 
-  it('are proportional to its learning rate', () => {
+  it('are proportional to the configured learning rate', () => {
     const powers = fc.integer({ min: -20, max: 20 }).map((n) => 2 ** n);
     fc.assert(
       fc.property(stages, lengths, powers, (stage, steps, factor) => {
@@ -150,7 +150,7 @@ describe('the rates of a stage', () => {
   });
 });
 
-test('known points of the schedules', () => {
+test('learning-rate schedules have the expected values at known steps', () => {
   const at = (curve: LearningRateSchedule, stepInStage: number): number =>
     learningRateAt({ stage: { learningRate: 1, warmupSteps: 0, curve }, stepInStage, stageSteps: 100 });
   assert.equal(at('linear', 50), 0.5);

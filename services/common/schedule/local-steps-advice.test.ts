@@ -13,8 +13,8 @@ const costs = {
 } as const;
 
 for (const [name, changes, localSteps, limitedBy] of [
-  ['the smallest power of two with an exchange of 5% of a round', {}, 16, null],
-  ['none for a fast exchange', { exchangeSeconds: 0.005 }, 1, null],
+  ['the smallest power of two that keeps the exchange within 5% of a round', {}, 16, null],
+  ['none if the gradient exchange is fast', { exchangeSeconds: 0.005 }, 1, null],
   ['more if the last round of an epoch is short', { stepsPerEpoch: 17 }, 32, null],
   ['at most 64', { exchangeSeconds: 10 }, 64, 'maximum'],
   ['at most a minute per round', { computeSeconds: 10, exchangeSeconds: 100 }, 4, 'roundTime'],
@@ -30,7 +30,7 @@ for (const [name, changes, localSteps, limitedBy] of [
   });
 }
 
-it('one value for all stages is the largest advised one that the shortest stage allows', () => {
+it('the shared localSteps value is the largest advised value that the shortest stage allows', () => {
   const common = (steps: number) =>
     commonLocalSteps(task, [
       { localSteps: 1, steps },

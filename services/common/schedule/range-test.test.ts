@@ -15,8 +15,8 @@ function curve(smoothed: (step: number) => number, length = steps): RangePoint[]
   }));
 }
 
-describe('the rates of a range', () => {
-  it('begin and end exactly where they should and grow by one factor', () => {
+describe('the learning rates of a range test', () => {
+  it('start and end exactly at the bounds, and grow geometrically', () => {
     const range = fc.record({
       from: fc.double({ min: 1e-9, max: 1e-2, noNaN: true }),
       factor: fc.double({ min: 1.5, max: 1e9, noNaN: true }),
@@ -36,8 +36,8 @@ describe('the rates of a range', () => {
   });
 });
 
-describe('a recorded loss', () => {
-  it('is smoothed to the mean of all losses, each weighing 0.98 of the one after it', () => {
+describe('the loss recorded in a learning-rate range test', () => {
+  it('is smoothed by a bias-corrected moving average with decay 0.98', () => {
     fc.assert(
       fc.property(losses, (given) => {
         const record = rangeRecord();
@@ -57,7 +57,7 @@ describe('a recorded loss', () => {
     );
   });
 
-  it('ends the test once its mean is above 4 times the least, and no sooner', () => {
+  it('ends the test as soon as its smoothed value exceeds 4 times the minimum', () => {
     fc.assert(
       fc.property(losses, (given) => {
         const record = rangeRecord();
@@ -75,14 +75,18 @@ describe('a recorded loss', () => {
   });
 });
 
-describe('a suggestion', () => {
+describe('the suggested learning rate', () => {
   const cases: readonly [string, (step: number) => number, number | null][] = [
-    ['is where a falling curve is steepest', (step) => 2 / (1 + Math.exp((step - 60) / 5)), 60],
-    ['takes the lowest rate of a straight fall', (step) => 500 - step, 10],
-    ['is none where the loss only rises', (step) => step, null],
-    ['is none where it stays', () => 1, null],
-    ['leaves out a fall in the first tenth', (step) => (step < 5 ? 90 - step : step === 50 ? 80 : 81), 49],
-    ['leaves out a fall in the last five points', (step) => (step > 95 ? 0 : step > 50 ? 8 : 9), 50],
+    ['is where the loss falls most steeply', (step) => 2 / (1 + Math.exp((step - 60) / 5)), 60],
+    ['is the lowest eligible rate if the loss falls linearly', (step) => 500 - step, 10],
+    ['is null if the loss only rises', (step) => step, null],
+    ['is null if the loss is constant', () => 1, null],
+    [
+      'ignores a loss drop in the first tenth of the steps',
+      (step) => (step < 5 ? 90 - step : step === 50 ? 80 : 81),
+      49,
+    ],
+    ['ignores a loss drop in the last five points', (step) => (step > 95 ? 0 : step > 50 ? 8 : 9), 50],
   ];
   for (const [name, smoothed, expected] of cases) {
     it(name, () => {
@@ -91,7 +95,7 @@ describe('a suggestion', () => {
     });
   }
 
-  it('is none for a curve that ended before there is anything between the ends', () => {
+  it('is null if no points remain after trimming both ends of the curve', () => {
     assert.equal(
       suggestedRate(
         curve((step) => 50 - step, 16),
@@ -101,12 +105,12 @@ describe('a suggestion', () => {
     );
   });
 
-  it('leaves out no more than a tenth of the steps at the start', () => {
+  it('ignores at most the first tenth of the steps', () => {
     const points = curve((step) => 500 - step, 25);
     assert.equal(suggestedRate(points, 25), points[2]?.learningRate);
   });
 
-  it('does not depend on the unit of the loss', () => {
+  it('does not depend on the scale of the loss', () => {
     fc.assert(
       fc.property(
         fc.array(fc.nat(1000), { minLength: 20, maxLength: steps }),

@@ -16,7 +16,7 @@ import {
 
 const times = { readSeconds: 0.02, computingShare: 1, stage: { frozenSeconds: 0.03, shardSeconds: 0.1 } };
 
-it('divides the first pass by the trainers, and a step only as long as shards can be divided', () => {
+it('estimated feature pass time scales with the trainers, and step time with the shards per trainer', () => {
   const stage = { shards: 8, stepsPerEpoch: 10, localSteps: 1, wireBytes: 0, passes: 1000 };
   const estimates = [1, 2, 5].map((trainers) => estimateStage(stage, times, trainers));
   assert.deepEqual(
@@ -29,7 +29,7 @@ it('divides the first pass by the trainers, and a step only as long as shards ca
   );
 });
 
-it('counts prefetching only where it takes longer than the frozen prefix', () => {
+it('the pass time estimate counts only the reading time that prefetching cannot hide', () => {
   const pass = (readSeconds: number, computingShare: number): string =>
     passSeconds({ ...times, readSeconds, computingShare }).toFixed(3);
   // On a GPU, on one of two CPU cores, and on a single core.
@@ -37,7 +37,7 @@ it('counts prefetching only where it takes longer than the frozen prefix', () =>
   assert.deepEqual([pass(0.05, 0), pass(0.01, 0.5)], ['0.050', '0.030']);
 });
 
-it('finds from where on the exchange of gradients makes more trainers slower', () => {
+it('the best trainer count drops when large gradients make the exchange dominate', () => {
   const best = (wireBytes: number): number =>
     bestTrainers(
       trainersToCompare(8).map((trainers) =>
@@ -47,11 +47,11 @@ it('finds from where on the exchange of gradients makes more trainers slower', (
   assert.deepEqual([0, 4e6, 100e6].map(best), [8, 8, 1]);
 });
 
-it('compares doubled numbers of trainers, and the most', () => {
+it('the compared trainer counts are the powers of two and the maximum', () => {
   assert.deepEqual([1, 2, 6, 8].map(trainersToCompare), [[1], [1, 2], [1, 2, 4, 6], [1, 2, 4, 8]]);
 });
 
-it('sends fewer than two gradients over a link, whatever the number of nodes', () => {
+it('the estimated exchange sends less than twice the gradient size per link, for any node count', () => {
   assertNear(
     [1, 2, 4, 16].map((trainers) => exchangeSeconds(trainers, 125e6)),
     [0, 1.002, 1.502, 1.877],
@@ -61,7 +61,7 @@ it('sends fewer than two gradients over a link, whatever the number of nodes', (
 
 const { latencySeconds, cpuSecondsPerByte, threadShare, sharedMemorySecondsPerByte } = exchangeCosts;
 
-it('waits for the CPUs on a fast link: for the busiest thread, or for all work if cores are scarce', () => {
+it('on a fast link, exchange time is bound by the busiest thread, or by total CPU if cores are scarce', () => {
   const seconds = (changes: Partial<Topology>): number =>
     exchangeSeconds(2, 1e9, { ...defaultTopology, linkBitsPerSecond: 100e9, ...changes }) - latencySeconds;
   const [tls, plaintext] = [1e9 * cpuSecondsPerByte.tls, 1e9 * cpuSecondsPerByte.plaintext];
@@ -72,7 +72,7 @@ it('waits for the CPUs on a fast link: for the busiest thread, or for all work i
   );
 });
 
-it('uses shared memory between the processes of a machine, and NATS between the pods of a node', () => {
+it('the exchange estimate assumes shared memory between local processes, and NATS between pods', () => {
   const seconds = (changes: Partial<Topology>): number =>
     exchangeSeconds(2, 1e9, { ...defaultTopology, trainersPerNode: 2, ...changes }) - latencySeconds;
   const shared = 1e9 * sharedMemorySecondsPerByte;
@@ -83,13 +83,13 @@ it('uses shared memory between the processes of a machine, and NATS between the 
   );
 });
 
-it("spreads a round's exchange over its steps, and ends a round with the epoch", () => {
+it("the step time estimate amortizes each round's exchange over its steps, including a short last round", () => {
   const step = { shards: 4, stepsPerEpoch: 10, localSteps: 4, wireBytes: 125e6, shardSeconds: 1, fixedSeconds: 0.5 };
   const { stepSeconds, exchangeSeconds: exchange } = stepTime(step, 2, defaultTopology);
   assertNear([exchange, stepSeconds], [0.3 * 1.002, 2.5 + 0.3 * 1.002], 1e-9);
 });
 
-it('reduces within a node first, and uses the link only between nodes', () => {
+it('the exchange estimate reduces within a node first, and uses the network only between nodes', () => {
   const topology = { ...defaultTopology, trainersPerNode: 4, sharesMemory: true };
   const counts = [2, 4, 5, 16];
   const within = latencySeconds + 125e6 * sharedMemorySecondsPerByte;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { fc } from '../../../test/support/fast-check.ts';
 import { stageStepsMax, stepsPerEpoch } from './steps.ts';
 
-test('an epoch has as many steps as it takes until every shard is empty, each giving a micro-batch to a step', () => {
+test('an epoch has enough steps to exhaust every shard at one micro-batch per step', () => {
   const shards = fc.array(fc.nat(60), { minLength: 1, maxLength: 9 }).filter((sizes) => sizes.some((size) => size > 0));
   fc.assert(
     fc.property(shards, fc.integer({ min: 1, max: 20 }), (sizes, microBatch) => {

@@ -28,7 +28,7 @@ for (const [standard, alias, specWith] of [
   });
 }
 
-test('a field cannot be set under both names', () => {
+test('a field cannot be set under both its name and its alias', () => {
   for (const spec of [
     { trainers: { products: 'float32', matmulPrecision: 'bfloat16' } },
     { ...actions, train: { loss: { focalSegments: {}, focalMoments: {} } } },
@@ -37,7 +37,7 @@ test('a field cannot be set under both names', () => {
   }
 });
 
-test('an error points at the name that the file uses', () => {
+test('an error about an aliased field uses the name written in the job file', () => {
   for (const name of ['matmulPrecision', 'products']) {
     assert.throws(() => parsed({ trainers: { engine: 'wasm', [name]: 'bfloat16' } }), {
       data: { fields: [`spec.trainers.${name}`] },

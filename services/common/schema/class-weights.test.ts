@@ -7,7 +7,7 @@ test('a class called __proto__ keeps its weight', () => {
   assert.deepEqual(classWeightsSchema.parse({ perClass }), { perClass: { '__proto__ ': 2, __proto__s: 3 } });
 });
 
-test('weights that are not positive numbers by name are refused', () => {
+test('per-class weights must map class names to positive numbers', () => {
   for (const perClass of [null, 2, [1, 2], { cat: 0 }]) {
     assert.equal(classWeightsSchema.safeParse({ perClass }).success, false, JSON.stringify(perClass));
   }

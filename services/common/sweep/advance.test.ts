@@ -50,14 +50,14 @@ function play(
 }
 
 describe('a sweep', () => {
-  it('halves its trials: all for one epoch, the best three for three, the best one to its end', () => {
+  it('runs successive halving: nine trials for one epoch, the best three for three, and the best to the end', () => {
     const { done, winner } = play(aPlan(), (number) => (number * 5) % 9);
     assert.deepEqual(done.slice(0, 9), ['1@1', '2@1', '3@1', '4@1', '5@1', '6@1', '7@1', '8@1', '9@1']);
     assert.deepEqual(done.slice(9), ['7@3', '5@3', '3@3', '7@9']);
     assert.equal(winner, 7);
   });
 
-  it('trains each trial to its end without rungs, and lets the loss decide between equal ones', () => {
+  it('trains every trial to completion without halving, and breaks ties by loss', () => {
     const { done, winner } = play(aPlan({ halving: undefined }), () => 0.9, { lossOf: (number) => 1 / number });
     assert.deepEqual([done.length, winner], [9, 9]);
   });
@@ -80,7 +80,7 @@ describe('a sweep', () => {
     assert.deepEqual([done.length, trials.length, winner], [12, 16, 1]);
   });
 
-  it('trains the best trial to its end when the time is up', () => {
+  it('trains the best trial to completion when the time limit is reached', () => {
     const { done, winner } = play(aPlan({ minutes: 1 }), (number) => -Math.abs(number - 2), { runsMax: 4 });
     assert.deepEqual(done, ['1@1', '2@1', '3@1', '4@1', '2@3', '2@9']);
     assert.equal(winner, 2);
@@ -102,7 +102,7 @@ describe('a sweep', () => {
     assert.match(failure ?? '', /^2 trials .*\ntrial 1: out of memory$/);
   });
 
-  it('pauses trials after the stages that they share, and tests the best one without a pause', () => {
+  it('pauses trials only after their shared stages, and tests the winner without a pause', () => {
     const plan = aPlan();
     const sharing = { ...plan, shape: { ...plan.shape, sharedStages: 2 } };
     const { trials } = advance(sharing, [], { atOnce: 2, seconds: 0 });
@@ -112,7 +112,7 @@ describe('a sweep', () => {
     assert.equal(afterRun(trials[0] as Trial, { standing: null, isTrained: true }).state, 'failed');
   });
 
-  it('trains every trial to its end and its test where all are tested', () => {
+  it('trains and tests every trial with testAll', () => {
     const plan = aPlan({ halving: undefined, testAll: true });
     const begun = advance(plan, [], { atOnce: 9, seconds: 0 });
     assert.deepEqual(new Set(wantedRuns(plan, begun).map(({ pause }) => pause)), new Set([null]));
@@ -133,7 +133,7 @@ describe('a sweep', () => {
     );
   });
 
-  it('chooses the smallest loss where trials are compared by it', () => {
+  it('chooses the trial with the lowest loss if the metric is loss', () => {
     assert.equal(play(aPlan({}, 'loss'), (number) => number, { atOnce: 4 }).winner, 1);
   });
 });
@@ -147,7 +147,7 @@ for (const [epochs, trials, halving, rungs] of [
   [243, 243, { factor: 3 }, [1, 3, 9, 27, 81]],
   [20, 8, undefined, []],
 ] as const) {
-  it(`compares ${trials} trials of ${epochs} epochs after ${rungs.join(', ') || 'none'}`, () => {
+  it(`the halving rungs for ${trials} trials of ${epochs} epochs are: ${rungs.join(', ') || 'none'}`, () => {
     assert.deepEqual(rungsOf(halving, { epochs, trials }), rungs);
   });
 }

@@ -16,16 +16,16 @@ function trialsOf(told: readonly Told[]): readonly Trial[] {
 
 for (const [what, told, expected] of [
   [
-    'the better one of two',
+    'the better of two paused trials',
     [
       ['paused', 0.1],
       ['paused', 0.2],
     ],
     2,
   ],
-  ['none before there are enough to compare', [['paused', 0.1], ['running']], undefined],
+  ['no trial until there are enough to compare', [['paused', 0.1], ['running']], undefined],
   [
-    'none where the best one went on already',
+    'no trial if the best trial is already running',
     [
       ['paused', 0.1],
       ['running', 0.2],
@@ -33,7 +33,7 @@ for (const [what, told, expected] of [
     undefined,
   ],
   [
-    'none that is better only than a failed one',
+    'no trial that beats only a failed trial',
     [
       ['failed', 0.1],
       ['paused', 0.2],
@@ -41,7 +41,7 @@ for (const [what, told, expected] of [
     undefined,
   ],
   [
-    'one of the lowest rung first',
+    'a trial on the lowest rung first',
     [
       ['paused', 0.8, 0.8],
       ['paused', 0.7, 0.7],
@@ -51,7 +51,7 @@ for (const [what, told, expected] of [
     3,
   ],
   [
-    'one that is better than a trial that ended before the rung',
+    'a trial that beats a trial that finished before the rung',
     [
       ['trained', 0.1],
       ['paused', 0.2, 0.3],
@@ -59,7 +59,7 @@ for (const [what, told, expected] of [
     2,
   ],
   [
-    'none that is worse than a trial that ended before the rung',
+    'no trial that is worse than a trial that finished before the rung',
     [
       ['trained', 0.9],
       ['paused', 0.2, 0.3],
@@ -68,7 +68,7 @@ for (const [what, told, expected] of [
     undefined,
   ],
   [
-    'none that is alone on its rung, however good it was on the one before',
+    'no trial that is alone on its rung, whatever its earlier results',
     [
       ['paused', 0.1],
       ['paused', 0.9, 0.9],
@@ -76,7 +76,7 @@ for (const [what, told, expected] of [
     undefined,
   ],
 ] as const satisfies readonly [string, readonly Told[], number | undefined][]) {
-  test(`among paused trials, promotes ${what}`, () => {
+  test(`successive halving promotes ${what}`, () => {
     assert.equal(promoted(trialsOf(told), rules)?.number, expected);
   });
 }
@@ -86,7 +86,7 @@ test('a tie promotes the first trial, regardless of list order', () => {
   assert.deepEqual([promoted(trials, rules)?.number, ranked(trials, rules)[0]?.number], [1, 1]);
 });
 
-test('trained trials rank first, by their values alone, and the others by how far they came', () => {
+test('finished trials rank first, by metric, and unfinished trials rank by rung, then by metric', () => {
   const trials = trialsOf([
     ['paused', 0.9],
     ['trained', 0.1, 0.1, 0.2],

@@ -11,7 +11,7 @@ const shape: SweepShape = {
 const spec = (more: object) =>
   sweepSchema.shape.spec.omit({ job: true }).parse({ parameters, ...more }) as Parameters<typeof sweepCost>[0];
 
-it('counts what halving and shared stages spare', () => {
+it('the sweep cost accounts for the epochs saved by halving and shared stages', () => {
   const price = sweepCost(spec({ halving: {} }), shape);
   // Twelve trials for one epoch, four for two more, one for the last six; the head is trained for each augmentation.
   assert.deepEqual(price, {

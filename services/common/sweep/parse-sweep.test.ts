@@ -23,7 +23,7 @@ function parsedWith(parameters: string, more = '', set: readonly string[] = []) 
   return parseSweep({ text, fileName: 'my rates.yaml', named: null, set });
 }
 
-test('a sweep has the name of its file, and its trials the values in place of the job’s', () => {
+test("a sweep is named after its file, and a trial's parameter values override the job's", () => {
   const { sweep, trialJob } = parsedWith('train.seed: {values: [1, 2]}', '', ['train.l2=0.5', 'train.seed=9']);
   assert.equal(trialName(sweep, 3), `${sweep.metadata.name}-3`);
   const { train } = trialJob('one', { 'train.seed': 2 }).job.spec;
@@ -43,7 +43,7 @@ test('an invalid value is rejected before training, with its location', () => {
     assert.throws(() => parsedWith(`train.l2: ${range}`, '  search: {grid: {}}\n'), /train\.l2: grid .*range/);
 });
 
-test('a file is that of a sweep by its kind alone', () => {
+test('a sweep file is recognized only by its top-level kind', () => {
   for (const text of ['kind: FineTuneSweep', 'a: 1\nkind: "FineTuneSweep" # so\n']) assert.equal(isSweep(text), true);
   for (const text of ['kind: FineTuneJob', '# kind: FineTuneSweep', '  kind: FineTuneSweep', 'kind: FineTuneSweeps'])
     assert.equal(isSweep(text), false, text);
@@ -56,7 +56,7 @@ test('a file is that of a sweep by its kind alone', () => {
   assert.throws(() => sweepIdentity('metadata: {name: A b}', 'rates.yaml'), { code: 'JobInvalid' });
 });
 
-test('a sweep may be written as JSON, as kubectl takes it', () => {
+test('a sweep may be written as JSON, which kubectl also accepts', () => {
   const sweep = { kind: 'FineTuneSweep', spec: { job: 'job.yaml' } };
   assert.ok(isSweep(JSON.stringify(sweep)) && isSweep(JSON.stringify(sweep, null, 2)));
   assert.ok(isSweep(`\n ${JSON.stringify(sweep)}`));
@@ -111,7 +111,7 @@ test('an empty spec is rejected, and at most twenty problems are reported', () =
   assert.throws(() => parsedWith(`{${wrong}}`), { message: /^(.+\n){19}.+$/ });
 });
 
-test('the numbers of a sweep are taken up to their bounds, and not beyond', () => {
+test('numeric sweep fields accept values at their bounds, and reject values beyond', () => {
   const { trials, atOnce, seed, failuresMax, halving } = sweepSchema.shape.spec.shape;
   for (const [field, taken, refused] of [
     [trials, [1, 1000], [0, 1001, 1.5]],

@@ -44,7 +44,7 @@ it('caches nothing extra if trials train the same layers or another model', () =
   assert.equal(cacheOf(models, { 'model.source': 'file:b', [stage]: ['last(1)'] }), undefined);
 });
 
-it('assumes only two blocks for a preset', () => {
+it('feature sharing between trials assumes only two backbone blocks when it expands a preset', () => {
   const presets = { 'train.schedule': { values: [{ preset: 'linear-probe' }, { preset: 'ulmfit' }] } };
   assert.deepEqual(cacheOf(presets, { 'train.schedule': { preset: 'linear-probe' } }), {
     alsoFor: [

@@ -10,8 +10,8 @@ const rate = { logUniform: { min: 1e-5, max: 1e-1 } };
 const parameters: SweepSpec['parameters'] = { 'train.seed': { values: [1, 2] }, 'train.l2': { values: [0, 0.1, 0.2] } };
 const trial = (number: number) => ({ number, order: Object.keys(parameters), seen: [] });
 
-describe('the next settings', () => {
-  it('are every combination of a grid, with the first field changing least often', () => {
+describe('suggested trial settings', () => {
+  it('cover every combination of a grid, with the first field changing least often', () => {
     const spec = { parameters, seed: 1 };
     assert.deepEqual([searchOf(spec), trialCount(spec)], ['grid', 6]);
     const all = Array.from({ length: 6 }, (_, i) => Object.values(suggest(spec, trial(i), []).settings));
@@ -25,7 +25,7 @@ describe('the next settings', () => {
     ]);
   });
 
-  it('are the same for the same seed, and none twice', () => {
+  it('are deterministic for a seed, and contain no duplicates', () => {
     const spec = { parameters, seed: 7, search: { random: {} } };
     const seen: Settings[] = [];
     for (let number = 0; number < 6; number++) {
@@ -36,7 +36,7 @@ describe('the next settings', () => {
     assert.equal(new Set(seen.map((one) => JSON.stringify(one))).size, 6);
   });
 
-  it('stay in their range, whatever its kind', () => {
+  it('stay within integer, uniform and log-uniform ranges', () => {
     for (const place of [0, 0.3, 0.999_999]) {
       assert.ok((valueAt({ integers: { min: 2, max: 4 } }, place) as number) <= 4);
       const value = valueAt(rate, place) as number;
@@ -45,7 +45,7 @@ describe('the next settings', () => {
     }
   });
 
-  it('come nearer to the best ones than random ones do', () => {
+  it('get closer to the optimum with Bayesian search than with random search', () => {
     const spec = { parameters: { rate, seed: { values: ['a', 'b', 'c', 'd'] } }, seed: 3 };
     const best = 0.7;
     const cost = (places: Observation['places']) =>
@@ -63,14 +63,14 @@ describe('the next settings', () => {
   });
 });
 
-describe('a search', () => {
+describe('a hyperparameter search', () => {
   it('is Bayesian if any parameter is a range, and covers a grid of any size', () => {
     assert.equal(searchOf({ parameters: { ...parameters, rate } }), 'bayesian');
     const large = { seed: { integers: { min: 1, max: 25 } } };
     assert.equal(trialCount({ parameters: large, search: { grid: {} } }), 25);
   });
 
-  it('repeats settings where no others are left', () => {
+  it('repeats settings once all combinations have been tried', () => {
     const spec = { parameters: { seed: { values: [1] } }, seed: 1, search: { random: {} } };
     assert.deepEqual(suggest(spec, { ...trial(1), seen: [{ seed: 1 }] }, []).settings, { seed: 1 });
   });
@@ -87,7 +87,7 @@ describe('a search', () => {
     assert.equal(nextAfter('aabaaaaaa'), nextAfter('', { random: {} }));
   });
 
-  it('then takes what is frequent in the best quarter and rare among the others', () => {
+  it('prefers values that are frequent in the best quarter and rare in the rest, after ten trials', () => {
     assert.equal(nextAfter('aabaaaaaaa'), 'b'.repeat(10));
     assert.equal(nextAfter('aacbaaaaaa'), 'c'.repeat(10));
   });

@@ -22,15 +22,15 @@ const { job } = parse(text).spec;
 const trying = (parameters: object, more: object = {}): string =>
   JSON.stringify({ kind: 'FineTuneSweep', spec: { job, parameters, ...more } });
 
-describe('what trials share, by their job files alone', () => {
-  it('is the first stage of the digits, which only the augmentation changes', async () => {
+describe('the sweep shape derived from job files alone', () => {
+  it('shares the first stage of the digits example, which depends only on the augmentation', async () => {
     const shape = await shapeOf(text);
     assert.deepEqual([shape.sharedStages, shape.sharedEpochs, shape.epochs], [1, 8, 9]);
     assert.deepEqual([shape.order[0], shape.early], ['data.augment', ['data.augment']]);
     assert.equal(shape.metric, 'accuracy');
   });
 
-  it('is nothing where a range changes every stage', async () => {
+  it('shares no stage if a range parameter affects every stage', async () => {
     const range = text.replace(
       /values: \[\[\{rotate.*\n/,
       'values: [[{crop: {}}]]\n    train.l2: {uniform: {min: 0, max: 1}}\n',
@@ -38,7 +38,7 @@ describe('what trials share, by their job files alone', () => {
     assert.equal((await shapeOf(range)).sharedStages, 0);
   });
 
-  it('knows no epochs of a stage that is measured in steps', async () => {
+  it('has an unbounded epoch count for a stage measured in steps', async () => {
     assert.equal((await shapeOf(text.replace('epochs: 9', 'steps: 900'))).epochs, Number.POSITIVE_INFINITY);
   });
 });
@@ -46,7 +46,7 @@ describe('what trials share, by their job files alone', () => {
 describe('the shape of a sweep', () => {
   const [replicas, seed] = [{ values: [1, 2] }, { values: [1, 2, 3] }];
 
-  it('has the fields that change the earliest stages first, and the most epochs that a trial has', async () => {
+  it('lists the fields that affect the earliest stages first, and has the maximum epochs of any trial', async () => {
     const epochs = 'train.schedule.stages[1].epochs';
     const parameters = {
       'trainers.replicas': replicas,
@@ -59,7 +59,7 @@ describe('the shape of a sweep', () => {
     });
   });
 
-  it('never has the last stage of a trial among the shared ones', async () => {
+  it("never counts a trial's last stage as shared", async () => {
     const { stages } = job.train.schedule;
     const sharedBy = async (parameters: object) => (await shapeOf(trying(parameters))).sharedStages;
     assert.equal(await sharedBy({ 'trainers.replicas': replicas }), 1);
@@ -84,7 +84,7 @@ describe('the shape of a sweep', () => {
   });
 });
 
-it('trials with other data, or of which one retains the previous task, share no stage', async () => {
+it('trials share no stage if they differ in their data or retention settings', async () => {
   const { trialJob } = parseSweep({ text, fileName: 'digits-sweep.yaml', named: null, set: [] });
   const firstOf = (settings: Settings) => stagesOfJob(trialJob('one', settings).job).facts[0];
   const changes: Settings[] = [{}, { 'data.source': 'file:other' }, { retention: { source: 'file:old-task' } }];

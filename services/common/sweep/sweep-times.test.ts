@@ -20,7 +20,7 @@ const otherRows = { parameter: values(2), times: trial('cut', 'last'), epochs: 9
 const otherBlocks = { parameter: values(2), times: trial('turned', 'last two'), epochs: 9 };
 const otherRate = { parameter: values(3), times: trial('turned', 'last'), epochs: 9 };
 
-it('counts features that trials share once, and each stage that they share', () => {
+it('the sweep time estimate counts shared features and shared stages once', () => {
   const times = (changed: Parameters<typeof sweepTimes>[0]['changed'], trials = 12) =>
     sweepTimes({ first, changed, sharedStages: 1, trials });
   assert.deepEqual(times([otherRate]), {
@@ -33,7 +33,7 @@ it('counts features that trials share once, and each stage that they share', () 
   assert.equal(times([{ ...otherRows, parameter: { uniform: { min: 0, max: 1 } } }], 7).passSeconds, 7 * 20);
 });
 
-it('takes for each round of trials as long as those that train one after another', () => {
+it('the sweep time estimate accounts for trial concurrency and the time limit', () => {
   const times = sweepTimes({ first, changed: [otherRate], sharedStages: 1, trials: 12 });
   const shape = { times, epochs: 9 };
   const price = {
@@ -51,7 +51,7 @@ it('takes for each round of trials as long as those that train one after another
   assert.equal(sweepSeconds({}, { epochs: 9 }, price, 1), null, 'the pace is not known');
 });
 
-it('counts a shorter pass for each other value, and none where no layer is frozen', () => {
+it('the sweep time estimate adds a feature pass per parameter value, and none without frozen layers', () => {
   const passing = (features: string, passSeconds: number) => {
     const stages = [{ trainSeconds: 9, features, passSeconds, isStoredBefore: false }];
     return { times: { startSeconds: 5, testSeconds: 3, stages }, epochs: 9 };

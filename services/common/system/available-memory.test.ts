@@ -3,7 +3,7 @@ import os from 'node:os';
 import { test } from 'node:test';
 import { availableMemory } from './available-memory.ts';
 
-test("memory is the control group's limit where that is below what the machine has", (context) => {
+test("available memory is the cgroup limit if that is below the machine's memory", (context) => {
   context.mock.method(os, 'totalmem', () => 8e9);
   const limit = context.mock.method(process, 'constrainedMemory');
   const availableUnder = (bytes: number): number => {

@@ -6,7 +6,7 @@ function reading(files: Readonly<Record<string, string>>) {
   return (file: string): string | null => files[file] ?? null;
 }
 
-test("a limit is that of the process' own group, of either version", () => {
+test("limits are read from the process's own cgroup, in both cgroup v1 and v2", () => {
   const groups = '12:cpu,memory:/old/one\n5:memory2:/other\n0::/new/one\n';
   const files = {
     '/proc/self/cgroup': groups,
@@ -19,7 +19,7 @@ test("a limit is that of the process' own group, of either version", () => {
   assert.equal(readCgroupFile('cpu.max', null, reading(files)), null);
 });
 
-test('where the path of the group is that of the machine, the root that a container sees counts', () => {
+test("limits are read from the cgroup root if the host's cgroup path is not visible in the container", () => {
   const files = { '/proc/self/cgroup': '0::/machine/docker/1\n', '/sys/fs/cgroup/memory.max': '300' };
   assert.equal(readCgroupFile('memory.max', null, reading(files)), '300');
   assert.equal(readCgroupFile('memory.max', null, reading({ '/sys/fs/cgroup/memory.max': '300' })), '300');

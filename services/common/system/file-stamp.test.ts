@@ -19,7 +19,7 @@ test("a file's stamp is stable until it changes, and null if its ctime is in the
   assert.ok(![look, null].includes(settledStamp(handle.fd)));
 });
 
-test('a just-modified file gets its stamp after the tick, unless it changes again', async (context) => {
+test('a just-modified file gets its stamp after the timestamp tick, unless it changes again', async (context) => {
   const handle = await open(path.join(await temporaryFolder(context), 'a'), 'w');
   context.after(() => handle.close());
   const { ctimeMs } = await handle.stat();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { instantiateKernels, kernelMemory, pageBytes } from './instantiate.ts';
 
-test('memory for kernels is shared, in whole pages', () => {
+test('WebAssembly kernel memory is shared, and rounded up to whole pages', () => {
   const buffers = [pageBytes, pageBytes + 1].map((bytes) => kernelMemory(bytes).buffer);
   assert.ok(buffers.every((buffer) => buffer instanceof SharedArrayBuffer));
   assert.deepEqual(
@@ -11,6 +11,6 @@ test('memory for kernels is shared, in whole pages', () => {
   );
 });
 
-test('kernels that cannot be compiled fail with the CPU requirements', () => {
+test('a WebAssembly kernel compilation error states the CPU requirements', () => {
   assert.throws(() => instantiateKernels(btoa('no module')), { code: 'EngineUnavailable', message: /SSE4\.1/ });
 });

@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { jsonLines } from '../../../test/support/json-lines.ts';
 import { createLogger, logLevelOf } from './logger.ts';
 
-it('appends one JSON object a line, at once, with the name and the process', async (context) => {
+it('the logger synchronously appends one JSON object per line, with its name and PID', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'logs', 'trainer-0.jsonl');
   createLogger({ name: 'trainer-0', file }).info({ step: 3 }, 'ready');
@@ -24,7 +24,7 @@ it('appends one JSON object a line, at once, with the name and the process', asy
   assert.match(String(lines[0]?.time), /^\d{4}-\d\d-\d\dT/);
 });
 
-it('takes a level by its name, and no other', () => {
+it('THAW_LOG_LEVEL accepts only known level names', () => {
   assert.equal(logLevelOf(undefined), undefined);
   assert.equal(logLevelOf('debug'), 'debug');
   assert.throws(() => logLevelOf('loud'), {
@@ -33,7 +33,7 @@ it('takes a level by its name, and no other', () => {
   });
 });
 
-it('writes the lines from its level on into the copy too', async (context) => {
+it('the logger writes lines at or above its level to both the log file and the copy', async (context) => {
   const folder = await temporaryFolder(context);
   const [file, copy] = [path.join(folder, 'log'), path.join(folder, 'copy')];
   const log = createLogger({ name: 'coordinator', file, copy, level: 'warn' });
@@ -42,7 +42,7 @@ it('writes the lines from its level on into the copy too', async (context) => {
   for (const one of [file, copy]) assert.equal(JSON.parse(await readFile(one, 'utf8')).msg, 'loud');
 });
 
-it('continues on a full disk, and reports the failure once', async (context) => {
+it('the logger continues on a full disk, and reports the failure once', async (context) => {
   const log = createLogger({ name: 'trainer-0', file: path.join(await temporaryFolder(context), 'log') });
   const said = context.mock.method(process.stderr, 'write', () => true);
   context.mock.method(fs, 'writeSync', () => {

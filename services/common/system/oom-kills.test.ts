@@ -23,23 +23,23 @@ const version1 = (count: number) => ({
   '/sys/fs/cgroup/memory/docker/b/memory.oom_control': `oom_kill_disable 0\nunder_oom 0\noom_kill ${count}\n`,
 });
 
-describe('a process that SIGKILL has ended', () => {
+describe('a process killed by SIGKILL', () => {
   for (const [version, files] of [
     ['version 2', version2],
     ['version 1', version1],
   ] as const) {
-    it(`ran out of memory if its cgroup of ${version} counts another OOM kill`, () => {
+    it(`is reported as out of memory if the OOM kill counter of its cgroup (${version}) increased`, () => {
       assert.match(afterKills(1, files)() ?? '', /kernel killed .*memory \(.* \d+\.\d GB\)$/);
       assert.equal(afterKills(0, files)(), null);
     });
   }
 
-  it('probably ran out of memory if only the machine counts one', () => {
+  it("is reported as probably out of memory if only the machine's OOM kill counter increased", () => {
     const said = afterKills(1, (count) => ({ '/proc/vmstat': `nr_free_pages 5\noom_kill ${count}\n` }))();
     assert.match(said ?? '', /probably .*memory/);
   });
 
-  it('needs an OOM kill of its own', () => {
+  it('is not attributed an OOM kill that was already attributed to another process', () => {
     const [first, second, third] = [version2, version2, version2].map((files) => afterKills(0, files));
     kills += 2;
     assert.deepEqual(
@@ -61,5 +61,6 @@ describe('a process that SIGKILL has ended', () => {
     }
   });
 
-  it('is not explained where nothing is counted', () => assert.equal(watchOomKills(() => null)(), null));
+  it('gets no out-of-memory explanation if no OOM kill counter exists', () =>
+    assert.equal(watchOomKills(() => null)(), null));
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { programIdentity } from './program-file.ts';
 
-test('a compiled program is known by a digest, and one that runs from sources by a number of its own', () => {
+test('the program identity is a digest for a compiled build, and a UUID when running from source', () => {
   const form = import.meta.filename.endsWith('.ts') ? /^[0-9a-f-]{36}$/ : /^[0-9a-f]{64}$/;
   assert.match(programIdentity(), form);
   assert.equal(programIdentity(), programIdentity());

@@ -27,7 +27,7 @@ test('a zombie is not running', { skip }, async (t) => {
   assert.doesNotThrow(() => process.kill(pid, 0), 'its number is still taken');
 });
 
-test('a process is known by the boot and its start, whatever it is called', { skip }, (t) => {
+test('a process is identified by boot ID and start time, regardless of its name', { skip }, (t) => {
   const name = readFileSync('/proc/self/comm', 'utf8').trim();
   t.after(() => writeFileSync('/proc/self/comm', name));
   writeFileSync('/proc/self/comm', 'plain');

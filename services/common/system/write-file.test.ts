@@ -16,7 +16,7 @@ test('a file atomically replaces the old one, and missing folders are created', 
   assert.deepEqual(await readdir(path.dirname(file)), ['b.json']);
 });
 
-test('a file that cannot be written leaves the old one and nothing else', async (context) => {
+test('a failed atomic write leaves the old file and no temporary file', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'a');
   await writeFile(file, 'old');
@@ -29,7 +29,7 @@ test('a file that cannot be written leaves the old one and nothing else', async 
   assert.deepEqual([await readdir(folder), await readFile(file, 'utf8')], [['a'], 'old']);
 });
 
-test('a file is on disk before it gets its name, and then its folder is', async (context) => {
+test('an atomic write syncs the file before the rename, and the folder after it', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'a');
   const anyHandle = await open(folder);
@@ -49,13 +49,13 @@ test('a file is on disk before it gets its name, and then its folder is', async 
   );
 });
 
-test('of two that write a file at once, one has written all of it', async (context) => {
+test('two concurrent atomic writes leave the complete content of one writer', async (context) => {
   const file = path.join(await temporaryFolder(context), 'a');
   await Promise.all(['first', 'second'].map((text) => writeFileAtomic(file, text, 'writing')));
   assert.match(await readFile(file, 'utf8'), /^(first|second)$/);
 });
 
-test('a folder that cannot be made tells the true cause, which the recursive call of Node hides', async (context) => {
+test("a failure to create a folder reports the real cause, which Node's recursive mkdir hides", async (context) => {
   const folder = await temporaryFolder(context);
   const mkdir = context.mock.method(files, 'mkdir', async (made: string, options?: object) => {
     throw Object.assign(new Error(made), { code: options ? 'ENOENT' : 'EROFS' });

@@ -5,7 +5,7 @@ import { fromBfloat16, fromFloat16, toFloat16 } from './half-precision.ts';
 
 const bytesOf = (...words: readonly number[]) => Uint8Array.from(words.flatMap((word) => [word & 255, word >> 8]));
 
-test('numbers of 16 bits keep their values, also the smallest and the infinite ones', () => {
+test('float16 and bfloat16 decode exactly, including subnormals and infinities', () => {
   const halves = [0x3c00, 0xc000, 0x3555, 0x0001, 0x0400, 0x7bff, 0xfc00];
   const values = [1, -2, 0.333251953125, 2 ** -24, 2 ** -14, 65504, Number.NEGATIVE_INFINITY];
   assert.deepEqual([...fromFloat16(bytesOf(...halves))], values);
@@ -13,7 +13,7 @@ test('numbers of 16 bits keep their values, also the smallest and the infinite o
   assert.deepEqual([...fromBfloat16(bytesOf(0x3f80, 0xc020, 0xff80))], [1, -2.5, Number.NEGATIVE_INFINITY]);
 });
 
-test('float32 is rounded to the nearest number of 16 bits, and ties to the even one', () => {
+test('float32 is rounded to the nearest float16, with ties to even', () => {
   const halves = Uint16Array.from({ length: 0x7c00 }, (_, half) => half);
   const values = fromFloat16(viewBytes(halves));
   assert.deepEqual(toFloat16(values), halves);

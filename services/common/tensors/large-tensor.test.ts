@@ -18,7 +18,7 @@ test('values are little-endian, and can be read at any alignment', () => {
   }
 });
 
-test('the last two tensors are materialized once, and released soon after', async () => {
+test('the two most recent large tensors stay materialized until the next event loop turn', async () => {
   await nextTurn();
   let made = '';
   const tensors = Array.from('abc', (name) =>

@@ -17,7 +17,7 @@ test('transposes matrices whose sides are not multiples of the tile size', () =>
   }
 });
 
-test("a kernel's values are ordered by position, input and output", () => {
+test("channelsLast orders a kernel's values by position, input channel and output channel", () => {
   for (const [outputs, inputs, side] of [
     [9, 5, 3],
     [9, 1, 3],
@@ -47,7 +47,7 @@ test("a layout conversion changes a large tensor's origin, and transposing twice
   assert.equal(transposed(transposed(large)), large);
 });
 
-test('a large tensor without an origin has none in another layout, so that no two are taken for the same', () => {
+test('a layout conversion gives no origin to a large tensor that has none, so cache keys cannot collide', () => {
   const { shape, data } = counted(3, 3);
   const large = largeTensor(shape, { type: 'F32' }, () => data);
   for (const moved of [transposed(large), channelsLast(large)]) assert.deepEqual(storedFormOf(moved), { type: 'F32' });

@@ -27,7 +27,7 @@ for (const [type, size] of [
   ['BF16', 2],
 ] as const) {
   // biome-ignore format: a table
-  test(`a large tensor of ${type} keeps its type and values, also once its file is gone`, async (context) => {
+  test(`a large ${type} tensor keeps its dtype and values, even after its file is deleted`, async (context) => {
     const file = await fileOf(context, type);
     const bytes = await readFile(file);
     const [begin = 1, end = 0] = floatEntries(bytes, bytes.length, { what: file })[0]?.range ?? [];
@@ -42,7 +42,7 @@ for (const [type, size] of [
   });
 }
 
-test('a written file has its tensors at multiples of 64 bytes, and last those that would shift others', async (context) => {
+test('written tensors are aligned to 64 bytes, and tensors that would break the alignment come last', async (context) => {
   const file = path.join(await temporaryFolder(context), 'model.safetensors');
   const row = { shape: [16], data: values.slice(0, 16) };
   await writeSafetensorsFile(file, new Map(Object.entries({ a: small, b: row, c: row })), {});
@@ -93,7 +93,7 @@ test('concurrent streams use separate buffers', async (context) => {
   }
 });
 
-test('a file that is opened for one use is closed after it, also when that fails', async (context) => {
+test('withSafetensors closes the file after use, even if the callback fails', async (context) => {
   let descriptor = -1;
   const using = withSafetensors(await fileOf(context, 'F32'), { what: 'it' }, async (tensors) => {
     descriptor = storedFormOf(tensors.get('large') as Tensor)?.location?.file.descriptor ?? -1;
@@ -103,7 +103,7 @@ test('a file that is opened for one use is closed after it, also when that fails
   assert.throws(() => fstatSync(descriptor), { code: 'EBADF' });
 });
 
-test('a file that was written to since it was opened is rejected', async (context) => {
+test('a safetensors file that was modified after opening is rejected', async (context) => {
   const file = await fileOf(context, 'F32');
   const tensors = openSafetensors(file, 'the model');
   await utimes(file, 1, 1);

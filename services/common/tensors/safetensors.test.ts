@@ -30,7 +30,7 @@ const bitsOf = ({ shape, data }: NamedTensor): unknown => [
   Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('hex'),
 ];
 
-test('a round trip is bitwise identical, from an array or a Buffer', () => {
+test('a safetensors round trip is bitwise identical, from an array or a Buffer', () => {
   fc.assert(
     fc.property(files, fc.dictionary(fc.string(), fc.string()), (entries, metadata) => {
       const file = writeSafetensors(new Map(entries), metadata);
@@ -45,7 +45,7 @@ test('a round trip is bitwise identical, from an array or a Buffer', () => {
   );
 });
 
-test('equal tensors give equal files, in whatever order they come', () => {
+test('equal tensors give identical safetensors files, regardless of their order', () => {
   fc.assert(
     fc.property(files, (entries) => {
       assert.deepEqual(writeSafetensors(new Map(entries)), writeSafetensors(new Map([...entries].reverse())));
@@ -74,45 +74,49 @@ const lengthOf = (length: bigint): Uint8Array => {
 };
 
 const refused: readonly (readonly [what: string, file: Uint8Array, message: RegExp])[] = [
-  ['nothing', new Uint8Array(), /found 0 bytes/],
+  ['being empty', new Uint8Array(), /found 0 bytes/],
   ['a header longer than the file', lengthOf(9n), /found a header of 9 bytes in a file of 16/],
   ['a header of 2^63 bytes', lengthOf(2n ** 63n), /found a header of 9223372036854775808 bytes/],
   ['a header that is not JSON', fileWith('{"a":'), /not a JSON object/],
   ['a header that is a list', fileWith([]), /not a JSON object/],
-  ['metadata that are no texts', fileWith({ __metadata__: { a: 1 }, b: f32(0, 8) }), /malformed __metadata__/],
+  [
+    'metadata values that are not strings',
+    fileWith({ __metadata__: { a: 1 }, b: f32(0, 8) }),
+    /malformed __metadata__/,
+  ],
   [
     'an unknown type',
     fileWith({ a: { ...f32(0, 8), dtype: 'F8' } }),
     /a: found dtype "F8"; expected F32, I32, F64, I64/,
   ],
-  ["a type that is JavaScript's own", fileWith({ a: { ...f32(0, 8), dtype: 'toString' } }), /found dtype "toString"/],
-  ['metadata that are nothing', fileWith({ __metadata__: null, b: f32(0, 8) }), /malformed __metadata__/],
-  ['metadata that are one text', fileWith({ __metadata__: 'a', b: f32(0, 8) }), /malformed __metadata__/],
+  ['the dtype "toString"', fileWith({ a: { ...f32(0, 8), dtype: 'toString' } }), /found dtype "toString"/],
+  ['null metadata', fileWith({ __metadata__: null, b: f32(0, 8) }), /malformed __metadata__/],
+  ['metadata that is a string', fileWith({ __metadata__: 'a', b: f32(0, 8) }), /malformed __metadata__/],
   ['a non-integer size', fileWith({ a: f32(0, 8, [0.5, 4]) }), /a malformed entry/],
   ['no offsets', fileWith({ a: { dtype: 'F32', shape: [2] } }), /a: found a malformed entry/],
   ['three offsets', fileWith({ a: { ...f32(0, 8), data_offsets: [0, 4, 8] } }), /a malformed entry/],
   ['a negative size', fileWith({ a: f32(0, 8, [-2]) }), /a malformed entry/],
-  ['an entry that is nothing', fileWith({ a: null }), /found dtype undefined/],
+  ['a null entry', fileWith({ a: null }), /found dtype undefined/],
   ['a tensor beyond the end', fileWith({ a: f32(0, 12) }), /a: found bytes 0\.\.12 of 8/],
   ['a tensor that ends before it begins', fileWith({ a: f32(8, 4, []) }), /found bytes 8\.\.4/],
-  ['a shape of another size', fileWith({ a: f32(0, 8, [3]) }), /expected 12 bytes for shape \[3\]/],
+  ['a shape that does not match the byte length', fileWith({ a: f32(0, 8, [3]) }), /expected 12 bytes for shape \[3\]/],
   ['sizes whose product overflows', fileWith({ a: f32(0, 8, [2 ** 40, 2 ** 40]) }), /found bytes 0\.\.8 of 8/],
   [
-    'two tensors over each other',
+    'overlapping tensors',
     fileWith({ a: f32(0, 8), b: f32(4, 8) }),
     /found a tensor at byte 4; expected the next one at byte 8/,
   ],
   ['two names for the same bytes', fileWith({ a: f32(0, 8), b: f32(0, 8) }), /found a tensor at byte 0/],
   [
-    'a hole',
+    'a gap between tensors',
     fileWith({ a: f32(0, 4), b: f32(8, 12) }, 12),
     /found a tensor at byte 8; expected the next one at byte 4/,
   ],
-  ['bytes that belong to nothing', fileWith({ a: f32(0, 4) }), /found 8 bytes of tensors; expected 4/],
+  ['trailing bytes', fileWith({ a: f32(0, 4) }), /found 8 bytes of tensors; expected 4/],
 ];
 
 for (const [what, file, message] of refused) {
-  test(`rejected: ${what}`, () => {
+  test(`a safetensors file is rejected for ${what}`, () => {
     assert.throws(() => readSafetensors(file, 'file'), { code: 'ModelInvalid', message });
   });
 }
@@ -133,13 +137,13 @@ test('overlapping entries are rejected before any is copied', () => {
   assert.ok(copied < 2 ** 24, `${copied} bytes were copied; expected fewer than ${2 ** 24}`);
 });
 
-test('a file cut anywhere is rejected', () => {
+test('a safetensors file truncated at any byte is rejected', () => {
   const file = writeSafetensors(new Map([['a', { shape: [2], data: Float32Array.of(1, 2) }]]));
   for (let length = 0; length < file.length; length++)
     assert.throws(() => readSafetensors(file.subarray(0, length), 'file'), ThawError);
 });
 
-test('a file of weights holds float32 and nothing else', () => {
+test('reading float weights rejects an integer tensor', () => {
   const file = writeSafetensors(new Map([['a', { shape: [1], data: Int32Array.of(1) }]]));
   assert.throws(() => readFloatTensors(file, 'file'), /file: a: found another type; expected F32/);
 });
@@ -189,13 +193,13 @@ test('16-bit floats are read as float32', () => {
   }
 });
 
-test('a tensor that is left out may have any type', () => {
+test('a skipped tensor may have an unsupported dtype', () => {
   const file = fileWith({ a: f32(0, 4), mask: { dtype: 'BOOL', shape: [4], data_offsets: [4, 8] } });
   assert.throws(() => readFloatTensors(file, 'file'), /file: mask: found dtype "BOOL"; expected F32, /);
   assert.deepEqual([...readFloatTensors(file, 'file', (name) => name === 'mask').keys()], ['a']);
 });
 
-test('tensors of an owned file are views if aligned, and copies otherwise', () => {
+test('tensors read from an owned buffer are views if aligned, and copies otherwise', () => {
   const tensor = { shape: [2], data: BigInt64Array.of(-1n, 2n ** 40n) };
   const written = writeSafetensors(new Map([['a', tensor]]));
   for (const before of [8, 4]) {
@@ -213,7 +217,7 @@ test('a large 16-bit tensor is written as float32, in a file of the predicted le
   assert.equal(safetensorsLength(named, { step: '7' }), file.length);
 });
 
-test('a blank tensor keeps its position in the file, and its bytes stay zero', () => {
+test('a tensor marked as blank keeps its position in the file, and is written as zeros', () => {
   const blank = Float32Array.of(3, 4);
   const around = (middle: Float32Array) =>
     new Map([Float32Array.of(1, 2), middle, Float32Array.of(5, 6)].map((data, i) => [`t${i}`, { shape: [2], data }]));

@@ -24,7 +24,7 @@ async function changeUnseen(file: string, bytes: Uint8Array): Promise<void> {
   await utimes(file, atime, mtime);
 }
 
-test('a value is computed once per weights and query, and again if either differs', async (context) => {
+test('a memoized value is computed once per weights and query, and recomputed if either changes', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const file = path.join(cacheDirectory, 'model.safetensors');
   await writeFile(file, bytesOf(1));
@@ -50,7 +50,7 @@ test('a read-only command caches nothing', async (context) => {
   assert.deepEqual(await readdir(cacheDirectory), []);
 });
 
-test('a large file is read again once it has changed, and not before', async (context) => {
+test("a large file's digest is recomputed only after the file changes", async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const file = path.join(cacheDirectory, 'blob');
   await writeFile(file, bytesOf(1));
@@ -84,7 +84,7 @@ test('the cache key uses origins without reading the weights, and is null withou
   assert.equal(weightsCacheKey(new Map([['bias', { shape: [1], data: Float32Array.of(1) }]])), null);
 });
 
-test('without a cache everything is computed, whatever its origin', () => {
+test('without a cache, digests and memoized values are computed even for tensors with an origin', () => {
   const data = Float32Array.of(1);
   const tensor = largeTensor([1], { type: 'F32', origin: 'a file' }, () => data);
   assert.equal(`sha256:${tensorDigest(tensor)}`, digestOf(viewBytes(data)));

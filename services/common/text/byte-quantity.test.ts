@@ -19,5 +19,5 @@ for (const [text, bytes] of [
 }
 
 for (const text of ['', 'Gi', '20GB', '-1', '1e3', '1.', '1 Gi', '9'.repeat(400)]) {
-  test(`"${text.slice(0, 9)}" is no number of bytes`, () => assert.doesNotMatch(text, byteQuantityPattern));
+  test(`"${text.slice(0, 9)}" is not a valid byte quantity`, () => assert.doesNotMatch(text, byteQuantityPattern));
 }

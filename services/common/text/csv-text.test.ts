@@ -13,7 +13,7 @@ test('CSV strings are quoted and never evaluated as formulas', () => {
   assert.equal(csvText(['n', 'm', 'o'], rows), lines.join('\n'));
 });
 
-test('a text that begins like a formula comes back from its cell as it was, and a path gets ./ before it', () => {
+test('a formula-like string round-trips through CSV escaping, and a formula-like path gets a ./ prefix', () => {
   for (const text of ['=a', '+a', '-a', '@a', '\ta', '\ra', "'=a"]) {
     assert.deepEqual([csvText([text], []), textOfCell(`'${text}`)], [`"'${text}"\n`, text]);
   }

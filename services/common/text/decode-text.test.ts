@@ -18,41 +18,49 @@ const archive = (first: string): Buffer =>
   );
 
 const cases: readonly (readonly [what: string, bytes: Buffer, said: string | DecodeFailure, encoding?: string])[] = [
-  ['nothing', bytes(), ''],
-  ['UTF-8', bytes('a,Ё€\n'), 'a,Ё€\n'],
-  ['UTF-8 with its mark', bytes('\uFEFFé'), 'é'],
-  ['UTF-16 with its mark', Buffer.from('\uFEFFa,Ё', 'utf16le'), 'a,Ё'],
-  ['UTF-16 without', Buffer.from('a,Ё', 'utf16le'), 'a,Ё'],
-  ['the other UTF-16', bigEndian('\uFEFFa,Ё'), 'a,Ё'],
-  ['the other UTF-16 without a mark', bigEndian('a,Ё'), 'a,Ё'],
-  ['Unicode, whatever is named', Buffer.from('\uFEFFa,Ё', 'utf16le'), 'a,Ё', 'windows-1252'],
-  ['Western Europe', bytes([0x4c, 0x92, 0xe9, 0x80]), 'L’é€', 'windows-1252'],
-  ['the same by another name', bytes([0x80]), '€', 'latin1'],
-  ['Cyrillic', bytes([0xca, 0xee, 0xf2]), 'Кот', 'windows-1251'],
-  ['two bytes a letter that could be UTF-8', bytes([0xc3, 0xa8]), '猫', 'gbk'],
-  ['an undeclared code page', bytes('a\r\nb\rc\n', [0xca]), { line: 4, found: 'UTF-8' }],
-  ['the wrong code page', bytes([0x80]), { found: 'shift_jis' }, 'shift_jis'],
-  ['UTF-8 under another name', bytes('Café'), { found: 'UTF-8' }, 'windows-1252'],
-  ['Chinese UTF-8 under another name', bytes('猫'), { found: 'UTF-8' }, 'gbk'],
-  ['half a letter', bytes([0xff, 0xfe, 0x41]), { found: 'utf-16le' }],
-  ['a workbook', archive('[Content_Types].xml'), { found: 'a workbook (.xlsx)' }],
-  ['an open workbook', archive('mimetypeapplication/vnd.oasis'), { found: 'a workbook (.ods)' }],
-  ['an archive', archive('list.csv'), { found: 'a ZIP archive' }],
-  ['an image', bytes([0x89], 'PNG\r\n'), { found: 'an image' }],
-  ['a video', bytes([0, 0, 0, 24], 'ftypisom'), { found: 'a video' }],
-  ['a web page', bytes('\uFEFF\n<!-- saved -->\n<!DOCTYPE html>\n<html>'), { found: 'web page' }],
-  ['a Git LFS pointer', bytes('version https://git-lfs.github.com/spec/v1\noid sha256:0\n'), { found: 'Git LFS' }],
-  ['a zero byte', bytes('ab\nc\0'), { line: 2, found: 'NUL' }],
-  ['a zero byte before other lines', bytes('a\nb\0\nc\n'), { line: 2, found: 'NUL' }],
-  ['zero bytes from the start', bytes([0, 0, 0]), { line: 1, found: 'NUL' }],
-  ['a wrong byte between good lines', bytes('é\nb\n', [0xca], '\nc\n'), { line: 3, found: 'UTF-8' }],
-  ['a control character of UTF-8', bytes('a\x85'), 'a\x85'],
-  ['the end of a mark as second letter', bytes([0x61, 0xfe]), 'aþ', 'windows-1252'],
-  ['the end of the other mark as second letter', bytes([0x61, 0xff]), 'aÿ', 'windows-1252'],
-  ['the beginning of a mark as first letter', bytes([0xfe, 0x61]), 'þa', 'windows-1252'],
-  ['a text that is no list, in one code page', bytes('é\n', [0xe9]), 'Ã©\né', 'windows-1252'],
+  ['an empty file decodes to an empty string', bytes(), ''],
+  ['decodes UTF-8 by default', bytes('a,Ё€\n'), 'a,Ё€\n'],
+  ['decodes UTF-8 with a BOM', bytes('\uFEFFé'), 'é'],
+  ['decodes UTF-16LE with a BOM', Buffer.from('\uFEFFa,Ё', 'utf16le'), 'a,Ё'],
+  ['decodes UTF-16LE without a BOM', Buffer.from('a,Ё', 'utf16le'), 'a,Ё'],
+  ['decodes UTF-16BE with a BOM', bigEndian('\uFEFFa,Ё'), 'a,Ё'],
+  ['decodes UTF-16BE without a BOM', bigEndian('a,Ё'), 'a,Ё'],
+  ['a BOM overrides the declared encoding', Buffer.from('\uFEFFa,Ё', 'utf16le'), 'a,Ё', 'windows-1252'],
+  ['decodes windows-1252', bytes([0x4c, 0x92, 0xe9, 0x80]), 'L’é€', 'windows-1252'],
+  ['decodes latin1 as windows-1252', bytes([0x80]), '€', 'latin1'],
+  ['decodes windows-1251', bytes([0xca, 0xee, 0xf2]), 'Кот', 'windows-1251'],
+  ['decodes a GBK character that is also valid UTF-8 as GBK', bytes([0xc3, 0xa8]), '猫', 'gbk'],
+  ['rejects text in an undeclared code page', bytes('a\r\nb\rc\n', [0xca]), { line: 4, found: 'UTF-8' }],
+  ['rejects bytes that are invalid in the declared encoding', bytes([0x80]), { found: 'shift_jis' }, 'shift_jis'],
+  ['rejects UTF-8 declared as windows-1252', bytes('Café'), { found: 'UTF-8' }, 'windows-1252'],
+  ['rejects Chinese UTF-8 declared as GBK', bytes('猫'), { found: 'UTF-8' }, 'gbk'],
+  ['rejects a truncated UTF-16 character', bytes([0xff, 0xfe, 0x41]), { found: 'utf-16le' }],
+  ['rejects an .xlsx workbook given as text', archive('[Content_Types].xml'), { found: 'a workbook (.xlsx)' }],
+  ['rejects an .ods workbook given as text', archive('mimetypeapplication/vnd.oasis'), { found: 'a workbook (.ods)' }],
+  ['rejects a ZIP archive given as text', archive('list.csv'), { found: 'a ZIP archive' }],
+  ['rejects an image given as text', bytes([0x89], 'PNG\r\n'), { found: 'an image' }],
+  ['rejects a video given as text', bytes([0, 0, 0, 24], 'ftypisom'), { found: 'a video' }],
   [
-    'the letters that Windows has beside Latin-1',
+    'rejects an HTML page given as text',
+    bytes('\uFEFF\n<!-- saved -->\n<!DOCTYPE html>\n<html>'),
+    { found: 'web page' },
+  ],
+  [
+    'rejects a Git LFS pointer given as text',
+    bytes('version https://git-lfs.github.com/spec/v1\noid sha256:0\n'),
+    { found: 'Git LFS' },
+  ],
+  ['rejects a NUL byte in the last line', bytes('ab\nc\0'), { line: 2, found: 'NUL' }],
+  ['rejects a NUL byte in a middle line', bytes('a\nb\0\nc\n'), { line: 2, found: 'NUL' }],
+  ['rejects a file of only NUL bytes', bytes([0, 0, 0]), { line: 1, found: 'NUL' }],
+  ['reports the line number of an invalid UTF-8 byte', bytes('é\nb\n', [0xca], '\nc\n'), { line: 3, found: 'UTF-8' }],
+  ['accepts a C1 control character in UTF-8', bytes('a\x85'), 'a\x85'],
+  ['0xFE as the second byte is not mistaken for a BOM', bytes([0x61, 0xfe]), 'aþ', 'windows-1252'],
+  ['0xFF as the second byte is not mistaken for a BOM', bytes([0x61, 0xff]), 'aÿ', 'windows-1252'],
+  ['0xFE as the first byte is not mistaken for a BOM', bytes([0xfe, 0x61]), 'þa', 'windows-1252'],
+  ['non-tabular text is decoded entirely in the declared code page', bytes('é\n', [0xe9]), 'Ã©\né', 'windows-1252'],
+  [
+    'decodes the windows-1252 characters from 0x80 to 0x9F',
     bytes(Array.from({ length: 32 }, (_, i) => 0x80 + i)),
     '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8DŽ\x8F\x90‘’“”•–—˜™š›œ\x9DžŸ',
     'windows-1252',
@@ -84,11 +92,11 @@ test('a table may mix code page rows with UTF-8 rows', () => {
   assert.match(Object(joined('windows-1252', 'Café\nno\n')).found, /^UTF-8 .*windows-1252/);
 });
 
-test('encodings have the names of the Encoding Standard', () => {
+test('encoding names follow the WHATWG Encoding Standard', () => {
   assert.deepEqual(['windows-1252', 'CP1251', 'latin1', 'cp850', ''].map(isEncoding), [true, true, true, false, false]);
 });
 
-test('the warning counts UTF-8 rows, but not ASCII rows', () => {
+test('the mixed-encoding warning counts UTF-8 rows, but not ASCII rows', () => {
   const warnings: string[] = [];
   const decoding = { areRows: true, warn: (warning: string) => warnings.push(warning) };
   for (const rows of ['no\n', 'é\nno\n', 'é\nno\nà\n']) decodeText(bytes(rows, [0xe9]), 'windows-1252', decoding);

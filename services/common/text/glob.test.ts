@@ -13,7 +13,7 @@ function slowly(glob: string): RegExp {
   return new RegExp(`^${parts.join('')}$`);
 }
 
-test('a glob matches what its regular expression does', () => {
+test('a glob matches the same paths as its equivalent regular expression', () => {
   const text = (letters: readonly string[], maxLength: number) =>
     fc.array(fc.constantFrom(...letters), { maxLength }).map((drawn) => drawn.join(''));
   fc.assert(
@@ -24,7 +24,7 @@ test('a glob matches what its regular expression does', () => {
   );
 });
 
-test('many stars take no time', () => {
+test('a glob with many wildcards matches without catastrophic backtracking', () => {
   const path = 'backbone/block5_conv1'.repeat(20);
   assert.equal(globPattern(`${'*'.repeat(32)}x`).test(path), false);
   assert.equal(globPattern(`${'**a'.repeat(40)}x`).test('a'.repeat(400)), false);

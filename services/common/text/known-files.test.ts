@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { knownFile } from './known-files.ts';
 
-test('files that are no text are known by their first bytes', () => {
+test('binary files, HTML pages and Git LFS pointers are recognized by their first bytes', () => {
   const bytes = (text: string) => Buffer.from(text, 'latin1');
   const zip = (name: string) => bytes(`PK\x03\x04${'\0'.repeat(26)}${name}`);
   const cases: readonly (readonly [Uint8Array, string | undefined])[] = [

@@ -11,9 +11,10 @@ for (const [name, written] of [
   [' _a_\\\u2028\u2066b\u200f ', '\\_a\\_\\\\ b'],
   ['a\u202eb', 'ab'],
 ] as const) {
-  it(`writes ${JSON.stringify(name)} as text`, () => assert.equal(markdownText(name), written));
+  it(`Markdown escaping turns ${JSON.stringify(name)} into literal text`, () =>
+    assert.equal(markdownText(name), written));
 }
 
-it('writes code that ends neither its cell nor itself', () => {
+it('Markdown inline code escapes pipes and backticks, so that table cells and code spans stay intact', () => {
   assert.deepEqual(['head/**', 'a|b', 'a`b'].map(markdownCode), ['`head/**`', '`a\\|b`', 'a\\`b']);
 });

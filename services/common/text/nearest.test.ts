@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nearest } from './nearest.ts';
 
-test('the nearest name is offered, and nothing when all are far', () => {
+test('the closest name is suggested, or none if no candidate is close', () => {
   assert.deepEqual(nearest('optimiser', ['output', 'optimizer', 'option']), ['optimizer']);
   assert.deepEqual(nearest('zzz', ['optimizer', 'loss']), []);
 });
 
-test('names are offered up to half of the length away, the nearest first and in any case', () => {
+test('name suggestions are case-insensitive, sorted by edit distance, and limited to close matches', () => {
   const candidates = ['epochs12', 'epochs1', 'EPOCHS', 'epXYZ'];
   assert.deepEqual(nearest('epoch', candidates, 9), ['EPOCHS', 'epochs1']);
   assert.deepEqual(nearest('Epoch', candidates), ['EPOCHS']);
@@ -15,7 +15,7 @@ test('names are offered up to half of the length away, the nearest first and in 
   assert.deepEqual(nearest('x', ['y']), ['y']);
 });
 
-test('nothing is offered for a name of more than 300 characters', () => {
+test('no suggestion is made for a name of more than 300 characters', () => {
   const offered = [300, 301].map((length) => nearest('a'.repeat(length), ['a'.repeat(200)]).length);
   assert.deepEqual(offered, [1, 0]);
 });

@@ -73,11 +73,11 @@ const cases: readonly (readonly [found: string, expected: string])[] = [
   [plural(2, 'step'), '2 steps'],
 ];
 
-it('writes numbers and amounts as people read them', () => {
+it('numbers, sizes, durations and counts are formatted for display', () => {
   for (const [found, expected] of cases) assert.equal(found, expected);
 });
 
-it('an estimated time is short, in the unit that suits it', () => {
+it('a time estimate is formatted briefly, in a suitable unit', () => {
   const texts = [0.0141, 0.9996, 9.96, 99.4, 99.5, 720, 5970, 360_000].map(roughTimeText);
   assert.deepEqual(texts, ['14 ms', '1.0 s', '10 s', '99 s', '1.7 min', '12 min', '1.7 h', '100 h']);
 });

@@ -12,17 +12,17 @@ const cafe = [
   'Ca\u00ADfé\u200B \u2066no\u2060ir\u200E\u200F',
 ];
 
-test('what looks alike has one key, and what does not has its own', () => {
+test('names that differ only in Unicode form or invisible characters share a key, and other names do not', () => {
   assert.deepEqual([...new Set(cafe.map(nameKey))], ['Café noir']);
   assert.equal(new Set(['a', 'A', 'ab', 'a b', '1', '01', 'å'].map(nameKey)).size, 7);
 });
 
-test('names stay as they are written until two differ', () => {
+test('a name is normalized only if it occurs in two different spellings', () => {
   assert.deepEqual(unifySpellings(['b ', 'a\u0301', 'b ', 'c']), ['b ', 'a\u0301', 'b ', 'c']);
   assert.deepEqual(unifySpellings(['b ', 'b', 'b ', 'c\u00A0']), ['b', 'b', 'b', 'c\u00A0']);
 });
 
-test('a name is found however it is typed, its own spelling first', () => {
+test('a name lookup matches equivalent spellings, and prefers the exact spelling', () => {
   const placeOf = indexByName(['x', 'Cafe\u0301', 'Café']);
   assert.deepEqual(['Café', 'Cafe\u0301', ' Café', 'X'].map(placeOf), [2, 1, 2, -1]);
   assert.equal(indexByName(['a ', ' a'])('a'), 0, 'of other spellings the first is meant');

@@ -19,12 +19,12 @@ for (const name of [
   'é',
   '',
 ]) {
-  it(`keeps ${JSON.stringify(name)} one word of a shell`, () => {
+  it(`shell quoting preserves ${JSON.stringify(name)} as one word`, () => {
     const said = execFileSync('/bin/sh', ['-c', `printf %s ${shellWord(name)}`], { encoding: 'utf8' });
     assert.equal(said, name);
   });
 }
 
-it('leaves plain paths as they are, and makes no option of a name', () => {
+it('shell quoting leaves plain paths unchanged, and prefixes a leading dash with ./', () => {
   assert.deepEqual(['out/a-1.b', '/x/Käfer', '-rf'].map(shellWord), ['out/a-1.b', '/x/Käfer', './-rf']);
 });

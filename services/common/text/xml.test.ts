@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findElement, findElements, findText, parseXml } from './xml.ts';
 
-test('decodes text, and keeps what is not a predefined entity', () => {
+test('the XML parser decodes text, and leaves entities that are not predefined unchanged', () => {
   for (const [xml, text] of [
     ['<a> x &amp; &#233;&#xE9; &lt;c&gt; </a>', 'x & éé <c>'],
     ['<a>R&D &nbsp;</a>', 'R&D &nbsp;'],
@@ -14,17 +14,17 @@ test('decodes text, and keeps what is not a predefined entity', () => {
     assert.equal(findText(parseXml(xml), 'a'), text, xml);
 });
 
-test('no prefix of a document has a closed root', () => {
+test('a truncated XML document has no root element', () => {
   const xml = '<a><b c="1"/><b>x</b></a>';
   for (let end = 0; end < xml.length; end++) assert.equal(findElement(parseXml(xml.slice(0, end)), 'a'), undefined);
   assert.equal(findElement(parseXml(xml), 'a')?.children.length, 2);
 });
 
-test('prefers a child to an earlier descendant', () => {
+test('an XML lookup prefers a direct child to an earlier descendant', () => {
   assert.equal(findText(parseXml('<b><a>inner</a></b><a>own</a>'), 'a'), 'own');
 });
 
-test('leaves deeper elements unparsed', () => {
+test('the XML parser leaves elements beyond the depth limit unparsed', () => {
   const elements = findElements(parseXml('<a><b><c d="1"/></b><b/></a>', 2), 'b');
   assert.deepEqual(
     elements.map(({ children, innerXml }) => [children.length, innerXml]),

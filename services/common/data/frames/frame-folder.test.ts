@@ -28,7 +28,7 @@ for (const [count, format, seconds, step] of [
   [32, 'jpg', 1.28, 2],
   [60, 'png', 2.4, 2],
 ] as const) {
-  test(`${count} ${format} frames decode in order, from the folder and from the bytes that are sent`, async (context) => {
+  test(`${count} ${format} frames decode in order, both from the folder and from its serialized bytes`, async (context) => {
     const sample = await frameFolder(context, count, format);
     const bytes = await readSampleFile(sample);
     const clip = await decodeClip(sample.file, {}, wanted);
@@ -47,7 +47,7 @@ for (const [count, format, seconds, step] of [
   });
 }
 
-test('a folder has one size and one content, however it is read', async (context) => {
+test('a frame folder has the same size and bytes whether read synchronously, asynchronously or in chunks', async (context) => {
   const file = `${await temporaryFolder(context)}/`;
   await writeFiles(file, { '1.jpg': 'odd', '2.jpg': 'even', 'notes.txt': 'unused' });
   const stats = await statSample(file);
@@ -62,7 +62,7 @@ test('a folder has one size and one content, however it is read', async (context
   assert.equal(contentOf(bytes), 'b25fb97c2f31414215b32167cfda6d7e');
 });
 
-test('an added frame is a change of the sample, and reordered frames are another content', async (context) => {
+test('adding a frame is detected as a changed sample, and reordering frames changes the content', async (context) => {
   const sample = await frameFolder(context, 3);
   const before = await readSampleFile(sample);
   await rename(path.join(sample.file, 'frame0.png'), path.join(sample.file, 'frame9.png'));

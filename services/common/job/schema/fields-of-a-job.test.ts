@@ -71,7 +71,7 @@ test('by default, a stage continues from the previous one at a constant learning
 const withValue = (path: string, value: unknown): Fields =>
   path.split('.').reduceRight<unknown>((inner, key) => ({ [key]: inner }), value) as Fields;
 
-test('the last value within a limit is taken, and the next one refused', () => {
+test('job fields accept values at their limits, and reject values just beyond', () => {
   const cases: readonly (readonly [path: string, taken: readonly unknown[], refused: readonly unknown[]])[] = [
     ['train.seed', [0, 4_294_967_295], [-1, 4_294_967_296, 1.5]],
     ['train.microBatch', [2, 4096], [1, 4097]],

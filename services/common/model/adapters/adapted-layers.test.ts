@@ -8,7 +8,7 @@ const aLayer = (kind: string, config = {}, path = 'backbone/a'): Layer => {
   return { path, kind, config, inputs: [], weights: [], outputShape: [] };
 };
 
-test('the default targets are queries and values in transformers, and all eligible layers elsewhere', () => {
+test('adapters target query and value projections in transformers by default, and otherwise the whole backbone', () => {
   const ofTransformers = ['backbone/block_*_query', 'backbone/block_*_value'];
   assert.deepEqual(
     ['Attention', 'WindowAttention', 'Conv2D'].map((kind) =>
@@ -18,13 +18,13 @@ test('the default targets are queries and values in transformers, and all eligib
   );
 });
 
-test('Dense layers and convolutions over all channels of the backbone can have an adapter', () => {
+test("only the backbone's Dense layers and ungrouped convolutions can have an adapter", () => {
   const able = [aLayer('Dense'), aLayer('Conv2D'), aLayer('Conv3D', { groups: 1 })];
   const others = [aLayer('Conv2D', { groups: 2 }), aLayer('DepthwiseConv2D'), aLayer('Dense', {}, 'head/dense')];
   assert.deepEqual([...able, ...others].filter(canBeAdapted), able);
 });
 
-test('the rank may equal the smaller matrix dimension, counting kernel positions as inputs', () => {
+test('the adapter rank may equal the smaller matrix dimension, counting kernel positions as inputs', () => {
   const graph = layerChain(
     [4, 4, 2],
     ['wide', 'Conv2D', { filters: 10, kernel_size: [3, 1] }],

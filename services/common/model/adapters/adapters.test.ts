@@ -37,14 +37,14 @@ test("an adapter's initial contribution is zero", () => {
   assert.ok(Math.max(...data.map(Math.abs)) <= 1 / Math.sqrt(inputs));
 });
 
-test('layers are found with and without "backbone/", and by blocks', () => {
+test('adapter targets are selected by glob, with or without "backbone/", or by block', () => {
   const layersOf = (...layers: string[]) => adaptersFor(plain, { ...rules, layers }).map(({ layer }) => layer);
   assert.deepEqual(layersOf('block1_*'), ['backbone/block1_conv']);
   assert.deepEqual(layersOf('last(2)'), ['backbone/block2_conv', 'backbone/block3_conv']);
   assert.deepEqual(layersOf('block(block3)', 'backbone/block?_conv').length, 3);
 });
 
-test('rejected: a glob without layers, and a rank that saves nothing', () => {
+test('adapter settings are rejected if a pattern matches no eligible layer or the rank is too high', () => {
   for (const [changes, message, data] of [
     [{ layers: ['block9_conv'] }, /^"block9_conv" matches no Dense.*include backbone\/block/, 'block9_conv'],
     [{ layers: ['last(1)', '*_bn'] }, /^"\*_bn" matches no Dense/, '*_bn'],
@@ -80,7 +80,7 @@ test('a frozen base layer runs at every step if that shrinks the cache boundary'
   assert.deepEqual(everything.boundary, [adapted.input]);
 });
 
-test('an adapter is added before the activation, which returns to the layer on removal', () => {
+test('an adapter is inserted before the activation, and removing it restores the fused activation', () => {
   const graph = layerChain([4], ['dense', 'Dense', { units: 3, activation: 'relu' }]);
   const both = withAdapters(graph, adaptersFor(graph, rules));
   const [dense, last] = [both.layers[1], both.layers.at(-1)];

@@ -18,14 +18,14 @@ for (const [batchNorm, select, moved, adapted] of [
   ['adapt', ['head/**'], [], ['backbone/block1_bn', 'backbone/block2_bn']],
   ['adapt', ['head/**', 'last(2)'], [], ['backbone/block1_bn']],
 ] as const) {
-  test(`${batchNorm} in a stage of ${select}: ${moved.length} move, ${adapted.length} are adapted`, () => {
+  test(`batchNorm: ${batchNorm} with trainable ${select} updates ${moved.length} layers' statistics and re-estimates ${adapted.length}`, () => {
     const statistics = statisticsOf(batchNorm, ...select);
     assert.deepEqual(paths(statistics.moved), moved);
     assert.deepEqual(paths(statistics.adapted), adapted);
   });
 }
 
-test("each layer's means are followed by its variances", () => {
+test("the batch statistics layout has each layer's means followed by its variances", () => {
   const { moved } = statisticsOf('train', '**');
   assert.deepEqual(
     moved.entries.map(({ offset, channels, valuesPerSample }) => [offset, channels, valuesPerSample]),
@@ -55,12 +55,12 @@ for (const [batchNorm, select, message] of [
   ['train', 'head/**', /^batchNorm: found train, .*no unfrozen layer.*; expected frozen$/],
   ['adapt', '**', /^batchNorm: found adapt, .*no frozen layer/],
 ] as const) {
-  test(`${batchNorm} without a layer for it is rejected`, () => {
+  test(`batchNorm: ${batchNorm} is rejected if it applies to no layer`, () => {
     assert.throws(() => statisticsOf(batchNorm, select), { code: 'JobInvalid', message });
   });
 }
 
-test('layers are sorted by path, with their own momentum and epsilon or the Keras defaults', () => {
+test('batch normalization layers are sorted by path, with their own momentum and epsilon or Keras defaults', () => {
   const own = { momentum: 0.9, epsilon: 1e-5 };
   const { layers } = layerChain([2, 5, 3], ['b', 'BatchNormalization', own], ['a', 'BatchNormalization']);
   assert.deepEqual(

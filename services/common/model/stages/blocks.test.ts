@@ -35,7 +35,7 @@ test('adjacent layers with the same name stem form one block, as in VGG', () => 
   );
 });
 
-test('a branch is never divided', () => {
+test('parallel branches stay in one block', () => {
   assert.deepEqual(
     blocks(
       convolution('stem', ['input']),
@@ -48,7 +48,7 @@ test('a branch is never divided', () => {
   );
 });
 
-test('a normalization belongs to the layer before it', () => {
+test('a normalization layer belongs to the block of the preceding layer', () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input']),
@@ -60,14 +60,14 @@ test('a normalization belongs to the layer before it', () => {
   );
 });
 
-test('equal stems that are not adjacent form two blocks', () => {
+test('non-adjacent layers with the same name stem form separate blocks', () => {
   assert.deepEqual(
     blocks(convolution('block1_a', ['input']), convolution('other', ['block1_a']), convolution('block1_b', ['other'])),
     ['block1: block1_a', 'other: other', 'block1: block1_b'],
   );
 });
 
-test('the head is in no block', () => {
+test('the head belongs to no block', () => {
   assert.deepEqual(
     blocksOf(tinyGraph()).map(({ name }) => name),
     ['block1', 'block2', 'block3'],
@@ -86,7 +86,7 @@ test("source blocks without a cut point between them take their parent module's 
   );
 });
 
-test('a branch with a normalization in it is a block, and so is each layer that the input passes by', () => {
+test('a residual branch with a normalization is one block, and a skip from the input does not merge blocks', () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input']),
@@ -100,7 +100,7 @@ test('a branch with a normalization in it is a block, and so is each layer that 
   );
 });
 
-test('a module is around all blocks of a source, also where the first has several layers', () => {
+test("merged source blocks take their common module's name, even if the first has several layers", () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input']),
@@ -127,7 +127,7 @@ test('blocks are named as MobileNet, EfficientNet and ResNet name them', () => {
   ]);
 });
 
-test('layers that only scale or shift start no block, and a non-trainable one is in none', () => {
+test('layers that only scale or shift start no block, and non-trainable layers belong to no block', () => {
   const graph = layerChain([2], dense('a'), dense('b'));
   const endingIn = (kind: string) => {
     const layers = graph.layers.map((layer) => (layer.path === graph.output ? { ...layer, kind } : layer));

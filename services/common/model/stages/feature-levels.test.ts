@@ -42,42 +42,42 @@ const cases: readonly Case[] = [
     stored: [false, true, false],
   },
   {
-    what: 'a stage that freezes again goes on from what the one before read',
+    what: "a stage that refreezes layers continues from the previous stage's cached features",
     stages: [lastTwo, head],
     toCome: [[], []],
     pixels: [false, false],
     stored: [false, false],
   },
   {
-    what: 'what a stage between trains cannot be stored before it',
+    what: 'features are not cached ahead if an intermediate stage trains their layers',
     stages: [head, lastTwo, lastOne],
     toCome: [[1], [], []],
     pixels: [false, false, false],
     stored: [false, true, false],
   },
   {
-    what: 'two stages with one boundary need nothing more',
+    what: 'two stages with the same boundary share their cached features',
     stages: [head, head],
     toCome: [[], []],
     pixels: [false, false],
     stored: [false, true],
   },
   {
-    what: 'nothing that was read before a training of everything serves after it',
+    what: 'a full fine-tuning stage invalidates all earlier cached features',
     stages: [head, whole, head],
     toCome: [[], [], []],
     pixels: [true, true, false],
     stored: [false, false, false],
   },
   {
-    what: 'a boundary that two later stages have is stored once',
+    what: 'a boundary shared by two later stages is cached once',
     stages: [head, lastOne, lastOne],
     toCome: [[1], [], []],
     pixels: [false, false, false],
     stored: [false, true, true],
   },
   {
-    what: 'what is read after a training of everything serves the stages to come',
+    what: 'features cached after a full fine-tuning stage are reused by later stages',
     stages: [whole, head, head, lastOne],
     toCome: [[], [3], [3], []],
     pixels: [true, false, false, false],
@@ -111,7 +111,7 @@ test('a stage that re-estimates statistics invalidates earlier cached features',
   assert.equal(upcomingBoundaries(cuts, 1).length, 1);
 });
 
-test("includes other jobs' boundaries within the prefix, and skips invalid selections", () => {
+test("other jobs' cache boundaries within the frozen prefix are included, and invalid selections skipped", () => {
   const [ofHead, ofOne, ofTwo] = stageCuts(
     graph,
     [head, lastOne, lastTwo].map((select) => ({ select, batchNorm: 'frozen' as const })),
@@ -146,7 +146,7 @@ test('re-estimating statistics needs the samples again, except in the first stag
   }
 });
 
-test('a prefix computes if a second tensor crosses along with the input', () => {
+test('a frozen prefix counts as computing if another tensor crosses the boundary along with the input', () => {
   const crossing = (...prefix: string[]) => prefixComputes({ prefix, boundary: prefix, suffix: [], boundaryFloats: 1 });
   assert.deepEqual([crossing('input'), crossing('input', 'tokens')], [false, true]);
 });

@@ -27,11 +27,11 @@ const boundaryOf = (graph: Graph, ...trainable: string[]) => {
   return [boundary.map((path) => path.replace('backbone/', '')), boundaryFloats];
 };
 
-test('the prefix extends through weightless layers, to the pooled vector', () => {
+test('the frozen prefix extends through weightless layers, to the pooled vector', () => {
   assert.deepEqual(boundaryOf(tinyGraph(), 'head/output/kernel'), [['head/global_average_pooling'], 16]);
 });
 
-test('randomness ends the prefix, a dropout that drops nothing does not', () => {
+test('dropout in the head ends the frozen prefix, unless its rate is 0', () => {
   const pooling = { kind: 'globalAveragePooling' } as const;
   const withRate = (rate: number): Graph => tinyGraph({ head: [pooling, { kind: 'dropout', rate }, tinyOutput] });
   assert.deepEqual(boundaryOf(withRate(0.5), 'head/output/kernel'), [['head/global_average_pooling'], 16]);
@@ -40,7 +40,7 @@ test('randomness ends the prefix, a dropout that drops nothing does not', () => 
   assert.deepEqual(boundaryOf(early, 'head/output/kernel'), [['block3_conv'], 576]);
 });
 
-test('a dropout of the backbone ends the prefix only where it is trained through', () => {
+test('dropout in the backbone is outside the frozen prefix only if gradients flow through it', () => {
   const graph = graphOf(
     convolution('a', ['input']),
     kerasLayer('Dropout', 'first', ['a'], { rate: 0.5 }),
@@ -52,7 +52,7 @@ test('a dropout of the backbone ends the prefix only where it is trained through
   assert.deepEqual(partitionFor(graph, ['backbone/b/kernel']).suffix, ['backbone/b', 'backbone/second', 'backbone/c']);
 });
 
-test('a layer that only enlarges is left to the suffix', () => {
+test('a padding layer stays out of the frozen prefix, because it only enlarges the features', () => {
   const padded = graphOf(
     convolution('a', ['input']),
     kerasLayer('ZeroPadding2D', 'pad', ['a'], { padding: 1 }),
@@ -61,7 +61,7 @@ test('a layer that only enlarges is left to the suffix', () => {
   assert.deepEqual(boundaryOf(padded, 'backbone/b/kernel'), [['a'], 256]);
 });
 
-test('branches may cross the boundary in several tensors', () => {
+test('the cache boundary may consist of several tensors from parallel branches', () => {
   const graph = graphOf(
     convolution('a', ['input']),
     convolution('left', ['a'], 2),
@@ -73,7 +73,7 @@ test('branches may cross the boundary in several tensors', () => {
   assert.deepEqual(boundaryOf(graph, 'backbone/right/kernel'), [['a', 'left'], 384]);
 });
 
-test('training the first layer leaves the pixels as the boundary', () => {
+test('training the first layer puts the cache boundary at the input pixels', () => {
   assert.deepEqual(boundaryOf(tinyGraph(), 'backbone/block1_conv/kernel'), [['input_1'], 24 * 24 * 3]);
 });
 
@@ -90,7 +90,7 @@ const networks = fc.array(fc.tuple(fc.nat(3), fc.nat(20), fc.nat(20)), { minLeng
   return graphOf(...layers);
 });
 
-test('prefix and suffix are the whole model, and only the boundary crosses', () => {
+test('the frozen prefix and the suffix partition the model, and only boundary tensors connect them', () => {
   fc.assert(
     fc.property(networks, fc.nat(), (graph, pick) => {
       const names = graph.layers.flatMap(({ weights }) => weights.map(({ name }) => name));
@@ -145,7 +145,7 @@ test('an embedding lookup before an adapter is not cached', () => {
   assert.deepEqual(boundaryBeside(graph), ['input']);
 });
 
-test('the loss targets also cross the boundary', () => {
+test('the loss targets are part of the cache boundary', () => {
   const graph = layerChain([4], ['a', 'Dense', { units: 3 }], ['b', 'Dense', { units: 2 }]);
   assert.deepEqual(boundaryOf({ ...graph, targets: graph.input }, 'backbone/b/kernel'), [['input', 'a'], 7]);
 });
@@ -157,7 +157,7 @@ test('windows are joined after the boundary, so features are cached per window',
   assert.deepEqual(boundaryOf(graph, 'head/output/kernel'), [['moments'], 2 * 3]);
 });
 
-test('a padding that a frozen layer reads too stays before the boundary', () => {
+test('a padding layer that also feeds a frozen layer stays in the frozen prefix', () => {
   const graph = graphOf(
     kerasLayer('ZeroPadding2D', 'padded', ['input'], {
       padding: [
@@ -212,7 +212,7 @@ for (const kind of ['Conv2D', 'DepthwiseConv2D', 'SeparableConv2D'] as const) {
   });
 }
 
-test('a dilation along one side is enough, and the error knows its layer', () => {
+test('training a convolution dilated along only one axis is rejected, and the error names the layer', () => {
   const graph = layerChain([9, 9, 3], ['dilated', 'Conv2D', { ...kinds.Conv2D, dilation_rate: [1, 2] }]);
   assert.throws(() => partitionFor(graph, ['backbone/dilated/kernel']), { data: { layer: 'backbone/dilated' } });
 });

@@ -20,7 +20,7 @@ import { selectTrainable } from './select.ts';
 const graph = tinyGraph();
 const names = rankableBlocks(graph).map(({ name }) => name);
 
-test('blocks are listed from output to input', () => {
+test('rankable blocks are listed from output to input', () => {
   assert.deepEqual(
     names,
     blocksOf(graph)
@@ -30,7 +30,7 @@ test('blocks are listed from output to input', () => {
   assert.ok(names.length >= 3);
 });
 
-test('ranked(n) becomes the first n of the order, and nothing else changes', () => {
+test('ranked(n) expands to the top n blocks of the ranking, and other patterns are unchanged', () => {
   const order = [...names].reverse();
   for (const [select, expected] of [
     [['head/**'], ['head/**']],
@@ -52,7 +52,7 @@ test('ranked(n) becomes the first n of the order, and nothing else changes', () 
   assert.deepEqual([rankedCount(['head/**']), rankedCount(['ranked(1)', 'ranked(3)'])], [null, 3]);
 });
 
-test("the plan's bounds hold for every possible ranking", () => {
+test('the planned bounds on trainable parameters hold for every possible block ranking', () => {
   const parameters = (select: readonly string[]): number =>
     selectTrainable(graph, select).tensors.reduce((sum, { shape }) => sum + shape.reduce((a, b) => a * b, 1), 0);
   const stage = { select: ['head/**', 'ranked(1)'] };
@@ -67,7 +67,7 @@ test("the plan's bounds hold for every possible ranking", () => {
   assert.ok(every > (most ?? 0) && every <= parametersOf(graph.layers) && backbone.length > 0);
 });
 
-test('more blocks than there are, or none, are rejected', () => {
+test('ranked(n) is rejected if n is 0 or exceeds the number of blocks', () => {
   for (const pattern of ['ranked(0)', `ranked(${names.length + 1})`]) {
     assert.throws(
       () => requireRankable(graph, ['head/**', pattern]),
@@ -95,7 +95,7 @@ test('too many blocks are an error only if ranked(n) is used', () => {
   );
 });
 
-test('block(NAME) selects one block, and an unknown one is rejected with a near name', () => {
+test('block(NAME) selects one block, and an unknown name is rejected with a suggestion', () => {
   const [last] = blocksOf(graph).slice(-1);
   const { layers } = selectTrainable(graph, [`block(${last?.name})`]);
   assert.deepEqual(layers, selectTrainable(graph, ['last(1)']).layers);

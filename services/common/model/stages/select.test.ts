@@ -29,7 +29,7 @@ test('globs match whole paths', () => {
   }
 });
 
-test('layers come in the order of the graph, once, and only those with something to train', () => {
+test('selected layers are in graph order, without duplicates or layers that have no trainable weights', () => {
   assert.deepEqual(layersOf('head/**', 'backbone/**', '**'), [
     'block1_conv',
     'block1_bn',

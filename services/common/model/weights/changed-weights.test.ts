@@ -14,7 +14,7 @@ const tensor = (shape: readonly number[], ...data: readonly number[]): Tensor =>
   data: Float32Array.from(data),
 });
 
-test('an adapter adds its scale times A B to its layer, and is gone', () => {
+test("merging an adapter adds scale * A * B to the layer's kernel and removes the adapter's weights", () => {
   const weights = new Map([
     ['dense/kernel', tensor([2, 2], 1, 2, 3, 4)],
     ['dense_adapter_down/kernel', tensor([2, 1], 10, 20)],
@@ -31,7 +31,7 @@ test('an adapter adds its scale times A B to its layer, and is gone', () => {
   assert.deepEqual(mergeAdapters({}, weights), weights);
 });
 
-test("PyTorch's kernels get their outputs as the last axis", () => {
+test('PyTorch kernels are transposed to put the output channels last', () => {
   // [out 2, in 2, height 1, width 2]: each value encodes its output, input and column.
   const turned = channelsLast(tensor([2, 2, 1, 2], 0, 1, 10, 11, 100, 101, 110, 111));
   assert.deepEqual(turned.shape, [1, 2, 2, 2]);
@@ -67,7 +67,7 @@ test('a channel permutation is folded into the next convolution, and into a resc
   assert.deepEqual(turned.graph.layers[1]?.config.scale, [2, 3, 1]);
 });
 
-test('rejects a permutation that no convolution can absorb', () => {
+test('a channel permutation that no convolution can absorb is rejected', () => {
   const order = { after: 'layer0', order: 'reversed' } as const;
   for (const kind of ['Flatten', 'BatchNormalization']) {
     const network = { graph: chain({ kind: 'InputLayer' }, { kind }), weights: new Map() };
@@ -114,7 +114,7 @@ test('a permutation must list each channel once, and have a single path to an un
   }
 });
 
-test('only large weights of texts are fed at each call', () => {
+test('only large weights of sequence layers are fed as inputs on each call', () => {
   const weight = (name: string, floats: number) => ({ name, shape: [2, floats / 2], role: 'kernel' }) as const;
   const text = { outputShape: [5, 4], weights: [weight('small', 2 ** 18), weight('large', 2 ** 18 + 2)] };
   const image = { outputShape: [5, 5, 4], weights: [weight('convolution', 2 ** 20)] };
@@ -127,7 +127,7 @@ test('a non-finite weight is reported with its index', () => {
   assert.throws(() => requireFinite(Float32Array.of(1, Number.POSITIVE_INFINITY, Number.NaN), 'a'), found);
 });
 
-test('an adapter of rank two adds the products of both columns with both rows', () => {
+test('merging a rank-2 adapter adds the full product of its two matrices', () => {
   const weights = new Map([
     ['dense/kernel', tensor([2, 3], 0, 0, 0, 0, 0, 0)],
     ['dense_adapter_down/kernel', tensor([2, 2], 1, 2, 3, 4)],

@@ -30,24 +30,24 @@ function requireMoments(data: Float32Array, deviation: number, bound: number): v
   assert.ok(found.largest <= bound * (1 + 1e-6) && found.largest > 0.98 * bound, `${found.largest} of ${bound}`);
 }
 
-test('a convolution is Glorot uniform over inputs, outputs and window', () => {
+test('a convolution is initialized Glorot uniform, with the kernel size counted in fan-in and fan-out', () => {
   const limit = Math.sqrt(6 / (9 * 64 + 9 * 64));
   requireMoments(values(resnet50(size), 'backbone/conv2_block1_2_conv/kernel'), limit / Math.sqrt(3), limit);
 });
 
-test('EfficientNet’s convolutions are normal over their outputs, truncated at two deviations', () => {
+test("EfficientNet's convolutions are initialized with a fan-out normal, truncated at two sigma", () => {
   const deviation = Math.sqrt(2 / 1280);
   const bound = (2 * deviation) / 0.8796;
   requireMoments(values(efficientnetB0(size), 'backbone/top_conv/kernel'), deviation, bound);
 });
 
-test('a depthwise convolution has its own initializer, and one output a channel', () => {
+test('a depthwise convolution uses its own initializer, with a fan-out of one per channel', () => {
   const deviation = Math.sqrt(2 / 25);
   const data = values(efficientnetB0(size), 'backbone/block6b_dwconv/depthwise_kernel');
   requireMoments(data, deviation, (2 * deviation) / 0.8796);
 });
 
-test('a layer may set its standard deviation', () => {
+test('a layer may set the standard deviation of its initializer', () => {
   const input = { path: 'input', kind: 'InputLayer', config: { batch_input_shape: [null, 768] }, inputs: [] };
   const kernel_initializer = { class_name: 'TruncatedNormal', config: { stddev: 0.02 } };
   const layers = new Map<string, Layer>();
@@ -57,7 +57,7 @@ test('a layer may set its standard deviation', () => {
   requireMoments(data, 0.8796 * 0.02, 0.04);
 });
 
-test('biases and means begin at 0, gammas and variances at 1', () => {
+test('biases, betas and means are initialized to 0, and gammas and variances to 1', () => {
   const graph = resnet50(size);
   for (const [name, value] of [
     ['conv1_conv/bias', 0],
@@ -70,14 +70,14 @@ test('biases and means begin at 0, gammas and variances at 1', () => {
   }
 });
 
-test('values depend on seed and name alone', () => {
+test('initial weights depend only on the seed and the weight name', () => {
   const graph = resnet50(size);
   const name = 'backbone/conv2_block1_1_conv/kernel';
   assert.deepEqual(initialWeights(graph.layers.slice(0, 20), 7).get(name)?.data, values(graph, name));
   assert.notDeepEqual(values(graph, name, 8), values(graph, name));
 });
 
-test('another initializer is rejected by name', () => {
+test('an unsupported initializer is rejected by name', () => {
   const layers = new Map();
   addLayer(layers, { path: 'input', kind: 'InputLayer', config: { batch_input_shape: [null, 4] }, inputs: [] });
   const config = { units: 2, kernel_initializer: { class_name: 'Orthogonal', config: {} } };
@@ -94,7 +94,7 @@ function kernelBy(kernel_initializer?: object): number[] {
   return [...(initialWeights(layers, 7).get('backbone/a/kernel')?.data ?? [])];
 }
 
-test('the variance is the scale over fan-in, fan-out or their mean, for both distributions', () => {
+test('VarianceScaling gives a variance of scale / fan for each fan mode and both distributions', () => {
   const stream = keyedStream(7, 'initialise', 'backbone/a/kernel');
   const uniform = Array.from({ length: 120 }, () => Math.sqrt(3) * (2 * stream.uniform() - 1));
   const normal = kernelBy({ class_name: 'TruncatedNormal', config: { stddev: 1 / 0.879626 } });
@@ -113,7 +113,7 @@ test('the variance is the scale over fan-in, fan-out or their mean, for both dis
   }
 });
 
-test('an initializer without its settings is rejected, and so is another one with a deviation', () => {
+test('an initializer without its settings is rejected, and so is RandomNormal', () => {
   for (const [class_name, config] of [['VarianceScaling'], ['TruncatedNormal', {}], ['RandomNormal', { stddev: 1 }]]) {
     assert.throws(() => kernelBy({ class_name, config }), /expected GlorotUniform, VarianceScaling or TruncatedNormal/);
   }

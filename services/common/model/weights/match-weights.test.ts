@@ -55,12 +55,12 @@ test('missing, unexpected and mismatched weights are reported together', () => {
   );
 });
 
-test('many problems are counted', () => {
+test('the error for many mismatched weights ends with the number of omitted problems', () => {
   const stored = new Map(Array.from({ length: 10 }, (_, i) => [`other${i}/kernel`, tensor(1)]));
   assert.match(String(new Error(messageOf(stored))), /\n {2}and 9 more$/);
 });
 
-test('five problems are listed, and the others counted', () => {
+test('a weight mismatch error lists five problems and counts the rest', () => {
   const linesOf = (problems: string) =>
     weightMismatchError('w', [...problems])
       .message.split('\n  ')

@@ -4,7 +4,7 @@ import { fc } from '../../../../test/support/fast-check.ts';
 import { compareNames } from '../../text/compare-names.ts';
 import { tensorLayout } from './tensor-layout.ts';
 
-test('names are ordered by their UTF-8 bytes, whatever UTF-16 makes of them', () => {
+test('tensor names are sorted by UTF-8 bytes, not by UTF-16 code units', () => {
   const names = fc.string({
     unit: fc.constantFrom('a', 'b', '/', 'é', '\uFF01', '🙂', '🙃', '\u{10FFFF}'),
     maxLength: 4,

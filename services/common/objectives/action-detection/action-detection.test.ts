@@ -57,13 +57,13 @@ test('simultaneous actions are both predicted with their own scores', () => {
   );
 });
 
-test('the test metric counts the predictions for whole videos, also across the border of two chunks', () => {
+test('test mAP is computed over whole videos, including segments that cross a chunk boundary', () => {
   const sums = evaluated(simultaneous, [[5, 1, 0.7]], { isTest: true, isByVideo: true });
   const { momentMap } = actionDetection.evaluation.metrics(sums, { outputs: 4 } as never) as { momentMap?: number };
   assert.equal(momentMap?.toFixed(6), '0.750000');
 });
 
-test('a threshold from a few actions stays near the usual one, unless the scores are low', () => {
+test('a confidence threshold tuned on few actions stays near the default, unless the scores are low', () => {
   const tuned = (count: number, score: number, falseScore: number) => {
     const correct = Array.from({ length: count }, (_, i): Found => [2 + 4 * (i >> 1), i % 2, score]);
     const sums = evaluated(correct, [[38, 0, falseScore]], { isForThresholds: true });

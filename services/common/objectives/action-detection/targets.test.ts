@@ -148,7 +148,7 @@ test('times are rounded to hundredths, and a segment past the end of the video i
   assert.deepEqual([answer.fields, answer.moments], [{ moments: expected }, expected]);
 });
 
-test('the shorter segment takes precedence in any order, even over an ignored one', () => {
+test('the shorter of two overlapping segments wins in any order, even over an ignored segment', () => {
   for (const isIgnored of [false, true]) {
     const both = [
       { label: 1, start: 13, end: 15 },

@@ -45,7 +45,7 @@ it('lists the most confident errors first', () => {
   ]);
 });
 
-it('is collected on the test set for the report, and changes no metric', () => {
+it('the worst mistakes are collected on the test set for the report, and change no metric', () => {
   const play = () => new JobDriver(aPlan({ replicas: 1, stages: [aStage({ steps: 4 })] })).gather(1);
   const tested = play();
   while (tested.kind() !== 'evaluate' || tested.work('evaluate').split !== 'test') tested.reportAll([5]);

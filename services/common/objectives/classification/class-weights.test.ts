@@ -19,18 +19,18 @@ const losses: readonly (readonly [written: Fields, resolved: Fields, activation:
 ];
 
 for (const [written, resolved, activation] of losses) {
-  test(`${JSON.stringify(written)} is ${resolved.kind} on a model that ends in ${activation}`, () => {
+  test(`the train settings ${JSON.stringify(written)} resolve to the loss ${resolved.kind} and a ${activation} output`, () => {
     const job = resolvedTinyJob(train(written));
     assert.deepEqual(job.train.loss, resolved);
     assert.deepEqual(job.model.head.at(-1), { kind: 'dense', units: 3, activation, useBias: true });
   });
 }
 
-test('without class weights there are none', () => {
+test('class weights are null by default', () => {
   assert.equal(resolvedTinyJob().train.classWeights, null);
 });
 
-test('balanced weights give every class the same sum, and a sample 1 on average', () => {
+test('balanced class weights give every class the same total weight, with a mean sample weight of 1', () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 1e6 }), { minLength: 2, maxLength: 50 }), (counts) => {
       const names = counts.map((_, index) => `class ${index}`);
@@ -42,12 +42,12 @@ test('balanced weights give every class the same sum, and a sample 1 on average'
   );
 });
 
-test('weights by name come in the order of the classes', () => {
+test('per-class weights given by name are ordered by class index', () => {
   const perClass = { stripes: 3, circle: 0.5, square: 1 };
   assert.deepEqual(resolvedTinyJob(train({ classWeights: { perClass } })).train.classWeights, [0.5, 1, 3]);
 });
 
-test('weights find their classes however the names are typed', () => {
+test('per-class weights match class names that look like numbers or differ in Unicode form or spacing', () => {
   const names = ['01', '1', 'Cafe\u0301', '__proto__', 'null'];
   const text = aTinyJob().replace(
     /^( *)microBatch:/m,
@@ -65,13 +65,13 @@ const refused: readonly (readonly [what: string, weights: Fields, counts: readon
     /^spec\.train\.classWeights\.perClass: found "star"[^"]*; .* "circle", "square", "stripes"$/,
   ],
   [
-    'a class left out',
+    'an omitted class',
     { perClass: { circle: 1, toString: 1 } },
     [1, 1, 1],
     /^spec\.train\.classWeights\.perClass: found "toString".*no weight for "square", "stripes";/,
   ],
   [
-    'a class without samples to balance by',
+    'balancing a class without samples',
     { balanced: {} },
     [3, 0, 2],
     /^spec\.train\.classWeights\.balanced: [^"]*"square";/,
@@ -79,7 +79,7 @@ const refused: readonly (readonly [what: string, weights: Fields, counts: readon
 ];
 
 for (const [what, classWeights, counts, message] of refused) {
-  test(`rejected: ${what}`, () => {
+  test(`class weights are rejected for ${what}`, () => {
     const labels = someLabels(counts);
     assert.throws(() => resolvedTinyJob(train({ classWeights }), { facts: { labels } }), {
       code: 'JobInvalid',
@@ -88,7 +88,7 @@ for (const [what, classWeights, counts, message] of refused) {
   });
 }
 
-test('of many classes without a weight ten are named, and the others counted', () => {
+test('the error for missing class weights names ten classes and counts the rest', () => {
   const names = [...'abcdefghijklm'];
   assert.throws(() => resolveClassWeights({ perClass: { a: 1 } }, { names, counts: [] }), {
     message: /: found no weight for "b", ("\w", ){8}"k" and 2 more; .* "a", .*"j" and 3 more$/,

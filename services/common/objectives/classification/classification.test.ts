@@ -16,7 +16,7 @@ test('top-5 ranks by probability, with ties going to the lower index', () => {
   assert.deepEqual([0, 1, 2, 3, 4, 5, 6].map(isAmong), [1, 1, 0, 1, 1, 0, 1]);
 });
 
-test('the area under the curve comes from the scores of all samples', () => {
+test('AUC is computed from the scores of all samples', () => {
   const answers = [0.1, 0.6, 0.4, 0.9].map((ofSecond, i) => ({
     label: i < 2 ? 0 : 1,
     outputs: [1 - ofSecond, ofSecond],
@@ -31,7 +31,7 @@ test('the area under the curve comes from the scores of all samples', () => {
   );
 });
 
-test('the cross-entropy is summed at each temperature that is asked for', () => {
+test('the cross-entropy is summed at each requested temperature', () => {
   const network = { outputs: 2, scale, temperatures: [1, 2] };
   const { sums } = evaluated(
     classification,
@@ -45,7 +45,7 @@ test('the cross-entropy is summed at each temperature that is asked for', () => 
   );
 });
 
-test('probabilities become the logits of their activation, which stay finite at 0 and 1', () => {
+test('probabilities are converted back to softmax or sigmoid logits, which stay finite at 0 and 1', () => {
   const logits = (kind: 'crossEntropy' | 'binaryCrossEntropy') =>
     logitsOfClasses(Float32Array.of(0.2, 0, 1), { kind, labelSmoothing: 0 });
   assertNear(logits('crossEntropy'), [Math.log(0.2), -126 * Math.LN2, 0]);
@@ -60,7 +60,7 @@ test('errors and confidences are collected only for the test set', () => {
   );
 });
 
-test('a stored temperature is read only where it is above 0', () => {
+test('a stored calibration temperature must be positive', () => {
   const isRead = (temperature: number) =>
     storedCalibrationSchema.safeParse({ version: 1, temperature, samples: 0 }).success;
   assert.deepEqual([-1, 0, 0.25, 16].filter(isRead), [0.25, 16]);

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { sparseOf } from '../../evaluation/sparse-counts.ts';
 import { confusedPairsMax, confusionOf, matrixClassesMax } from './confused-pairs.ts';
 
-it('names the most confused pairs first, with their share of the class', () => {
+it('the most confused class pairs are listed first, with their share of the true class', () => {
   const matrix = [[7, 1, 2], [3, 7, 0], [0, 0, 5]]; // biome-ignore format: a matrix
   const { confusion, confusedPairs } = confusionOf(sparseOf(matrix.flat()), ['a', 'b', 'c']);
   assert.deepEqual(confusion, matrix);
@@ -17,7 +17,7 @@ it('names the most confused pairs first, with their share of the class', () => {
   );
 });
 
-it('is pairs alone where there are many classes, and a bounded number of them', () => {
+it('with many classes, the confusion matrix is replaced by a bounded list of confused pairs', () => {
   const classes = Array.from({ length: 20_000 }, (_, i) => `class ${i}`);
   const cells = classes.flatMap((_, i) => [i * classes.length + ((i + 1) % classes.length), i * classes.length + 7]);
   const rising = [...new Set(cells)].sort((a, b) => a - b);

@@ -71,7 +71,7 @@ it('metrics are bitwise identical for any number of trainers', () => {
   );
 });
 
-it('gives loss and accuracy in plain units', () => {
+it('fixed-point sums are converted to the mean loss and accuracy', () => {
   assert.deepEqual(
     { ...metricsOf(sumsOf([2, 1, 0, 1], { loss: 6 * fixedPointScale }), 2), macroF1: 0 },
     { loss: 1.5, accuracy: 0.75, balancedAccuracy: (2 / 3 + 1) / 2, macroF1: 0, auc: 0.5, count: 4 },
@@ -84,11 +84,11 @@ it('reports top-5 accuracy only with more than five classes', () => {
   assert.equal('top5' in metricsOf(five, 5), false);
 });
 
-it('gives a class that is never predicted precision 0, not NaN', () => {
+it('a class that is never predicted has precision 0, not NaN', () => {
   const [first] = perClassMetrics(sparseOf([0, 3, 0, 5]), 2);
   assert.deepEqual(first, { precision: 0, recall: 0, f1: 0, support: 3, predicted: 0 });
 });
 
-it('leaves a class out of macro-F1 that has no sample and is never predicted', () => {
+it('macro-F1 excludes a class that has no samples and is never predicted', () => {
   assert.equal(metricsOf(sumsOf([2, 0, 0, 0, 0, 0, 0, 0, 3]), 3).macroF1, 1);
 });

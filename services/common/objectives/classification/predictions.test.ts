@@ -5,7 +5,7 @@ import { classPredictions } from './predictions.ts';
 
 const labels = ['cat', 'dog', 'emu'];
 
-it('puts the most probable label first, and of equal ones the first class', () => {
+it('predicted labels are sorted by probability, with ties in class order', () => {
   const { shown } = classPredictions.format('a.png', Float32Array.of(0.25, 0.5, 0.25), labels);
   assert.deepEqual(shown, [['dog', '50.0 %'], ['cat', '25.0 %'], ['emu', '25.0 %']]); // biome-ignore format: one pair a label
 });
@@ -18,7 +18,7 @@ it('rejects a non-finite probability, naming the file and label', () => {
   });
 });
 
-it('has every probability in its fields, whatever the labels are called', () => {
+it('a prediction includes every class probability, even for labels such as "10" or "__proto__"', () => {
   const { fields } = classPredictions.format('a.png', Float32Array.of(0.25, 0.25, 0.5), ['10', '2', '__proto__']);
   const { label, probability, probabilities } = JSON.parse(JSON.stringify(fields)) as Record<string, unknown>;
   assert.deepEqual([label, probability], ['__proto__', 0.5]);

@@ -25,66 +25,98 @@ const confidence = { confidence: sparseOf([0, 10]), confidenceRight: sparseOf([0
 const mistake = { sample: 0, rank: 0.9, about: { truth: 0, prediction: 1 } };
 const mistakes = (...samples: (typeof mistake)[]): Evaluated__Output => withPart({ kept: { mistakes: { samples } } });
 
-describe('invalid totals', () => {
+describe('validation of reported classification totals', () => {
   const cases: readonly (readonly [string, Evaluated__Output, RegExp | null])[] = [
-    ['nothing wrong', good, null],
-    ['no confusion', withPart({ counts: { confusion: sparseOf([]) } }), /0 samples .*confusion.*; expected 10/],
-    ['a cell beyond the classes', withPart({ counts: { confusion: { cells: [4], counts: [10] } } }), /with cell 4/],
-    ['a sample in no cell', withPart({ counts: { confusion: sparseOf([7, 2]) } }), /part 0, which has 9 samples in/],
-    ['more right than there are', withPart({ sums: { topFive: 11 * fixedPointScale } }), /11 of 10 .*top five/],
+    ['accepts valid totals', good, null],
     [
-      'no loss',
+      'rejects an empty confusion matrix',
+      withPart({ counts: { confusion: sparseOf([]) } }),
+      /0 samples .*confusion.*; expected 10/,
+    ],
+    [
+      'rejects a confusion matrix cell out of range',
+      withPart({ counts: { confusion: { cells: [4], counts: [10] } } }),
+      /with cell 4/,
+    ],
+    [
+      'rejects a confusion matrix that misses a sample',
+      withPart({ counts: { confusion: sparseOf([7, 2]) } }),
+      /part 0, which has 9 samples in/,
+    ],
+    [
+      'rejects more top-5 hits than samples',
+      withPart({ sums: { topFive: 11 * fixedPointScale } }),
+      /11 of 10 .*top five/,
+    ],
+    [
+      'rejects a missing loss sum',
       { ...good, parts: good.parts.map((part) => ({ ...part, sums: {} })) },
       /part 0, which has no sum of loss$/,
     ],
-    ['no scores', { ...good, counts: {} }, /reported 0 positive scores; expected 10/],
+    ['rejects missing score histograms', { ...good, counts: {} }, /reported 0 positive scores; expected 10/],
     [
-      'too few scores',
+      'rejects a score histogram with too few entries',
       { ...good, counts: { ...good.counts, negativeScores: sparseOf([9]) } },
       /reported 9 negative scores; expected 10/,
     ],
     [
-      'a score of no class',
+      'rejects a score for a nonexistent class',
       { ...good, counts: { ...good.counts, negativeScores: { cells: [512], counts: [10] } } },
       /negative scores with cell 512/,
     ],
-    ['confidences as they are', withPart({ counts: confidence }), null],
+    ['accepts valid confidence bins', withPart({ counts: confidence }), null],
     [
-      'an eleventh tenth',
+      'rejects an eleventh confidence bin',
       withPart({ counts: { confidence: { cells: [10], counts: [10] } } }),
       /confidences with cell 10/,
     ],
     [
-      'other counts at the temperature',
+      'rejects a wrong count of temperature-scaled confidences',
       withPart({ counts: { ...confidence, temperedConfidence: sparseOf([9]) } }),
       /has 9 confidences; expected 10/,
     ],
     [
-      'more right confidences than there are',
+      'rejects correct predictions in an empty confidence bin',
       withPart({ counts: { ...confidence, confidenceRight: sparseOf([1]) } }),
       /more correct/,
     ],
-    ['all confidences right', withPart({ counts: { ...confidence, confidenceRight: confidence.confidence } }), null],
     [
-      'more right confidences in one of two tenths',
+      'accepts confidence bins in which every prediction is correct',
+      withPart({ counts: { ...confidence, confidenceRight: confidence.confidence } }),
+      null,
+    ],
+    [
+      'rejects more correct predictions than samples in one confidence bin',
       withPart({ counts: { confidence: sparseOf([4, 6]), confidenceRight: sparseOf([1, 7]) } }),
       /more correct/,
     ],
     [
-      'no sums of no sample',
+      'accepts a part without samples or sums',
       { parts: [{ part: 0, count: 0, badSamples: 3, sums: {}, counts: {}, kept: {} }], counts: {} },
       null,
     ],
-    ['mistakes of the probabilities 1 and 0', mistakes({ ...mistake, rank: 1 }, { ...mistake, rank: 0 }), null],
-    ['a mistake', mistakes(mistake), null],
-    ['nine mistakes', mistakes(...new Array<typeof mistake>(9).fill(mistake)), /9 samples; expected at most 8/],
-    ['a sample beyond the set', mistakes({ ...mistake, sample: 20 }), /invalid .*"sample":20/],
-    ['a class beyond the job', mistakes({ ...mistake, about: { truth: 2, prediction: 1 } }), /invalid/],
-    ['a prediction beyond the job', mistakes({ ...mistake, about: { truth: 0, prediction: 2 } }), /invalid/],
-    ['a probability below 0', mistakes({ ...mistake, rank: -0.5 }), /invalid/],
-    ['a mistake that is right', mistakes({ ...mistake, about: { truth: 1, prediction: 1 } }), /invalid/],
-    ['a probability of NaN', mistakes({ ...mistake, rank: Number.NaN }), /invalid/],
-    ['a probability above 1', mistakes({ ...mistake, rank: 1.5 }), /invalid/],
+    [
+      'accepts mistakes with probabilities of 1 and 0',
+      mistakes({ ...mistake, rank: 1 }, { ...mistake, rank: 0 }),
+      null,
+    ],
+    ['accepts a valid retained mistake', mistakes(mistake), null],
+    [
+      'rejects more than eight retained mistakes',
+      mistakes(...new Array<typeof mistake>(9).fill(mistake)),
+      /9 samples; expected at most 8/,
+    ],
+    ['rejects a sample index out of range', mistakes({ ...mistake, sample: 20 }), /invalid .*"sample":20/],
+    ['rejects a true class out of range', mistakes({ ...mistake, about: { truth: 2, prediction: 1 } }), /invalid/],
+    ['rejects a predicted class out of range', mistakes({ ...mistake, about: { truth: 0, prediction: 2 } }), /invalid/],
+    ['rejects a probability below 0', mistakes({ ...mistake, rank: -0.5 }), /invalid/],
+    [
+      'rejects a mistake whose prediction is correct',
+      mistakes({ ...mistake, about: { truth: 1, prediction: 1 } }),
+      /invalid/,
+    ],
+    ['rejects a probability of NaN', mistakes({ ...mistake, rank: Number.NaN }), /invalid/],
+    ['rejects a probability above 1', mistakes({ ...mistake, rank: 1.5 }), /invalid/],
   ];
   for (const [name, evaluated, said] of cases) {
     it(name, () => {
@@ -94,7 +126,7 @@ describe('invalid totals', () => {
     });
   }
 
-  it('no loss at a temperature that was asked for', () => {
+  it('rejects totals without the loss at a requested temperature', () => {
     const expected = { outputs: 2, samples: 20, temperatures: [1, 2] };
     assert.match(
       classesProblem(withPart({ sums: { crossEntropy0: 1 } }), expected) ?? '',
@@ -103,7 +135,7 @@ describe('invalid totals', () => {
     assert.equal(classesProblem(withPart({ sums: { crossEntropy0: 1, crossEntropy1: 0 } }), expected), null);
   });
 
-  it('stops the job and names the trainer', () => {
+  it('fails the job on an invalid report, and names the trainer', () => {
     const play = new JobDriver(aPlan({ replicas: 1, stages: [aStage({ steps: 4 })] })).gather(1).reportAll();
     const [[from, report] = assert.fail('no report')] = play.reports();
     const { parts = [], counts = {} } = report.evaluated ?? {};

@@ -6,7 +6,7 @@ import { macroAuc, scoreBin, scoreBins } from './score-bins.ts';
 
 const probability = fc.float({ min: 0, max: 1, noNaN: true });
 
-describe('a bin', () => {
+describe('the score histogram bin', () => {
   it('is monotonic in the probability', () => {
     fc.assert(
       fc.property(probability, probability, (a, b) => {
@@ -71,8 +71,8 @@ function pairwise(samples: readonly Sample[], index: number): number | null {
   return wins.reduce((sum, win) => sum + win, 0) / wins.length;
 }
 
-describe('the area under the curve', () => {
-  it('is the share of pairs in the right order, mean over the classes that have pairs', () => {
+describe('macro AUC', () => {
+  it('is the fraction of correctly ranked pairs, averaged over classes with positives and negatives', () => {
     const score = fc.constantFrom(0, 0.1, 0.25, 0.5, 0.9, 1);
     const sample = fc.record({ truth: fc.nat(classes - 1), scores: fc.array(score, { minLength: 3, maxLength: 3 }) });
     fc.assert(

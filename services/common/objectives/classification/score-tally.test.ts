@@ -10,7 +10,7 @@ import { classesProblem } from './problems.ts';
 import { scoreBin, scoreBins } from './score-bins.ts';
 import { scoreTally } from './score-tally.ts';
 
-it('counts one positive score, and a negative score for each other class', () => {
+it('a sample adds one positive score for its class, and a negative score for each other class', () => {
   const tally = scoreTally(3);
   tally.add(Float32Array.of(0.25, 0.5, 0.25), 1);
   tally.add(Float32Array.of(0.25, 0, 1), 2);
@@ -45,7 +45,7 @@ function evaluationOf(classes: number, samplesInPart: number) {
   return { parts, counts: { positiveScores: tally.positives, negativeScores: tally.negatives } };
 }
 
-it('lets 1,000 classes in 64 parts through in less than 2 MB', (context) => {
+it('an evaluation report of 1,000 classes in 64 parts round-trips in less than 2 MB', (context) => {
   const classes = 1000;
   const evaluated = evaluationOf(classes, blockSize);
   const { requestSerialize, requestDeserialize } = thawProto().Session.service.Open;

@@ -12,7 +12,7 @@ function softmax(values: readonly number[]): number[] {
   return powers.map((power) => power / total);
 }
 
-it('equals dividing the logits by the temperature', () => {
+it('temperature scaling of probabilities equals dividing the logits by the temperature', () => {
   fc.assert(
     fc.property(logits, fc.constantFrom(...temperatureGrid), (values, temperature) => {
       const found = atTemperature(Float32Array.from(softmax(values)), temperature);
@@ -24,7 +24,7 @@ it('equals dividing the logits by the temperature', () => {
   );
 });
 
-it('changes no probability at 1, and no order at any', () => {
+it('temperature 1 leaves the probabilities unchanged, and no temperature changes the top class', () => {
   fc.assert(
     fc.property(logits, fc.constantFrom(...temperatureGrid), (values, temperature) => {
       const given = Float32Array.from(softmax(values));
@@ -35,7 +35,7 @@ it('changes no probability at 1, and no order at any', () => {
   );
 });
 
-it('gives a zero probability a finite loss', () => {
+it('a zero probability has a finite loss at every temperature', () => {
   const losses = lossesAt(Float32Array.of(1, 0), 1, temperatureGrid);
   assert.ok(losses.every((loss) => Number.isFinite(loss) && loss > 0));
 });
@@ -61,7 +61,7 @@ describe('the best temperature', () => {
   }
 
   for (const sharpness of [0.5, 1, 2.5]) {
-    it(`undoes a model that is ${sharpness} times as sharp as it should be`, () => {
+    it(`is about ${sharpness} for a model whose calibrated logits were multiplied by ${sharpness}`, () => {
       const found = bestTemperature(summed(sharpness));
       assert.ok(Math.abs(found / sharpness - 1) < 0.06, `${found}`);
     });

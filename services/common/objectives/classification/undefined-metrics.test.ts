@@ -6,11 +6,11 @@ const none = Number.NaN;
 const zero = { precision: 0, recall: 0, f1: 0 };
 
 for (const [what, support, predicted, figures] of [
-  ['that no sample is of', 0, 2, { precision: none, recall: none, f1: none }],
-  ['that none was taken for', 2, 0, { precision: none, recall: 0, f1: 0 }],
+  ['without samples', 0, 2, { precision: none, recall: none, f1: none }],
+  ['that is never predicted', 2, 0, { precision: none, recall: 0, f1: 0 }],
   ['that was always missed', 2, 2, zero],
 ] as const) {
-  it(`shows the defined metrics of a class ${what}`, () => {
+  it(`per-class metrics are NaN only where undefined, for a class ${what}`, () => {
     assert.deepEqual(withUndefinedAsNaN({ ...zero, support, predicted }), figures);
   });
 }

@@ -91,7 +91,7 @@ test('only detections above the confidence threshold compete for cells', () => {
   assert.deepEqual(edgesAt(0.3)[0], [0, 0, 32, 16]);
 });
 
-test('an object also has box targets, and only its own cells count inside a crowd', () => {
+test("instance segmentation has box targets too, and inside a crowd only an object's own cells count", () => {
   const target = new Float32Array(7 + 16 * 7);
   const boxes = [block([0, 0, 8, 2], true), block([2, 0, 4, 2])];
   instanceSegmentation.learning.addTarget?.(
@@ -135,7 +135,7 @@ function belongs(cells: Float32Array, box: Box, others: readonly Box[]): (x: num
       0;
 }
 
-test("masks of random outputs match the model card's rule pixel by pixel", () => {
+test("masks decoded from random outputs match the model card's decoding rule pixel by pixel", () => {
   const stream = keyedStream(1, 'probe', 'outlines');
   const outputs = Float32Array.from({ length: 12 * 85 }, (_, i) => {
     if (i % 85 === 0) return outputOfScore([1, 7, 9].includes(i / 85) ? 0.9 : 0);

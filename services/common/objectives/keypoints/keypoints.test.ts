@@ -47,7 +47,7 @@ test('a cell learns the offset to the nearest keypoint, without wrapping at the 
   assertNear(weights, [...[0, 0, 0, 0.25], ...[0, 0, 0.25, 0.25], ...[0, 0, 0, 0.25]]);
 });
 
-test('a keypoint averages the votes that agree with the best one near its estimate, weighted by squared score', () => {
+test('a keypoint is the mean of the votes near the best vote, weighted by squared score', () => {
   const place = (ofObject: number, vote: number, way = 0): number[] => [
     ...[outputOfScore(ofObject), ...outputsOfDistances(2, 0.5, 2, 0.5)],
     ...[0, 0, outputOfScore(vote), way, 0],
@@ -119,7 +119,7 @@ test('cells learn offsets within 1.5 cells of a keypoint', () => {
   );
 });
 
-test('an object without labeled keypoints absorbs one detection, and a crowd any number', () => {
+test('an object without labeled keypoints can match one ignored detection, and a crowd any number', () => {
   const objects = [withNose([1, 1, 1]), withNose([0, 0, 0]), withNose([1, 1, 1], { isIgnored: true })];
   assert.deepEqual(objects.map(oksMeasure(skeleton).truthOf), [
     { isIgnored: false, isNotCrowd: true },

@@ -41,7 +41,7 @@ it('retains individual texts only for the test set', () => {
   assert.deepEqual(evaluated([[1, 0.5]], false).parts[0]?.kept, {});
 });
 
-it('rejects missing sums and out-of-range samples', () => {
+it('language modeling totals are rejected for missing sums or out-of-range samples', () => {
   const expected = { ...network, temperatures: [], samples: 1 };
   const found = evaluated([[1, 0.5], [2, 0.5]]); // biome-ignore format: a table
   assert.match(evaluation.problem(found, expected) ?? '', /^reported part 0, .*invalid sample/);
@@ -51,7 +51,7 @@ it('rejects missing sums and out-of-range samples', () => {
   }
 });
 
-it('takes a part without a text, which has no loss', () => {
+it('an evaluation part without texts is valid, with a loss of 0 and a perplexity of 1', () => {
   assert.equal(evaluation.problem(evaluated([]), { ...network, temperatures: [], samples: 1 }), null);
   const metrics = evaluation.metrics(sumEvaluated([evaluated([])]), network);
   assert.deepEqual(metrics, { loss: 0, perplexity: 1, nextTokens: 0, count: 0 });
@@ -62,7 +62,7 @@ it('a NaN output is reported with its sample', () => {
   assert.throws(() => evaluated(samples), { code: 'NonFinite', message: 'the output for sample 1 is NaN' });
 });
 
-it("the gradient is softmax minus one-hot, times each row's weight", async () => {
+it("the sparse cross-entropy gradient is softmax minus one-hot, times each row's weight", async () => {
   await tf.setBackend('cpu');
   tf.tidy(() => {
     const logits = tf.log(tf.tensor2d([1, 2, 5, 2, 1, 1], [2, 3]));

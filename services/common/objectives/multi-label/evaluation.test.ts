@@ -15,14 +15,14 @@ const answers = [
   { label: tagSet([0]), outputs: [0.25, 0.125], loss: 2 },
 ];
 
-test('average precision goes by the order of the probabilities, F1 by the thresholds', () => {
+test('average precision depends on the ranking of the probabilities, and F1 on the thresholds', () => {
   const { metrics, problem } = evaluated(multiLabel, { ...network, thresholds: [0.5, 0.75] }, answers);
   const { loss, averagePrecision, microF1, macroF1 } = metrics;
   assertNear([loss, averagePrecision, microF1, macroF1], [2, ((1 + 2 / 3) / 2 + 1) / 2, 2 / 3, (1 / 2 + 1) / 2]);
   assert.equal(problem, null);
 });
 
-test('the report names the mistakes with the highest loss first, and how many samples each label was trained on', () => {
+test("the report lists the highest-loss mistakes first, and each label's number of training samples", () => {
   const { details } = evaluated(multiLabel, { ...network, thresholds: [0.5, 0.125] }, answers);
   const { worstMistakes, tables: [table] = [] } = details(names, { samples: { train: [40, 7] } });
   assert.deepEqual(worstMistakes, [
@@ -47,7 +47,7 @@ test('a label with five positives and five negatives gets its own threshold, and
   assert.deepEqual(thresholdsWith(2), [0.8, 0.8]);
 });
 
-test('an output that is no probability is rejected', () => {
+test('a multi-label output that is NaN or outside [0, 1] is rejected', () => {
   for (const odd of [Number.NaN, -0.5, 1.5]) {
     const counting = () => evaluated(multiLabel, network, [{ label: tagSet([]), outputs: [0, odd] }]);
     assert.throws(counting, { code: 'NonFinite', message: `the output for sample 0 is ${odd}` });
@@ -69,7 +69,7 @@ test('labels without positives are excluded from the means, and probabilities of
   ]);
 });
 
-test('a threshold is a short number between the probabilities where F1 is best, and of equal ones the highest', () => {
+test('a tuned threshold is a round number in the score gap with the best F1, the highest gap on a tie', () => {
   for (const [own, others, threshold] of [
     [[0.875, 0.5], [0.75, 0.625], 0.81],
     [[0.875, 0.75, 0.5], [0.625, 0.25], 0.38],
@@ -85,7 +85,7 @@ test('a threshold is a short number between the probabilities where F1 is best, 
   }
 });
 
-test('thresholds are stored by name with their version, and only probabilities are read', () => {
+test('thresholds are stored by label name with a version, and must be in [0, 1]', () => {
   assert.deepEqual(storedThresholds([0.25, 1], names), { version: 1, thresholds: { run: 0.25, fly: 1 } });
   const isRead = (one: number): boolean => storedThresholdsSchema.safeParse(storedThresholds([one], ['run'])).success;
   assert.deepEqual([-0.1, 0, 1, 1.1].filter(isRead), [0, 1]);

@@ -13,7 +13,7 @@ test('a retained prediction is thresholded later, and lists its labels in order'
   });
 });
 
-test('twenty labels of a sample are kept, and the twenty most probable others', () => {
+test('a retained prediction keeps at most 20 true labels and the 20 most probable other labels', () => {
   const rising = Float32Array.from(range(0, 50), (label) => label / 64);
   const kept = decodeRetainedPrediction(
     encodeRetainedPrediction(tagSet(range(0, 25)).tags, rising),

@@ -10,7 +10,7 @@ function kept(values: readonly number[], samples: number): readonly number[] {
   return Array.from(scoresOf(tally.counts(), 0).cuts, ({ probability }) => probability);
 }
 
-test('probabilities survive a round trip exactly', () => {
+test('probabilities round-trip exactly through the score histogram', () => {
   const probability = fc.float({ min: 0, max: 1, noNaN: true });
   const near = probability.map((one) => Math.fround(1 - one * 2 ** -12));
   fc.assert(
@@ -21,7 +21,7 @@ test('probabilities survive a round trip exactly', () => {
   );
 });
 
-test('a very large set has fewer cells, as fine near 1 as near 0', () => {
+test('a very large dataset uses coarser score bins, with the same relative precision near 0 and 1', () => {
   assert.deepEqual(
     [joinedCells(100, 40_000), joinedCells(100, 42_000), joinedCells(600, 50_000)],
     [1, 2 ** 14, 2 ** 17],
@@ -35,7 +35,7 @@ test('a very large set has fewer cells, as fine near 1 as near 0', () => {
   }
 });
 
-test('neighboring probabilities become the lowest of their cell only in a set of more than 2²² of them', () => {
+test('adjacent probabilities are merged into one bin only if there are more than 2²² scores', () => {
   const neighbours = [0.25 + 3 * 2 ** -25, 0.25 + 2 ** -25];
   assert.deepEqual([kept(neighbours, 2 ** 22), kept(neighbours, 2 ** 22 + 1)], [neighbours, [0.25]]);
 });

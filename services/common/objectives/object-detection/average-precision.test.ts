@@ -31,7 +31,7 @@ test('precision is interpolated from higher recalls, and is zero at unreached re
   assertNear(precisionsOf(2, [0.5, 0b01, 0], [0.5, 0b01, 0]), [1, 0]);
 });
 
-test('a class without objects has no precision, and is no part of the mean', () => {
+test('a class without objects has no average precision, and is excluded from mAP', () => {
   const counts = countsOf(4);
   assert.deepEqual(
     averagePrecisions(counts, 3).map((one) => one?.length),

@@ -37,7 +37,7 @@ function pets(isTest = true) {
   return evaluated(objectDetection, network, [empty, { label, outputs, loss: 2 }]);
 }
 
-test('average precision is the mean over 101 recalls, and a box in a crowd is neither right nor wrong', () => {
+test('average precision is the mean over 101 recall points, and detections in a crowd are ignored', () => {
   const { metrics, problem, details } = pets();
   // A wrong cat comes between the two right ones.
   const ofCats = (51 + (50 * 2) / 3) / 101;

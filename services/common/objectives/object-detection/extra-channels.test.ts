@@ -119,7 +119,7 @@ function ellipse(label: number, edges: LabeledBox['edges'], behind?: LabeledBox)
   return { label, isIgnored: false, edges, instanceMask: maskWithinBox(edges, size.height, covers) };
 }
 
-test('objects that touch get their own pixels, as run lengths and in one mask', () => {
+test('touching objects get separate masks, both as RLE and in the instance ID map', () => {
   const front = { label: 1, isIgnored: false, edges: [160, 8, 300, 120] } as const;
   const block = { ...front, instanceMask: maskWithinBox(front.edges, size.height, () => true) };
   const boxes = [ellipse(0, [20, 12, 200, 110], block), block];

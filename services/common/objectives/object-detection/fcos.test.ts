@@ -101,11 +101,11 @@ const aCrowd = (...edges: [number, number, number, number]) => ({ ...aBox(0, ...
 // biome-ignore format: a table
 const tellers: readonly (readonly [what: string, boxes: LabeledBox[], lines: string])[] = [
   ['within 1.5 cells of its center', [aBox(0, 0, 0, 6, 6)], '....... .0000.. .0000.. .0000.. .0000..'],
-  ['whose middles are within it', [aBox(0, 1.5, 0.5, 4.5, 3.5)], '....... ..00... ..00... ....... .......'],
-  ['that it begins in', [aBox(0, 1.4, 0.4, 2.6, 1.6)], '.00.... .00.... ....... ....... .......'],
+  ['whose centers are inside its box', [aBox(0, 1.5, 0.5, 4.5, 3.5)], '....... ..00... ..00... ....... .......'],
+  ['that it covers only partly, including their centers', [aBox(0, 1.4, 0.4, 2.6, 1.6)], '.00.... .00.... ....... ....... .......'],
   ['inside the image only', [aBox(0, -2, -2, 2, 2), aBox(1, 5, 3, 9, 7)], '00..... 00..... ....... .....11 .....11'],
-  ['that no smaller one has', [aBox(1, 2, 2, 5, 5), aBox(0, 0, 0, 4, 4)], '0000... 0000... 00111.. 00111.. ..111..'],
-  ['that it lies in, however small', [aBox(0, 4.6, 2.6, 4.9, 2.9), aBox(1, 7, 5, 7, 5)], '....... ....... ....0.. ....... ......1'],
+  ['that no smaller object claims', [aBox(1, 2, 2, 5, 5), aBox(0, 0, 0, 4, 4)], '0000... 0000... 00111.. 00111.. ..111..'],
+  ['that contain it, however small it is', [aBox(0, 4.6, 2.6, 4.9, 2.9), aBox(1, 7, 5, 7, 5)], '....... ....... ....0.. ....... ......1'],
   ['inside a crowd too, whose other cells are ignored', [aCrowd(0.6, 0, 7, 2), aBox(1, 2, 1, 3, 2), aCrowd(0, 4, 0.2, 4.2)], '.------ .-1---- ....... ....... .......'],
 ];
 

@@ -28,13 +28,13 @@ const hard: GroundTruthFlags = { isIgnored: true, isNotCrowd: true };
 /** `found` lists each detection's IoU with every ground-truth object, in descending confidence. */
 // biome-ignore format: a table
 const cases: readonly (readonly [what: string, truths: GroundTruthFlags[], found: number[][], verdicts: string])[] = [
-  ['an object is taken once', [object], [[0.6], [0.9]], 'right wrong'],
+  ['a ground-truth object is matched at most once', [object], [[0.6], [0.9]], 'right wrong'],
   ['a detection matches the object with the highest IoU', [object, object, object], [[0.6, 0.9, 0.7], [0.6, 0, 0], [0, 0, 0.6]], 'right right right'],
-  ['an object is taken before a crowd that fits better', [crowd, object], [[0.9, 0.6], [0.9, 0.6]], 'right ignored'],
-  ['a crowd is taken again and again', [crowd], [[0.6], [0.6], [0.4]], 'ignored ignored wrong'],
-  ['an object that nobody has to find is taken once', [hard], [[0.6], [0.6]], 'ignored wrong'],
-  ['of ignored objects the best one is taken', [hard, hard], [[0.6, 0.9], [0.6, 0]], 'ignored ignored'],
-  ['only the most confident detections count', [object], [[0], [0], [0], [0.9]], 'wrong wrong wrong'],
+  ['a detection prefers a regular object to a crowd with a higher IoU', [crowd, object], [[0.9, 0.6], [0.9, 0.6]], 'right ignored'],
+  ['a crowd can match any number of detections', [crowd], [[0.6], [0.6], [0.4]], 'ignored ignored wrong'],
+  ['an ignored object that is not a crowd is matched at most once', [hard], [[0.6], [0.6]], 'ignored wrong'],
+  ['among ignored objects, a detection matches the highest IoU', [hard, hard], [[0.6, 0.9], [0.6, 0]], 'ignored ignored'],
+  ['only the most confident detections are matched, up to the limit', [object], [[0], [0], [0], [0.9]], 'wrong wrong wrong'],
 ];
 
 for (const [what, truths, found, verdicts] of cases) {

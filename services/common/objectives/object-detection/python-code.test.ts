@@ -72,7 +72,9 @@ function assertNear(found: readonly number[], expected: readonly number[], toler
   );
 }
 
-describe('the Python of the model card', { skip: !hasNumpy && 'python3 has no numpy' }, () => {
+describe("the model card's Python reimplementation of the decoder", {
+  skip: !hasNumpy && 'python3 has no numpy',
+}, () => {
   it('finds the same boxes', () => void askBoth(boxPythonCode, { find: decodeBoxes }));
 
   it('finds the same boxes with box voting', () => {

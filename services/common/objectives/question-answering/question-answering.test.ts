@@ -84,14 +84,18 @@ function twoWindows(outputs: readonly number[][], right: string, mayLack = true)
 const windowCases: readonly (readonly [what: string, outputs: number[][], answer: string, mayLack?: boolean])[] = [
   ['the first wins if it is more confident', [doubled(pointingAt(2, 3)), pointingAt(1, 1)], 'Ada Byron'],
   ['the second wins if it is more confident', [pointingAt(2, 3), doubled(pointingAt(1, 1))], 'not'],
-  ['the first word of the first one answers where all is as likely', [undecided, undecided], 'was'],
-  ['one answers regardless of the null score of the other', [doubled(pointingAt(0, 0)), pointingAt(3, 3)], 'him'],
+  ['the first word of the first window wins if all logits are equal', [undecided, undecided], 'was'],
+  [
+    'a window answers regardless of the null score of the other window',
+    [doubled(pointingAt(0, 0)), pointingAt(3, 3)],
+    'him',
+  ],
   ['neither answers if both null scores are high', [pointingAt(0, 0), pointingAt(0, 0)], ''],
-  ['one answers all the same where every question has an answer', [pointingAt(0, 0), pointingAt(0, 0)], 'was', false],
+  ['high null scores are ignored if every question has an answer', [pointingAt(0, 0), pointingAt(0, 0)], 'was', false],
 ];
 
 for (const [what, outputs, answer, mayLack] of windowCases) {
-  test(`of two windows ${what}`, () => {
+  test(`with two context windows, ${what}`, () => {
     const rows = twoWindows(outputs, answer, mayLack);
     const windows = rows.map(({ label }) => label.window as ContextWindow);
     assert.equal(answerTo(windows, ...outputs).fields.answer, answer);
@@ -106,7 +110,7 @@ for (const [what, outputs, answer, mayLack] of windowCases) {
   });
 }
 
-test('of several windows only that with the answer can be a mistake, and only in the test set', () => {
+test('only the window that contains the answer is listed as a mistake, and only for the test set', () => {
   const rows = twoWindows([pointingAt(1, 1), pointingAt(1, 1)], 'him');
   const mistakes = (isTest: boolean) =>
     evaluated(questionAnswering, { outputs: 2, scale, isTest }, rows)
@@ -115,12 +119,12 @@ test('of several windows only that with the answer can be a mistake, and only in
   assert.deepEqual([mistakes(true), mistakes(false)], [['sample 1'], []]);
 });
 
-test('a set without questions has metrics of 0', () => {
+test('a split without questions has metrics of 0', () => {
   const { metrics } = evaluated(questionAnswering, { outputs: 2, scale }, []);
   assert.deepEqual(metrics, { loss: 0, exactMatch: 0, answerF1: 0, count: 0 });
 });
 
-test('a word begins at its first token and ends at its last', () => {
+test('an answer span covers a multi-token word from its first token to its last', () => {
   const words = [
     { start: 0, end: 3, token: 1, tokens: 1 },
     { start: 4, end: 12, token: 2, tokens: 2 },
@@ -128,12 +132,12 @@ test('a word begins at its first token and ends at its last', () => {
   assert.deepEqual(answerTo([aWindow('Ada Lovelace', { words })], pointingAt(2, 3)).shown, [['Lovelace', '49.0 %']]);
 });
 
-test('a text without words has no answer, even where every question has one', () => {
+test('an empty context has no answer, even if the dataset has no unanswerable questions', () => {
   const { shown } = answerTo([aWindow('', { mayLack: false })], undecided);
   assert.deepEqual(shown, [['(no answer)', '100.0 %']]);
 });
 
-test('the last layer has a bias, as the heads of published models have', () => {
+test('the QA output layer has a bias, like the heads of published models', () => {
   const layers = questionAnswering.output({ names: [], values: [] }, { kind: 'crossEntropy' });
   assert.deepEqual(layers, [{ kind: 'dense', units: 2, activation: 'linear', useBias: true }]);
 });

@@ -40,7 +40,7 @@ it('reports MAE in the unit of the labels, and R²', () => {
   );
 });
 
-it('combines predictions from models with different scales', () => {
+it('regression metrics are preserved when error sums are converted to another target scale', () => {
   const [labels, answers] = [
     [900, 1000, 1400],
     [910, 1200, 1300],

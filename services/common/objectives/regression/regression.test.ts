@@ -8,7 +8,7 @@ const scale = { scale: 250, offset: 1000 };
 const network = { outputs: 1, scale };
 const answering = (label: number, answer: number, loss = 0) => ({ label, outputs: [answer], loss });
 
-test('R² is 0 where all labels are the same, and a set without samples has metrics of 0', () => {
+test('R² is 0 if all labels are equal, and an empty split has metrics of 0', () => {
   const { metrics } = evaluated(regression, network, [answering(1250, 1000, 1), answering(1250, 1375, 2)]);
   assert.deepEqual(metrics, { loss: 1.5, mae: (250 + 125) / 2, r2: 0, count: 2 });
   const empty = evaluated(regression, network, []);
@@ -30,7 +30,7 @@ test('the report lists the 50%, 90% and 99% error quantiles', () => {
   assert.deepEqual([counts, kept], [{}, {}]);
 });
 
-test('a label and an error may be 1,024 deviations, and no more', () => {
+test('a regression label or error beyond 1,024 standard deviations is rejected', () => {
   const far = 1000 + 1024 * 250;
   assert.equal(evaluated(regression, network, [answering(far, 1000)]).problem, null);
   for (const [label, answer] of [
@@ -52,7 +52,7 @@ test('rescaled sums equal those accumulated with the other standardization', () 
   assert.deepEqual([moved.sums, moved.counts], [counted.sums, counted.counts]);
 });
 
-test('errors move to the nearest cell of another scale, and gather at both ends', () => {
+test('rescaling an error histogram moves counts to the nearest bin, and clamps them at both ends', () => {
   const errors = { cells: [0, 3, 80, 159, 160], counts: [1, 2, 3, 4, 5] };
   const sums = { sums: {}, counts: { errors }, kept: {}, count: 15, badSamples: 0 };
   const at = (unit: number) => errorsAtScale(sums, { from: scale, to: { ...scale, scale: unit } }).counts.errors;
@@ -60,7 +60,7 @@ test('errors move to the nearest cell of another scale, and gather at both ends'
   assert.deepEqual(at(250 / 1.05), { cells: [1, 4, 81, 160], counts: [1, 2, 3, 9] });
 });
 
-test('a part has no more errors than samples, and mistakes of the set alone', () => {
+test('regression totals are rejected for excess errors, out-of-range indices or missing sums', () => {
   const { sums } = evaluated(regression, network, [answering(1, 2), answering(3, 4)]).sums;
   const problem = (changes: object) => {
     const parts = [{ part: 4, count: 2, badSamples: 0, sums, counts: {}, kept: {}, ...changes }];

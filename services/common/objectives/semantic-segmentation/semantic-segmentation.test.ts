@@ -34,12 +34,12 @@ test('upsampling matches a bilinear resize with half-pixel centers', async () =>
   });
 });
 
-test('of equally probable classes a pixel has the first', () => {
+test('a pixel with tied class probabilities gets the first class', () => {
   const place = { height: 1, width: 1 };
   assert.deepEqual([...upsampledArgmax(Float32Array.of(0.2, 0.4, 0.4), { ...place, classes: 3 }, place)], [1]);
 });
 
-test('a pixel adds to the cell that contains it, unless it is unlabeled', () => {
+test('a pixel contributes to the target cell that contains it, unless it is unlabeled', () => {
   // The target has 8 x 16 cells and two classes. Each cell covers two vertically adjacent pixels.
   const classes = Array<number>(16 * 16)
     .fill(ignoreIndex)
@@ -103,7 +103,7 @@ test("a predicted mask has the image's size, and cropped-away pixels have no cla
   assert.deepEqual([doubt, label?.kind === 'masks' && unpackAnnotations(label.packed)], [0.25, expected]);
 });
 
-test("a transformer's head needs no convolutions for context", () => {
+test('the segmentation head has context convolutions for a CNN, and none for a transformer', () => {
   assert.deepEqual(
     [true, false].map((isOfTokens) => semanticSegmentation.grid?.head(isOfTokens).length),
     [0, 3],

@@ -14,7 +14,7 @@ function read(tags: string): string {
     .join(', ');
 }
 
-test('tags spell out entities as conlleval reads them', () => {
+test('BIO tags decode to the same entities as in conlleval', () => {
   assert.deepEqual(names, ['O', 'B-LOC', 'I-LOC', 'B-PER', 'I-PER']);
   for (const [tags, entities] of [
     ['O O', ''],
@@ -41,6 +41,6 @@ test('a predicted entity is the text span of its words', () => {
   ]);
 });
 
-test('a kind of entity may have a name that looks like a tag', () => {
+test('an entity type may have a name that looks like a BIO tag', () => {
   assert.deepEqual(typesIn(tagsOf(['WEB-PAGE', 'B-CELL'])), ['WEB-PAGE', 'B-CELL']);
 });

@@ -87,7 +87,7 @@ it('resumes an interrupted fetch at the same byte', async () => {
   assert.deepEqual(offsets, [0, 1000, 2000]);
 });
 
-it('hands out nothing whose digest is wrong', async () => {
+it('a fetched blob with the wrong digest is rejected', async () => {
   const client = await clientOf({
     fetch(call) {
       call.write({ offset: 0, data: blob, totalBytes: blob.length });
@@ -100,7 +100,7 @@ it('hands out nothing whose digest is wrong', async () => {
   });
 });
 
-it('names a blob that is not there, and does not try again', async () => {
+it('fetching a missing blob fails with BlobNotFound, without a retry', async () => {
   let calls = 0;
   const client = await clientOf({
     fetch(call) {
@@ -122,7 +122,7 @@ it('fetches an empty blob', async () => {
   assert.equal((await fetchBlob(client, digestOf(''))).length, 0);
 });
 
-it('stores more than one chunk, and a view into a larger buffer', async () => {
+it('uploads a multi-chunk blob, and a view into a larger buffer', async () => {
   const client = await clientOf({});
   const large = new Uint8Array(blobChunkBytes * 3 + 17).map((_, i) => i % 256);
   assert.deepEqual(await storeBlob(client, large), { digest: digestOf(large), bytes: large.length });
@@ -130,7 +130,7 @@ it('stores more than one chunk, and a view into a larger buffer', async () => {
   assert.equal((await storeBlob(client, view)).digest, digestOf(view));
 });
 
-it('starts a broken store anew, and gives up after as many tries as a fetch', async () => {
+it('an interrupted upload is restarted, and fails after five attempts', async () => {
   for (const { failures, stored, calls: expected } of [
     { failures: 3, stored: true, calls: 4 },
     { failures: 100, stored: false, calls: 5 },
@@ -145,7 +145,7 @@ it('starts a broken store anew, and gives up after as many tries as a fetch', as
   }
 });
 
-it('does not try again where the disk is full', async () => {
+it("an upload is not retried if the server's disk is full", async () => {
   let calls = 0;
   const client = await clientOf({
     refuse() {
@@ -176,7 +176,7 @@ it('asks the store to keep a blob, and retries if the reply is lost', async () =
   assert.equal(calls, 3);
 });
 
-it('leaves a thread room for other work while it checks a large blob', async () => {
+it('verifying a large blob yields to the event loop between chunks', async () => {
   const slices = 40;
   const bytes = new Uint8Array(slices * blobChunkBytes);
   let turns = 0;
@@ -197,9 +197,9 @@ it('leaves a thread room for other work while it checks a large blob', async () 
 for (const [what, chunk, code] of [
   ['at the wrong offset', { offset: 1, totalBytes: 3001 }, 'ProtocolViolation'],
   ['beyond the end of its blob', { offset: 0, totalBytes: 2999 }, 'ProtocolViolation'],
-  ['that is the last one too soon', { offset: 0, totalBytes: 3001 }, 'BlobCorrupt'],
+  ['that ends the stream before the blob is complete', { offset: 0, totalBytes: 3001 }, 'BlobCorrupt'],
 ] as const) {
-  it(`refuses a chunk ${what}`, async () => {
+  it(`a blob fetch rejects a chunk ${what}`, async () => {
     const client = await clientOf({
       fetch(call) {
         call.write({ ...chunk, data: blob });
@@ -240,7 +240,7 @@ it('retries transient errors, and an unreachable peer for patienceSeconds', asyn
   }
 });
 
-it('sends the next chunk only when the connection has taken the one before', async () => {
+it('an upload respects backpressure, sending one chunk at a time', async () => {
   const bytes = new Uint8Array(2 * blobChunkBytes + 1);
   const waiting: number[] = [];
   const store = (answer: (error: null, reply: object) => void) =>
@@ -258,7 +258,7 @@ it('sends the next chunk only when the connection has taken the one before', asy
   assert.deepEqual(waiting, [1, 1, 1]);
 });
 
-it('sends no more of a blob that was refused, and outlives the error of its stream', async () => {
+it('a rejected upload sends no more chunks, and its stream error does not crash the process', async () => {
   let chunks = 0;
   const store = (answer: (error: object) => void) => {
     const call = new Writable({ objectMode: true });

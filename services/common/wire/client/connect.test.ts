@@ -10,7 +10,7 @@ test('grpc-js knows every client option, since it silently ignores others', () =
   );
 });
 
-test('a token that cannot be sent is refused by its name, and not shown', () => {
+test('a token with a line break is rejected with an error that names THAW_TOKEN', () => {
   assert.throws(() => connectJobs('127.0.0.1:1', { certificates: null, token: 'first\nsecond' }), {
     code: 'SettingInvalid',
     message: /^THAW_TOKEN: found a line break/,

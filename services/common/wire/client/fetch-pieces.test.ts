@@ -24,13 +24,13 @@ async function taken(offset: number, ...chunks: ReturnType<typeof chunk>[]): Pro
   return found;
 }
 
-test('a blob is handed on in whole pieces from the offset on, however its chunks are cut', async () => {
+test('a blob is delivered in whole pieces from the offset, regardless of chunk boundaries', async () => {
   const chunks = [chunk(0, 7), chunk(7, pieceBytes + 2), chunk(pieceBytes + 2, blob.length)];
   assert.deepEqual(await taken(0, ...chunks), [pieceBytes, 5]);
   assert.deepEqual(await taken(pieceBytes, chunk(pieceBytes, blob.length)), [5]);
 });
 
-test('a piece that is damaged, misplaced, too long or too short is not handed on', async () => {
+test('a blob piece that is corrupt, misplaced, too long or too short is not delivered', async () => {
   for (const [offset, text, expected] of [
     [pieceBytes, 'wrong', /^BlobCorrupt d: .*5 bytes at 1048576 .*digest$/],
     [pieceBytes, 'thaw', /^BlobCorrupt d: .*1048576 of 1048581 bytes$/],

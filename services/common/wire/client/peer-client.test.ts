@@ -4,7 +4,7 @@ import { status } from '@grpc/grpc-js';
 import { hangingUpServer } from '../../../../test/support/loopback-server.ts';
 import { withPeer } from './peer-client.ts';
 
-test('a trainer that hangs up is not waited for, and no work is begun', async (context) => {
+test('a call to a peer trainer that closes the connection fails with UNAVAILABLE', async (context) => {
   const address = await hangingUpServer(context);
   const working = withPeer(address, { certificates: null, token: null }, async () => 'done');
   await assert.rejects(working, { code: status.UNAVAILABLE, message: /failed/ });

@@ -50,7 +50,7 @@ async function fetchAll(client: SamplesClient, wantsBytes = true): Promise<unkno
   return found;
 }
 
-test('an interrupted call resumes at the same byte', async (context) => {
+test('an interrupted sample fetch resumes at the same byte', async (context) => {
   const asked: unknown[] = [];
   const samples = await fetchedFrom(context, (call) => {
     const { rows, offset, set, dataDigest } = call.request;
@@ -74,7 +74,7 @@ test('an interrupted call resumes at the same byte', async (context) => {
   ]);
 });
 
-test('a sample that the coordinator cannot read, at once or in its middle, leaves the others as they are', async (context) => {
+test('a sample that is unreadable from the start or midway does not affect the other samples', async (context) => {
   const unreadable = { code: 'SourceNotFound', message: 'gone', isTransient: false };
   const samples = await fetchedFrom(context, (call) => {
     call.write({ parts: [{ row: 7, unreadable }] });
@@ -93,12 +93,12 @@ test('a sample that the coordinator cannot read, at once or in its middle, leave
 const aPart = (row: number, totalBytes: number, text: string) => ({ row, totalBytes, data: Buffer.from(text) });
 
 for (const [what, parts, message] of [
-  ['another row than the next one', [aPart(3, 1, 'x')], /^found 1 of 1 bytes of row 3 .*train.*; expected row 7/],
-  ['more bytes than there are', [aPart(7, 1, 'xy')], /^found 2 of 1 bytes of row 7 .*expected row 7/],
+  ['a row out of order', [aPart(3, 1, 'x')], /^found 1 of 1 bytes of row 3 .*train.*; expected row 7/],
+  ['more bytes than the declared length', [aPart(7, 1, 'xy')], /^found 2 of 1 bytes of row 7 .*expected row 7/],
   ['a length that changes', [aPart(7, 3, 'x'), aPart(7, 2, 'y')], /^found 2 of 2 bytes of row 7 .*expected row 7/],
   ['too few samples', [aPart(7, 1, 'x')], / 2 .*missing$/],
 ] as const) {
-  test(`${what}: refused`, async (context) => {
+  test(`a sample fetch rejects a response with ${what}`, async (context) => {
     const fetching = fetchedFrom(context, (call) => {
       call.write({ parts: [...parts] });
       call.end();
@@ -126,7 +126,7 @@ test('samples may arrive as a mix of URLs and bytes', async () => {
   assert.deepEqual(told[0], { wantsBytes: false });
 });
 
-test('bytes are asked for where only bytes will do, and a call that goes wrong is cancelled', async () => {
+test('a sample fetch passes on wantsBytes, and cancels the call on a protocol violation', async () => {
   const { client, told } = answering(aPart(3, 1, 'x'));
   await assert.rejects(fetchAll(client), { code: 'ProtocolViolation' });
   assert.deepEqual(told, [{ wantsBytes: true }, 'cancelled']);

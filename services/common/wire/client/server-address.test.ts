@@ -10,11 +10,11 @@ const cases: readonly (readonly [url: string, expected: ReturnType<typeof parseS
   ['nats://a:b%40c@h:7', { host: 'h', port: 7, isSecured: false, credentials: { user: 'a', pass: 'b@c' } }],
 ];
 for (const [url, expected] of cases) {
-  it(`reads ${url}`, () => assert.deepEqual(parseServerAddress(url), expected));
+  it(`parses the NATS URL ${url}`, () => assert.deepEqual(parseServerAddress(url), expected));
 }
 
 for (const url of ['http://h:7', 'nats://', 'h:7', '']) {
-  it(`refuses "${url}", and shows nothing of it`, () => {
+  it(`rejects the NATS URL "${url}" without echoing it`, () => {
     const form = /^the NATS URL [a-z ]+ nats:\/\/\[user:password@\]host\[:port\], or tls:/;
     assert.throws(() => parseServerAddress(url), { code: 'BrokerLost', message: form });
   });
@@ -26,6 +26,6 @@ for (const [url, host, expected] of [
   ['nats://0.0.0.0:7', 'head.local', 'nats://head.local:7'],
   ['nats://a:b@10.0.0.9:7', '10.0.0.5', 'nats://a:b@10.0.0.9:7'],
 ] as const) {
-  it(`${url} is ${expected} to who reached the coordinator at ${host}`, () =>
+  it(`the broker URL ${url} becomes ${expected} for a client that reached the coordinator at ${host}`, () =>
     assert.equal(reachedAt(url, host), expected));
 }

@@ -19,7 +19,7 @@ function written(payload: Uint8Array): number {
 
 const bytes = Uint8Array.from({ length: 300_000 }, (_, i) => (i * 7919) >>> 3);
 
-test('payloads of all lengths, in shared memory too, have the checksum that is written down', () => {
+test('the payload checksum matches the documented formula for all lengths, also in shared memory', () => {
   const shared = new Uint8Array(new SharedArrayBuffer(bytes.length));
   shared.set(bytes);
   for (const length of [0, 1, 4, 63, 64, 65, 65_472, 65_473, 262_144, 300_000]) {
@@ -30,7 +30,7 @@ test('payloads of all lengths, in shared memory too, have the checksum that is w
   }
 });
 
-test('a changed bit changes the checksum, and so do two of them', () => {
+test('one-bit and two-bit errors change the checksum', () => {
   const payload = bytes.slice(0, 256);
   const whole = payloadChecksum(payload);
   const flip = (bit: number): void => {

@@ -31,7 +31,7 @@ test('a frame round-trips', () => {
   assert.ok('isLent' in lent && lent.isLent && lent.phase === phases.sum);
 });
 
-test('a frame is refused for the first thing that is wrong with it', () => {
+test('an invalid frame is rejected with the first check that it fails', () => {
   const damaged = framed();
   damaged[damaged.length - 1] = 0;
   const cases: readonly (readonly [Uint8Array, refused: string, message: string])[] = [
@@ -57,7 +57,7 @@ test('a frame is refused for the first thing that is wrong with it', () => {
   }
 });
 
-test('any member may send a frame of any phase, from no payload up to the largest', () => {
+test('a frame payload may have from 0 bytes up to the maximum size', () => {
   const lengthRead = (bytes: number, phase: FrameHeader['phase']) => {
     const load = new Uint8Array(bytes);
     const own = { ...header, incarnation: 9n, source: 0, phase };
@@ -68,27 +68,27 @@ test('any member may send a frame of any phase, from no payload up to the larges
   assert.equal(lengthRead(payloadBytesMax + 1, phases.part), 'payload of 524289 bytes');
 });
 
-test('a header has its fields where docs/collective.md says', () => {
+test('the frame header layout matches docs/collective.md', () => {
   const who = ['54484157', '1032547698badcfe', '0700000000000000'];
   const what = ['07', '83', '0500', '03000000', '70110100', '0100', '0400', '80380100', '02000000'];
   assert.equal(framed({}, true).toString('hex', 0, 44), [...who, ...what].join(''));
 });
 
-test('an identity is 16 hex digits', () => {
+test('a 64-bit identity must have exactly 16 hex digits', () => {
   assert.equal(identity64('00000000000000fF', 'token'), 255n);
   for (const odd of ['ff', '00000000000000fg', '00000000000000ff0']) {
     assert.throws(() => identity64(odd, 'token'), { code: 'ProtocolViolation' });
   }
 });
 
-test('a loan round-trips, even with a large offset', () => {
+test('a shared-memory loan descriptor round-trips, even with a large offset', () => {
   const loan = { pid: 70_000, descriptor: 21, name: 0xffffffffffffffffn, position: 2 ** 40 + 4 };
   assert.deepEqual(decodeLoan(encodeLoan(loan)), loan);
   assert.throws(() => decodeLoan(encodeLoan({ ...loan, position: 6 })), /offset 6;.* multiple of 4/);
   assert.throws(() => decodeLoan(encodeLoan(loan).subarray(1)), /has 21 bytes; .* 22$/);
 });
 
-test('a NACK lists what is missing, and asks for no NACK', () => {
+test('a NACK round-trips its list of missing chunks, and cannot request a NACK', () => {
   const missing = [
     { phase: phases.part, slice: 1, chunk: 2 },
     { phase: phases.announce, slice: 3, chunk: 0 },
@@ -105,13 +105,13 @@ test('a NACK lists what is missing, and asks for no NACK', () => {
   });
 });
 
-test('subjects are of one job, generation and stage', () => {
+test('NATS subjects are scoped to one job, generation and stage', () => {
   const { everyone, member } = generationSubjects('job_1', 2, 3);
   assert.deepEqual([everyone, member(4)], ['thaw.job_1.2.3.all', 'thaw.job_1.2.3.to.4']);
   assert.throws(() => generationSubjects('a.b', 0, 0), { code: 'ProtocolViolation' });
 });
 
-test('a broker has to take the largest frame to the byte', () => {
+test("the broker's max_payload must be at least the size of the largest frame", () => {
   assert.equal(messageBytesNeeded, 48 + 512 * 1024);
   requireLargeMessages(messageBytesNeeded, 'here');
   assert.throws(() => requireLargeMessages(messageBytesNeeded - 1, 'here'), {

@@ -22,7 +22,7 @@ function refusalFor(
 
 const reasonOf = (...given: Parameters<typeof refusalFor>) => refusalFor(...given)?.reason ?? null;
 
-test("without encryption the job's token opens every method that somebody may call", () => {
+test("without TLS, the job's token authorizes calls to protected methods, and unknown methods are denied", () => {
   assert.deepEqual(
     [reasonOf({}), reasonOf({ token: 'other' }), reasonOf({ token: 'secret' })],
     ['token', 'token', null],
@@ -31,7 +31,7 @@ test("without encryption the job's token opens every method that somebody may ca
   assert.equal(reasonOf({}, { token: null }), null);
 });
 
-test('with certificates the role and the job in them count, and a token only where it is always asked for', () => {
+test("with TLS, the certificate's role and job authorize a call, and only some methods also need a token", () => {
   const secured = { isSecured: true };
   const trainer = { role: 'trainer', job: null } as const;
   assert.equal(reasonOf({ token: 'secret' }, secured), 'role');
@@ -45,7 +45,7 @@ test('with certificates the role and the job in them count, and a token only whe
   assert.equal(reasonOf({ method: '/change', identity: operator, token: 'secret' }, secured), null);
 });
 
-test('a refusal says what was found, with a status that tells a wrong token from a wrong certificate', () => {
+test('a denied call gets the reason, and a gRPC status that distinguishes token and certificate errors', () => {
   const trainer = { role: 'trainer', job: 'u2' } as const;
   for (const [call, details] of [
     [{}, /^\/join: .*no token.*\.thaw\/token/],
@@ -65,7 +65,7 @@ test('a refusal says what was found, with a status that tells a wrong token from
   }
 });
 
-test('errors of blobs have statuses by which callers know what to do', () => {
+test('blob errors map to distinct gRPC status codes', () => {
   const codes = (['BlobNotFound', 'BlobCorrupt', 'StorageFailed', 'OutOfMemory'] as const).map(
     (code) => errorStatus(new ThawError(code, 'x')).code,
   );
@@ -73,7 +73,7 @@ test('errors of blobs have statuses by which callers know what to do', () => {
   assert.equal(errorStatus(new ThawError('BlobNotFound', 'it is gone')).details, 'it is gone');
 });
 
-test('a blob has a digest for each mebibyte, however it comes', async () => {
+test('a blob has one digest per MiB, regardless of chunk boundaries', async () => {
   const blob = Buffer.alloc(2 * pieceBytes + 5, 'thaw');
   async function* cut(bytes: number) {
     for (let at = 0; at < blob.length; at += bytes) yield blob.subarray(at, at + bytes);

@@ -12,7 +12,7 @@ import { startServer } from './start-server.ts';
 
 const blob = Buffer.from('0123456789');
 
-it('sends from an offset, and opens nothing if no bytes remain', async (context) => {
+it('the blob server sends from the requested offset, and opens no file if no bytes remain', async (context) => {
   const opened: number[] = [];
   let sent = 0;
   async function* data(offset: number): AsyncGenerator<Buffer> {
@@ -55,7 +55,7 @@ it('sends from an offset, and opens nothing if no bytes remain', async (context)
   assert.deepEqual([opened, sent], [[0, 7], 13]);
 });
 
-it('waits until the other side has taken a chunk, and stops when it is gone', async () => {
+it('the blob server respects backpressure, and stops when the call is cancelled', async () => {
   const call = Object.assign(new EventEmitter(), {
     ...{ request: { offset: 0 }, cancelled: false },
     ...{ write: () => false, end: () => assert.fail('the call was ended') },
